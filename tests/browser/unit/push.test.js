@@ -35,8 +35,15 @@ function startWorker({ answer = () => Promise.reject(new TypeError('offline')), 
 }
 
 const refusal = (erro, status) => async () => Response.json({ erro }, { status });
-const posts = (...messages) => async () => Response.json({ messages });
-const settings = (values, history = posts({ seq: 5 })) => async (url) => (url.includes('/history?') ? history() : Response.json({ settings: { lido: {}, canais: {}, fios: ['geral'], ...values } }));
+const unread = (...ranges) => async () => Response.json({ conversations: [{ name: 'geral', ranges }] });
+const settings = (values, counts = unread(5, 5)) => async (url) =>
+  url.includes('/unread?') ? counts() : Response.json({ settings: { canais: {}, ...values } });
+
+test('a push that arrives late, in quiet hours, is shown silently', async () => {
+  const { shown, push } = startWorker({ answer: settings({ em_sossego: true }) });
+  await push(5, AN_HOUR_AGO);
+  assert.deepEqual(shown.map(({ body, silent }) => [body, silent]), [['5', true]]);
+});
 
 test('a push that comes twice at once alerts once', async () => {
   const { shown, push } = startWorker();
@@ -47,17 +54,12 @@ test('a push that comes twice at once alerts once', async () => {
 
 test('a late push shows its post only if that is unread and still readable, and otherwise a silent notice', async () => {
   for (const [answer, count] of [
-    [settings({ lido: { geral: 4 } }), 1],
-    [settings({ lido: { geral: 5 } }), 0],
-    [settings({ lido_fios: { 'geral 0': 5 } }), 0],
-    [settings({ lido_fios: { 'geral 0': 5 }, fios: [] }), 1],
-    [settings({ lido_fios: { 'geral 0': 5 } }, posts({ seq: 5, todos: true })), 1],
-    [settings({ lido_fios: { 'geral 0': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 1],
-    [settings({ lido_fios: { 'geral 2': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 0],
+    [settings({}), 1],
+    [settings({}, unread(1, 2, 4, 9)), 1],
+    [settings({}, unread(1, 4, 6, 9)), 0],
+    [settings({}, unread()), 0],
+    [settings({}, async () => Response.json({ conversations: [] })), 0], // access was lost
     [settings({}, refusal('sem_permissao', 403)), 0],
-    [settings({}, refusal('canal_inexistente', 404)), 0],
-    [settings({}, posts({ seq: 5, deleted: true })), 0],
-    [settings({}, posts({ seq: 6 })), 0], // purged
     [settings({ canais: undefined }), 0],
     [refusal('nao_autorizado', 401), 0],
     [refusal('usuario_removido', 403), 0],
@@ -74,7 +76,7 @@ test('a late push shows its post only if that is unread and still readable, and 
 
 test('one notification stays for each conversation, and one notice for all outdated pushes until the next post', async () => {
   for (const isDeclarative of [false, true]) {
-    const { push, visible } = startWorker({ isDeclarative, language: 'pt-BR', answer: settings({ lido: { geral: 5, festa: 5 } }) });
+    const { push, visible } = startWorker({ isDeclarative, language: 'pt-BR', answer: settings({}, unread(6, 6)) });
     await push(6);
     await push(7, undefined, '#festa');
     await push(4, AN_HOUR_AGO);

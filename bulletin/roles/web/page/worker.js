@@ -32,7 +32,7 @@ const PICTURE_BYTES_MAX = 2_000_000;
 const POSTS_REMEMBERED = 500;
 const LATE_SECONDS = 20; // the board has checked a younger push just before sending it
 const BOARD_TIMEOUT_MS = 1500; // Firefox looks for a visible notification 3 s after a push
-const NO_ACCESS = ['nao_autorizado', 'sem_permissao', 'usuario_removido', 'canal_inexistente'];
+const NO_ACCESS = ['nao_autorizado', 'sem_permissao', 'usuario_removido'];
 
 const OUTDATED_TAG = `${PAGE} outdated`;
 const OUTDATED_BODY = navigator.language.toLowerCase().startsWith('pt')
@@ -65,26 +65,24 @@ async function read(name, fields) {
 }
 
 /**
- * Returns whether a post was read or deleted, or the user may no longer read it. A push can wait for a day while the device is offline.
+ * Asks the board whether a post is still unread, and whether quiet hours have begun. A push can wait for a
+ * day while the device is offline.
  * @param {string} conversation
  * @param {PushedPost} post
+ * @returns {Promise<'outdated' | 'quiet' | 'current'>}
  */
-async function isOutdated(conversation, { user, seq, time }) {
-  if (Date.now() / 1000 - time < LATE_SECONDS) return false;
-  const name = conversation.slice(1);
-  const [{ settings }, { messages }] = await Promise.all([
+async function statusOf(conversation, { user, seq, time }) {
+  if (Date.now() / 1000 - time < LATE_SECONDS) return 'current';
+  const [{ settings }, { conversations, erro }] = await Promise.all([
     read('settings', { user, mine: 'true' }),
-    read('history', { user, ...(conversation[0] === '#' && { channel: name }), since: `${seq - 1}`, limit: '1' }),
+    read('unread', { user, final: 'true' }),
   ]);
-  const isLoggedIn = Boolean(settings?.canais);
-  if (!isLoggedIn || settings.lido[name] >= seq || messages?.[0]?.seq !== seq || messages[0].deleted) return true;
-  const { responde, thread, todos, mencoes } = messages[0];
-  const roots = responde
-    ? [thread, seq]
-    : todos || mencoes?.includes(user) || !settings.fios?.includes(name)
-      ? [seq]
-      : [seq, 0]; // 0 is the list of threads
-  return roots.some((root) => settings.lido_fios?.[`${name} ${root}`] >= seq);
+  const isLoggedIn = Boolean(settings?.canais) && !erro;
+  if (!isLoggedIn) return 'outdated';
+  /** @type {number[]} The first and the last `seq` of each unread range. */
+  const bounds = conversations.find((/** @type {any} */ { name }) => name === conversation.slice(1))?.ranges ?? [];
+  if (!bounds.some((first, index) => index % 2 === 0 && first <= seq && seq <= bounds[index + 1])) return 'outdated';
+  return settings.em_sossego ? 'quiet' : 'current';
 }
 
 /**
@@ -113,12 +111,12 @@ async function closeSuperseded(tag, id) {
  */
 async function show(pushed, isDeclarative) {
   const post = pushed.data.user === undefined ? null : pushed.data;
-  const [repeated, outdated] = post ? await Promise.all([isRepeated(post).catch(skip), isOutdated(pushed.tag, post).catch(skip)]) : [false, false];
+  const [repeated, status] = post ? await Promise.all([isRepeated(post).catch(skip), statusOf(pushed.tag, post).catch(skip)]) : [false, false];
   // Boards below different paths of one host share their notifications' tags.
-  const { title, body, tag, hash } = outdated
+  const { title, body, tag, hash } = status === 'outdated'
     ? { title: 'BulletInBoard', body: OUTDATED_BODY, tag: OUTDATED_TAG, hash: '' }
     : { title: pushed.title, body: pushed.body, tag: `${PAGE} ${pushed.tag}`, hash: new URL(pushed.navigate, PAGE).hash };
-  const [id, isSilent] = [crypto.randomUUID(), repeated || outdated];
+  const [id, isSilent] = [crypto.randomUUID(), repeated || status === 'outdated' || status === 'quiet'];
   const options = { body, tag, renotify: !isSilent, silent: isSilent || null, icon: `${PAGE}icon-192.png`, data: { id, hash } };
   await worker.registration.showNotification(title, { ...options, ...(isDeclarative && { navigate: PAGE + hash }) });
   await closeSuperseded(tag, id).catch(skip);

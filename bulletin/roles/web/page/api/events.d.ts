@@ -25,6 +25,14 @@ interface AccountSettings {
   anuncios?: string[];
   fios?: string[];
   avisos?: Record<string, import('../model/levels.js').Level>;
+  bloqueado?: Record<string, true>;
+  /** The blocked people, with their bots and webhooks. */
+  autores_bloqueados?: string[];
+  conversa_silenciada?: Record<string, true>;
+  /** Quiet hours, such as `22:00-07:00 America/Sao_Paulo`. */
+  sossego?: string;
+  /** The end of a pause of notifications, in seconds since the epoch. */
+  pausa?: number | null;
   lido?: Record<string, number>;
   lido_fios?: Record<string, number>;
   seguindo?: Record<string, number>;

@@ -17,6 +17,7 @@ import { dropLink, restartOnLinks } from '../features/entry/links.js';
 import { logOutOthers } from '../features/entry/other-users.js';
 import { showBadges } from '../features/inbox/badges.js';
 import { offerSound } from '../features/inbox/chime.js';
+import { offerPrivacy } from '../features/privacy/menu.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
 import { offerSpaces } from '../features/spaces/open.js';
@@ -137,6 +138,7 @@ async function start() {
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);
   offerSound();
+  offerPrivacy(chat.board);
   startWelcome(chat.board);
   closeOutdatedNotifications(chat.board);
   if (isShared()) {

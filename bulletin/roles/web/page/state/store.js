@@ -13,7 +13,7 @@ import { readable } from '../model/names/readable.js';
 import { LIST, placeKey, placeOf } from '../model/places.js';
 import { Directory } from './directory.js';
 import { RecentPosts } from './offline/recent-posts.js';
-import { withOwnAttention } from './unread/attention.js';
+import { isFromBlocked, withOwnAttention } from './unread/attention.js';
 import { Unread } from './unread/unread.js';
 
 /** The fields that the offline copy keeps, apart from people and unread posts. */
@@ -115,12 +115,14 @@ export class Store {
   /** @param {AccountSettings} settings */
   setSettings(settings) {
     const kinds = this.#kinds();
+    const blocksDiffer = `${this.settings.autores_bloqueados}` !== `${settings.autores_bloqueados}`;
     this.settings = settings;
     this.#hasSettings = true;
     this.secret = new Set([...this.secret, ...(settings.privados ?? [])]); // the reply omits lost ones
     this.announcements = new Set(settings.anuncios);
     this.threaded = new Set(settings.fios);
     this.levels = new Map(Object.entries(settings.avisos ?? {}));
+    for (const user of Object.keys(settings.conversa_silenciada ?? {})) this.levels.set(user, MUTED);
     const groups = new Map(Object.entries(settings.grupos ?? {}));
     for (const channel of this.groups.keys()) if (!groups.has(channel)) this.#drop(channel);
     this.groups = groups;
@@ -128,6 +130,7 @@ export class Store {
     for (const channel of this.secret) if (!heads.has(channel)) this.#hide(channel);
     this.unread.setSettings(settings);
     if (this.ready && this.#kinds() !== kinds) this.signal({ event: 'recount', isShared: true });
+    if (this.ready && blocksDiffer) this.signal({ event: 'recount' });
     this.signal({ event: 'settings' });
   }
 
@@ -224,6 +227,9 @@ export class Store {
    */
   apply(event, missed = false) {
     if (!this.directory.apply(event)) return;
+    if ('post' in event && isFromBlocked(event) && !this.isBlocked(event.post)) {
+      (this.settings.autores_bloqueados ??= []).push(event.post.src ?? event.post.user); // a new bot or webhook
+    }
     const hasGap = Boolean(this.#update(event));
     this.#sinceCount?.push(event);
     this.#isLatestStale ||= event.event === 'stale';
@@ -433,6 +439,10 @@ export class Store {
     if (this.announcements.has(channel) || this.groups.has(channel)) return EVERYTHING;
     return this.settings.fios_moderados?.includes(channel) ? NEW_THREADS : MENTIONS;
   };
+
+  /** @param {Post} post Announcements arrive despite a block. */
+  isBlocked = ({ src, user, channel = '' }) =>
+    Boolean(this.settings.autores_bloqueados?.includes(src ?? user)) && !this.announcements.has(channel);
 
   isMuted = (/** @type {string} */ channel) => this.level(channel) === MUTED;
 }

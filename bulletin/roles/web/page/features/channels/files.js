@@ -5,6 +5,7 @@ import { read } from '../../api/ask.js';
 import { SAVE, element, icon } from '../../basics/dom.js';
 import { wanted } from '../../basics/sentences.js';
 import { path, size } from '../../model/files.js';
+import { masked } from '../../model/folding.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { writtenAt } from '../../model/posts.js';
@@ -47,7 +48,7 @@ export class ChannelFiles {
       /** @type {PostPage} */
       const { messages, more } = await read('files', query);
       if (asked !== this.#asked) return;
-      const items = messages.flatMap((post) => (post.arquivos ?? []).map((file) => this.#item(post, file)));
+      const items = messages.flatMap((post) => (masked(post).arquivos ?? []).map((file) => this.#item(post, file)));
       this.#list.append(...items);
       if (query.before) items[0]?.firstElementChild.focus();
       if (!this.#list.childElementCount) this.#state.textContent = say('noFiles');

@@ -195,6 +195,7 @@ export class Conversation {
     else if (event === 'loading') this.isOlderThanLoad = true;
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
     if (event === 'loaded' && this.posts.items.length) this.#drawSoon(); // asks for the quoted posts
+    if (event === 'settings' && this.posts.items.length) this.#drawSoon(); // a block folds posts
     if (post?.responde) this.counts?.follow(post, event === 'edit');
     if (change.channel === channel && change.importado_ate > this.posts.last) this.catchUp(true);
   }

@@ -5,6 +5,7 @@ import { onThisPage } from '../../basics/page-url.js';
 import { language, say, wanted } from '../../basics/sentences.js';
 import { beginning, hue } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
+import { isFolded, say as sayOfFolding, unfold } from '../../model/folding.js';
 import { linkChannels } from '../../model/formatting/channel-links.js';
 import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
@@ -168,8 +169,9 @@ function update(child, row, context) {
   child.classList.toggle('collapsed', Boolean(row.collapsed));
   if (row.collapsed) return showCollapsed(child, row.collapsed.length);
   const { post } = row;
+  if (isFolded(post)) return showFolded(child, row, context);
   const marks = post && [context.isPinned(post), context.repliesTo(post)];
-  child.classList.toggle('first', row.first || Boolean(marks?.[0]));
+  child.classList.toggle('first', row.first || Boolean(marks?.[0] || child.wasFolded));
   const text = post ? post.message : row.entry.text;
   const called = text && timesCalled(text, highlightedUser(post, context), context.people, post?.todos); // other names may become known
   const number = post ? post.responde : row.entry.reply;
@@ -178,13 +180,28 @@ function update(child, row, context) {
   names.push(...(post?.mencoes ?? []).map(displayName));
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
-  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
+  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted, isFolded(answered)], marks, names, channels]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
   const [files, actions] = ['.files, .poll', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
   setChildren(child, [...content(row, context, files, child.querySelector('.text')), ...(actions && !post.deleted ? [actions] : [])]);
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
+}
+
+function showFolded(child, row, context) {
+  child.classList.add('collapsed');
+  child.wasFolded = true; // the post above may stay folded, so this one needs its own header
+  if (child.dataset.version !== 'folded') {
+    child.dataset.version = 'folded';
+    const button = element('button', { type: 'button', className: 'plain' }, sayOfFolding('unfold'));
+    child.replaceChildren(element('p', { className: 'folded-post muted' }, sayOfFolding('folded'), button));
+  }
+  child.querySelector('.folded-post button').onclick = () => {
+    unfold(row.post);
+    update(child, row, context);
+    child.focus({ preventScroll: true });
+  };
 }
 
 function showCollapsed(child, count) {

@@ -13,6 +13,7 @@ import { panel, showOnce } from '../../widgets/panel.js';
 import { avatar } from '../../widgets/people/avatar.js';
 import { badge } from '../../widgets/people/badge.js';
 import { reason } from '../../widgets/question.js';
+import { personOptionsButtons } from '../privacy/menu.js';
 import { moderationButtons } from './moderation.js';
 
 const CHANNEL_ROLES = /** @type {const} */ ({ dono: 'channelOwner', moderador: 'channelModerator' });
@@ -65,6 +66,7 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
     const complete =
       moderates && settings.total_membros ? (await read('settings', { channel })).settings : settings;
     const actions = element('div', { className: 'entries' },
+      ...personOptionsButtons(board, user),
       ...moderationButtons(person, board, { channel, settings: complete, owns, moderates }));
     actions.addEventListener('click', () => dialog.close(), true);
     dialog.append(actions);

@@ -43,7 +43,7 @@ export class Inbox {
     const { board } = this;
     const name = this.hooks.current();
     this.forMe.show();
-    this.levelMenu.show(board.ready && name?.[0] === '#' ? name.slice(1) : '');
+    this.levelMenu.show(board.ready && name && name !== `@${board.user}` && !board.isRemoved(name) ? name : '');
     const { calls, count } = board.unread.totals();
     title(name && board.shown(name), calls, count > 0);
     showBadges(calls, count > 0);

@@ -1,5 +1,5 @@
 // @ts-check
-// The bell in a channel's header, and its menu of notification levels.
+// The bell in a conversation's header, and its menu of notification levels.
 
 import { write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
@@ -7,6 +7,7 @@ import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED, NEW_THREADS } from '../../mod
 import { itemForKey } from '../../widgets/arrows.js';
 import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
+import { withDialogs } from '../privacy/menu.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../../model/levels.js').Level} Level */
@@ -23,6 +24,7 @@ const CHECK = 'm4.5 10.5 3.5 3.5 7.5-8';
 
 export class LevelMenu {
   #channel = '';
+  #isPrivate = false;
   #heading = element('h2', { id: 'levels-title' });
   #menu = element('div', { role: 'menu', 'aria-labelledby': 'levels-title' });
   #dialog = element('dialog', { id: 'levels', 'aria-labelledby': 'levels-title' }, element('div', {}, this.#heading, this.#menu));
@@ -36,19 +38,24 @@ export class LevelMenu {
     this.board = board;
     this.bell = bell;
     this.changed = changed;
-    bell.onclick = () => this.#open();
+    bell.onclick = () =>
+      this.#isPrivate ? withDialogs('openPersonOptions', board, this.#channel) : this.#open();
     this.#dialog.onclick = (/** @type {Event} */ { target }) => target === this.#dialog && this.#dialog.close(); // the backdrop
     this.#menu.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#step(event);
     document.body.append(this.#dialog);
   }
 
-  /** @param {string} channel The open one, or empty. */
-  show(channel) {
+  /** @param {string} name The open conversation, or empty. */
+  show(name) {
+    const channel = name.slice(1);
+    this.#isPrivate = name[0] === '@';
     if (channel !== this.#channel) this.#dialog.close();
     this.#channel = channel;
     this.bell.hidden = !channel;
     /** @type {Level} */
-    const level = this.board.level(channel);
+    let level = this.board.level(channel);
+    if (this.board.settings.autores_bloqueados?.includes(channel)) level = MUTED;
+    else if (this.#isPrivate && level !== MUTED) level = EVERYTHING;
     if (this.bell.dataset.level === level) return;
     this.bell.dataset.level = level;
     this.bell.title = `${say('notifications')}: ${say(NAMES[level])}`;

@@ -3,6 +3,7 @@
 
 import { beginning } from '../../basics/text.js';
 import { inWords } from '../files.js';
+import { masked } from '../folding.js';
 import { blocks, parts } from './markup.js';
 import { withoutMention } from './mention.js';
 
@@ -22,7 +23,7 @@ export function withoutMarks(text) {
  * Returns a post's text without its formatting marks, or else the names of its files.
  * @param {Post} post
  */
-export const plainText = (post) => withoutMarks(inWords(post));
+export const plainText = (post) => withoutMarks(inWords(masked(post)));
 
 /**
  * Returns the beginning of a post on one line, without formatting marks.

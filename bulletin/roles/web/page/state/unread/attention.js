@@ -3,6 +3,10 @@
 
 const FOR_USER = 1;
 const NOTIFIES = 2;
+const FROM_BLOCKED = 4;
+
+/** @param {{attention?: number}} event */
+export const isFromBlocked = ({ attention = 0 }) => Boolean(attention & FROM_BLOCKED);
 
 /** @param {{attention?: number}} event The result is undefined if the server didn't say. */
 export const isForUser = ({ attention }) =>

@@ -165,7 +165,7 @@ export class Unread {
   #isOwn = (post) => (post.src ?? post.user) === this.store.user;
 
   /**
-   * Counts somebody else's post, and returns false if it is read, deleted or imported.
+   * Counts somebody else's post, and returns false if it is read, deleted, imported or blocked.
    * @param {Post} post
    * @param {boolean} [isMention] If unknown, the post stays what it was.
    */
@@ -179,7 +179,8 @@ export class Unread {
     const [oldest] = this.#liveRoots.keys();
     if (this.#liveRoots.size > LIVE_ROOTS_MAX) this.#liveRoots.delete(oldest);
     this.#remove(name, seq, seq);
-    if (post.deleted || post.imported || this.#isCovered(name, seq, root)) return false;
+    if (post.deleted || post.imported || this.store.isBlocked(post)) return false;
+    if (this.#isCovered(name, seq, root)) return false;
     if (isMention ?? wasMention) unread.mentions.set(seq, root);
     else unread.others = withNumber(unread.others, seq);
     this.#prune(name);
@@ -363,9 +364,8 @@ export class Unread {
   #isCounted(name) {
     const { channels, archived } = this.store;
     const channel = name.slice(1);
-    return (
-      name[0] === '@' || (channels.has(channel) && !archived.has(channel) && !this.store.isMuted(channel))
-    );
+    const isActive = name[0] === '@' || (channels.has(channel) && !archived.has(channel));
+    return isActive && !this.store.isMuted(channel);
   }
 
   /** @type {(name: string) => UnreadPosts['mentions']} */

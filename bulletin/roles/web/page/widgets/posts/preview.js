@@ -6,6 +6,7 @@ import { wanted } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { path } from '../../model/files.js';
+import { isFolded, masked } from '../../model/folding.js';
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
@@ -50,6 +51,7 @@ export function thumbnail(file, me) {
 export function preview(post, { me, open, place, terms = [], href }) {
   /** @param {string} text */
   const marked = (text) => highlighted(text, terms).map((piece) => (piece.hit ? element('mark', {}, piece.text) : piece.text));
+  post = masked(post);
   const author = post.src ?? post.user;
   const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\n\s*/g, '\n').trim(), terms), LENGTH);
   const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(readable(file.nome)))));
@@ -74,4 +76,4 @@ export function preview(post, { me, open, place, terms = [], href }) {
  * @param {Post} post
  * @param {unknown[]} more
  */
-export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, displayName(post.src ?? post.user), ...more]);
+export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, isFolded(post), displayName(post.src ?? post.user), ...more]);

@@ -1,0 +1,39 @@
+// @ts-check
+// The entry points of blocking and quiet hours. Their dialogs load on demand.
+
+import { element } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { foldWhere } from '../../model/folding.js';
+import { orOfferReload } from '../../widgets/lazy.js';
+import { addToMenu } from '../../widgets/menu.js';
+
+/** @typedef {import('../../state/store.js').Store} Store */
+
+const label = sentenceTable(
+  { quiet: 'Quiet hours', blocked: 'Blocked people', options: 'Mute or block…' },
+  { quiet: 'Horário de sossego', blocked: 'Pessoas bloqueadas', options: 'Silenciar ou bloquear…' },
+);
+
+/**
+ * @param {'openQuietHours' | 'openBlockList' | 'openPersonOptions'} name
+ * @param {Store} board
+ */
+export async function withDialogs(name, board, user = '') {
+  (await orOfferReload(import('./dialogs.js')))?.[name](board, user);
+}
+
+/** @type {(key: 'quiet' | 'blocked' | 'options', onclick: () => unknown) => HTMLElement} */
+const entry = (key, onclick) =>
+  element('button', { type: 'button', className: 'plain', id: `open-${key}`, onclick }, label(key));
+
+/** @type {(board: Store, user: string) => HTMLElement[]} */
+export const personOptionsButtons = (board, user) =>
+  user === board.user ? [] : [entry('options', () => withDialogs('openPersonOptions', board, user))];
+
+/** @param {Store} board */
+export function offerPrivacy(board) {
+  foldWhere(board.isBlocked);
+  addToMenu('notifications',
+    entry('quiet', () => withDialogs('openQuietHours', board)),
+    entry('blocked', () => withDialogs('openBlockList', board)));
+}

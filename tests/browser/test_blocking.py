@@ -1,0 +1,48 @@
+"""Blocks a person, mutes a conversation and sets quiet hours in a browser."""
+
+from tests.browser.base import BrowserCase
+
+
+class BlockingTests(BrowserCase):
+    def test_block_mute_and_quiet_hours(self):
+        write = self.page.write
+        logins = {
+            user: {"user": user, "token": write("login", user=user, password="segredos")["token"]}
+            for user in ("ana", "bia")
+        }
+        write("channel", channel="geral")
+        write("publish", channel="geral", message="ofensa", **logins["bia"])
+        write("publish", channel="geral", message="pare", reply=1, **logins["ana"])
+        write("message", dst="ana", message="ofensa", **logins["bia"])
+        ana = self.person("ana")
+        ana.log_in_with_password("segredos", "/#geral")
+        ana.wait_for_posts(["ofensa", "pare"])
+
+        def click(*selectors):
+            for selector in selectors:
+                ana.find(selector).click()
+
+        close = "#privacy-settings header button"
+        click('.who[data-user="bia"]', "#open-options", "#toggle-block")
+        ana.find(".folded-post")
+        self.check_screen(ana, "block")
+        click(close)
+        self.assertNotIn("ofensa", ana.page_text())
+        click(".folded-post button")
+        write("publish", channel="geral", message="outra", **logins["bia"])
+        ana.find(".folded-post")
+        ana.set_viewport(390, 760)
+        self.check_screen(ana, "folded")
+        ana.set_viewport(1200, 760)
+        click("#me", "#open-blocked", "#unblock-0", close)
+        ana.wait_for_posts(["ofensa", "pare", "outra"])
+
+        click('#people a[href*="bia"]', '#level-open[data-level="tudo"]', "#toggle-mute", close)
+        ana.find('#level-open[data-level="nada"]')
+        click("#me", "#open-quiet", "#quiet-save")
+        ana.find("#quiet-off")
+        click("#toggle-pause")
+        ana.set_viewport(390, 760)
+        self.check_screen(ana, "quiet-hours")
+        settings = write("settings", **logins["ana"])["settings"]
+        self.assertEqual((settings["sossego"][:11], settings["em_sossego"]), ("22:00-07:00", True))
