@@ -1,0 +1,158 @@
+"""A term on phones: a teacher who is no administrator runs three classes as spaces."""
+
+import tempfile
+from pathlib import Path
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+from tests.browser.driver import WebRole
+from tests.browser.test_running_a_class import StartedBoard, fill, wait_for_text
+
+PASSWORD = "chalk and talk"
+PHONE = (375, 667)
+TEXTS = "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)"
+
+
+def wait_for_texts(person, selector, texts):
+    person.wait_until(lambda: person.run(TEXTS, selector) == texts, f"{texts} in {selector}")
+
+
+def click(person, *selectors):
+    for selector in selectors:
+        person.find(selector).click()
+
+
+def log_in(person):
+    fill(person, "#login-name", person.name)
+    fill(person, "#login-password", PASSWORD, Keys.ENTER)
+
+
+class TermTests(BrowserCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
+        self.addCleanup(folder.cleanup)
+        self.page = StartedBoard(Path(folder.name))
+        self.addCleanup(self.page.stop)
+        self.teacher = self.person("marta", size=PHONE)
+        self.pupil = self.person("bia", size=PHONE, language="en")
+        self.tokens, self.links = {}, {}
+        key = self.page.setup_link().partition("=")[2]
+        self.register("root", "setup", key=key, board_name="Escola", policy="contas", channel="geral")
+        self.register("marta")
+        self.write("root", "set", setting="politica", value="convite")
+        self.write("root", "set", setting="convida", which="marta", value=True)
+
+    def register(self, user, operation="login", **fields):
+        reply = WebRole.write(self.page, operation, user=user, password=PASSWORD, **fields)
+        self.tokens[user] = reply["token"]
+
+    def write(self, user, operation, **fields):
+        return WebRole.write(self.page, operation, user=user, token=self.tokens[user], **fields)
+
+    def open_space(self, space):
+        click(self.teacher, "#menu", f".space[data-key='{space}'] > button")
+
+    def close_space(self):
+        click(self.teacher, "#space > header button")
+        self.teacher.press(Keys.ESCAPE)  # closes the drawer below it
+
+    def test_classes_are_created_joined_changed_and_archived(self):
+        self.create_classes()
+        self.join_by_link()
+        self.move_channel_in()
+        self.find_private_message()
+        self.change_class()
+        self.end_term()
+        for person in (self.teacher, self.pupil):
+            self.assertEqual([error for error in person.console_errors() if "Error" in error], [])
+
+    def create_classes(self):
+        teacher = self.teacher
+        teacher.open()
+        log_in(teacher)
+        for space in ("7A", "7B", "7C"):
+            click(teacher, "#menu", "#new-space")
+            fill(teacher, "#space-name", space)
+            if space == "7A":
+                self.check_screen(teacher, "space-new")
+            teacher.confirm()
+            click(teacher, "#create-invitation")
+            self.links[space] = teacher.find(".share input").get_property("value")
+            self.close_space()
+        wait_for_texts(teacher, "#spaces li bdi", ["Avisos", "Dúvidas", "Conversa"] * 3)
+
+    def join_by_link(self):
+        pupil = self.pupil
+        for user in ("zeca", "Álvaro"):
+            self.register(user, invite=self.links["7A"].partition("=")[2])
+        self.write("marta", "publish", channel="7A", message="A prova é sexta. Perguntem em #dúvidas")
+        pupil.driver.get(self.links["7A"])
+        wait_for_text(pupil, "#login-form", "7A")
+        log_in(pupil)
+        pupil.find(".post .channel")
+        self.check_screen(pupil, "space-joined")
+        click(pupil, ".post .channel")
+        wait_for_texts(pupil, "#title, #space-open", ["#Dúvidas", "7A"])
+
+    def move_channel_in(self):
+        teacher = self.teacher
+        self.write("marta", "channel", channel="lab", private=True, threads=True)
+        self.write("marta", "set", channel="lab", setting="papel", which="root", value="membro")
+        click(teacher, "#menu", "#channels a:has([data-kind='threads private'])", "#settings-open")
+        click(teacher, "#settings-move", "#move-space [value='7A']")
+        wait_for_text(teacher, "#move-gain", "bia")
+        wait_for_text(teacher, "#move-lose", "root")
+        self.check_screen(teacher, "space-move")
+        teacher.confirm()
+        wait_for_texts(self.pupil, "#spaces li bdi", ["Avisos", "Dúvidas", "lab", "Conversa"])
+        click(teacher, "#settings > header button")
+
+    def find_private_message(self):
+        teacher = self.teacher
+        self.write("zeca", "message", to="marta", message="Posso entregar amanhã?")
+        click(teacher, "#menu:has(#elsewhere:not([hidden]))")
+        self.assertEqual(len(teacher.find_all("#side [data-key^='#']")), 11)
+        row, lists = teacher.find("#side [data-key='@zeca']").rect, teacher.find("#lists").rect
+        self.assertTrue(0 <= row["y"] - lists["y"] <= lists["height"] - row["height"], (row, lists))
+        click(teacher, ".space[data-key='7B'] .fold")
+        wait_for_texts(teacher, ".space[data-key='7B'] li", [])
+        self.check_screen(teacher, "space-sidebar")
+        teacher.press(Keys.ESCAPE)
+
+    def change_class(self):
+        teacher, pupil = self.teacher, self.pupil
+        self.open_space("7A")
+        wait_for_texts(teacher, "#space-members .rows bdi", ["Álvaro", "bia", "marta", "zeca"])
+        self.check_screen(teacher, "space-members")
+        fill(teacher, "#space-members > input", "BI")
+        wait_for_texts(teacher, "#space-members .rows bdi", ["bia"])
+        click(teacher, "#space-members .rows .icon", "#replace-link")
+        teacher.confirm()
+        replacement = teacher.find(".share input").get_property("value")
+        self.check_screen(teacher, "space-link")
+        wait_for_texts(pupil, "#spaces li", [])
+
+        pupil.driver.get(self.links["7A"])
+        click(pupil, "#dead-link button")
+        pupil.driver.get(replacement)
+        click(pupil, "#join button", "#not-joined button")
+        pupil.driver.get(self.links["7B"])
+        click(pupil, "#join button")
+        wait_for_texts(pupil, "#space-open, #spaces h2 bdi", ["7B", "7B"])
+
+    def end_term(self):
+        teacher, pupil = self.teacher, self.pupil
+        self.write("marta", "publish", channel="7B", message="Boas férias")
+        self.close_space()
+        self.open_space("7B")
+        click(teacher, "#tab-settings", "#archive-space")
+        teacher.confirm()
+        wait_for_texts(teacher, "#side .space h2 bdi", ["7A", "7C"])
+        self.check_screen(teacher, "space-archived")
+        pupil.find("#conversation.archived")
+        click(pupil, "#search-open")
+        fill(pupil, "#search-text", "ferias", Keys.ENTER)
+        wait_for_text(pupil, "#found", "#Avisos · 7B")
+        click(teacher, "#archive-space")
+        wait_for_texts(pupil, "#spaces li bdi", ["Avisos", "Dúvidas", "Conversa"])

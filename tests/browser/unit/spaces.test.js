@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { load, newStorage, newStore } from './page.js';
+
+const { Store, groupChannels, linkChannels, notificationTitle } = await load(
+  'state/store', 'features/sidebar/channel-groups', 'model/formatting/channel-links', 'model/names/push-title',
+);
+
+const describe = (store, channel, settings) => store.apply({ event: 'channel', channel, settings });
+
+function addSpace(store, espaco, more = {}) {
+  const shared = { privado: true, espaco, ...more };
+  describe(store, `${espaco}-c`, { ...shared, titulo: 'Conversa' });
+  describe(store, `${espaco}-d`, { ...shared, titulo: 'Dúvidas', fios: true });
+  describe(store, espaco, { ...shared, titulo: 'Avisos', anuncios: true });
+}
+
+function school() {
+  const store = newStore(0);
+  addSpace(store, '7A');
+  addSpace(store, '7B', { titulo_espaco: 'Física' });
+  return store;
+}
+
+const linkIn = (store, here, text) => linkChannels({ text }, store.labels(here))[0].href;
+
+test('a title means the channel of the same space, even beside a public namesake', () => {
+  const store = school();
+  assert.equal(linkIn(store, '#geral', '#dúvidas'), undefined);
+  describe(store, 'faq', { titulo: 'dúvidas' });
+  for (const text of ['#dúvidas', '#Dúvidas?', '#DUVIDAS']) assert.equal(linkIn(store, '#7B-c', text), '#7B-d');
+  for (const here of ['#geral', '@7A']) assert.equal(linkIn(store, here, '#Dúvidas'), '#faq');
+});
+
+test('every label that the composer suggests links to its channel', () => {
+  const store = school();
+  addSpace(store, '7C', { titulo_espaco: 'x'.repeat(64) });
+  describe(store, 'faq', { titulo: 'dúvidas' });
+  for (const here of ['#geral', '#7A', '#7C-d', '@bia']) {
+    for (const channel of store.namedChannels()) {
+      assert.equal(linkIn(store, here, `#${store.label(channel, here)} ok`), `#${channel}`);
+    }
+  }
+});
+
+test('a channel is shown with its space, also offline, until it is moved out', () => {
+  const [store, offline] = [school(), new Store('ana', newStorage())];
+  offline.restore(structuredClone(store.snapshot([])));
+  describe(store, '7B-d', { privado: true, titulo: 'Dúvidas' });
+  assert.deepEqual([offline.shown('#7B-d'), store.shown('#7B-d')], ['#Dúvidas · Física', '#Dúvidas']);
+  const title = notificationTitle('bia', false, 'Dúvidas', 'Física');
+  assert.equal(title.replace(/[\u2068\u2069]/g, ''), 'bia · #Dúvidas · Física');
+});
+
+test('archived spaces and channels are set apart, and displace no active ones', () => {
+  const store = school();
+  for (const year of ['1', '2', '3']) addSpace(store, year, { arquivado: true });
+  describe(store, '7B-c', { privado: true, espaco: '7B', arquivado: true });
+  const { active, archived, left } = groupChannels(store, '', '#3-d', 2);
+  assert.deepEqual(active.spaces.map(({ channels }) => channels), [['7A', '7A-d', '7A-c'], ['7B', '7B-d']]);
+  assert.deepEqual([archived.spaces.map(({ key }) => key), archived.channels, left], [['1', '3'], ['7B-c'], 1]);
+});
+
+test('the filter takes words of the space and the channel in any order', () => {
+  const { active, count } = groupChannels(school(), 'fisica duv', undefined, 10);
+  assert.deepEqual([active.spaces, count], [[{ key: '7B', channels: ['7B-d'] }], 1]);
+});
