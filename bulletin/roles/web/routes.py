@@ -39,7 +39,7 @@ from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.page_builds import ReloadAdvice
 from bulletin.roles.web.people_list import PeopleList
 from bulletin.roles.web.push import handle_push
-from bulletin.roles.web.qr_codes import draw_qr_code
+from bulletin.roles.web.qr_codes import DrawingBudget, draw_qr_code
 from bulletin.roles.web.readers import Readers
 from bulletin.roles.web.sso import SingleSignOn
 from bulletin.roles.web.static_files import Page, without_version
@@ -135,7 +135,9 @@ class RootResource(Resource):
             "/api/health": Route(READ_METHODS, partial(serve_health, link), skip_origin_check=True),
             "/api/reload": Route(READ_METHODS, reload_advice.serve),
             "/api/openapi.json": Route(READ_METHODS, serve_openapi),
-            "/api/qr": Route(WRITE_METHODS, partial(draw_qr_code, link)),
+            "/api/qr": Route(
+                WRITE_METHODS, partial(draw_qr_code, link, DrawingBudget(lambda: now().monotonic))
+            ),
             "/api/push": Route(READ_METHODS + WRITE_METHODS, partial(handle_push, link)),
             "/api/sso_start": Route(WRITE_METHODS, sso.start),
             "/api/sso_exchange": Route(WRITE_METHODS, sso.exchange),

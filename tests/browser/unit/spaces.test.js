@@ -38,9 +38,8 @@ test('every label that the composer suggests links to its channel', () => {
   addSpace(store, '7C', { titulo_espaco: 'x'.repeat(64) });
   describe(store, 'faq', { titulo: 'dúvidas' });
   for (const here of ['#geral', '#7A', '#7C-d', '@bia']) {
-    for (const channel of store.namedChannels()) {
-      assert.equal(linkIn(store, here, `#${store.label(channel, here)} ok`), `#${channel}`);
-    }
+    const links = store.suggestedLabels('', here).map((label) => linkIn(store, here, `#${label} ok`));
+    assert.deepEqual(links, store.namedChannels().map((channel) => `#${channel}`));
   }
 });
 

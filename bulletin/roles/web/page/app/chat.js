@@ -34,7 +34,6 @@ import { ThreadPane } from '../features/threads/pane.js';
 import { say as sayOfThreads } from '../features/threads/sentences.js';
 import { splitMention, withoutMention } from '../model/formatting/mention.js';
 import { plainText } from '../model/formatting/plain.js';
-import { readable } from '../model/names/readable.js';
 import { isSamePost, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
@@ -121,7 +120,7 @@ export class Chat {
       members: () => Object.keys(this.topic.settings.papel ?? {}),
       recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
       mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
-      channels: (typed) => this.board.namedChannels().map((channel) => (channel === typed ? channel : readable(this.board.label(channel, this.conversation?.name)))),
+      channels: (typed) => this.board.suggestedLabels(typed, this.conversation?.name),
       chainRoot: () => this.conversation?.chain?.root,
       editLast: () => this.conversation && this.actions.editLast(this.conversation),
       typed: () => this.#previewMentions(),

@@ -376,7 +376,7 @@ export class Store {
    * @param {string} channel
    * @param {string} [here] The text's conversation.
    */
-  label(channel, here) {
+  #label(channel, here) {
     const [title, space] = [this.titles.get(channel) ?? channel, this.spaces.get(channel)];
     if (!space || space === this.spaceOf(here)) return title;
     const label = withSpace(title, this.spaceTitle(space));
@@ -389,9 +389,22 @@ export class Store {
     const siblings = all.filter((channel) => this.spaces.get(channel) === this.spaceOf(here));
     return channelLabels(
       all,
-      new Map(all.map((channel) => [channel, this.label(channel)])),
-      siblings.map((channel) => [this.label(channel, here), channel]),
+      new Map(all.map((channel) => [channel, this.#label(channel)])),
+      siblings.map((channel) => [this.#label(channel, here), channel]),
     );
+  }
+
+  /**
+   * Returns a label for each channel: its title, or its name if that was typed or the title means another.
+   * @param {string} typed
+   * @param {string} [here]
+   */
+  suggestedLabels(typed, here) {
+    const labels = this.labels(here);
+    return this.namedChannels().map((channel) => {
+      const label = readable(this.#label(channel, here));
+      return channel !== typed && labels.get(label) === channel ? label : readable(channel);
+    });
   }
 
   /** Whether nobody else has joined the board. */

@@ -46,7 +46,8 @@ export function invitations(dialog, scope = {}) {
   const create = element('button', { type: 'button', id: 'create-invitation' }, say('createInvitation'));
   /** @param {{id: string, url: string}} link */
   const share = async ({ id, url }) => {
-    box.replaceChildren(await shareBox(dialog, url, say('invitationLink'), say('invitationLinkHelp')));
+    const author = { user: dialog.user, ...scope };
+    box.replaceChildren(await shareBox(author, url, say('invitationLink'), say('invitationLinkHelp')));
     shownId = id;
     create.className = 'outlined';
     box.querySelector('button').focus();

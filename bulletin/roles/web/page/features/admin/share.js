@@ -1,10 +1,11 @@
 // @ts-check
 // Creates invitation, join and reset links, and shows a link with its QR code.
 
-import { random, write } from '../../api/ask.js';
+import { ignoreRefusal, insist, random, write } from '../../api/ask.js';
 import { copy, element } from '../../basics/dom.js';
 import { isLoopback, publicUrl } from '../../basics/page-url.js';
 import { say as sayCommon } from '../../basics/sentences.js';
+import { ignoreFailure } from '../../state/people-requests.js';
 import { say } from './sentences.js';
 
 const KEY_BYTES = 16;
@@ -37,13 +38,21 @@ function enlarge(image, label) {
 
 /**
  * Returns a box with a link, its QR code, and buttons to pass it on.
- * @param {{user: string}} author
+ * @param {{user: string, space?: string}} author
  * @param {string} url
  * @param {string} label
  * @param {string} help
  */
-export async function shareBox(author, url, label, help) {
-  const { image } = await write('qr', { user: author.user, text: url });
+export async function shareBox({ user, space }, url, label, help) {
+  const code = element('button', { type: 'button', className: 'plain qr', hidden: true }, say('enlarge'));
+  const draw = async () => {
+    const { image } = await write('qr', { user, space, text: url });
+    code.prepend(element('img', { src: image, alt: say('qrCode') }));
+    Object.assign(code, { hidden: false, onclick: () => enlarge(image, label) });
+  };
+  await draw().catch(ignoreFailure);
+  // The link can't be shown again, so it doesn't wait for a busy server's code.
+  if (code.hidden) setTimeout(() => insist(draw, () => code.isConnected).catch(ignoreRefusal));
   const field = element('input', { readOnly: true, value: url, onfocus: () => field.select() });
   const copyButton = element('button', { type: 'button', 'aria-live': 'polite' }, say('copyLink'));
   copyButton.onclick = () => {
@@ -59,5 +68,5 @@ export async function shareBox(author, url, label, help) {
       element('p', { className: 'muted' }, help),
       element('p', { className: 'caution', hidden: !isLoopback(url) }, say('onlyThisMachine'), ' ', element('code', {}, 'bulletin start --open')),
       element('div', { className: 'controls' }, copyButton, element('button', { type: 'button', className: 'outlined', hidden: !navigator.share, onclick: share }, say('share')))),
-    element('button', { type: 'button', className: 'plain qr', onclick: () => enlarge(image, label) }, element('img', { src: image, alt: say('qrCode') }), say('enlarge')));
+    code);
 }
