@@ -29,6 +29,7 @@ RANKS_NEEDED: Final = {
     "privado": OWNER,
     "guardar_posts": OWNER,
     "titulo": OWNER,
+    "espaco": OWNER,
     "arquivado": OWNER,
     "removido": OWNER,
     "anuncios": OWNER,
@@ -84,10 +85,22 @@ class Accounts:
 
     def get(self, setting: str, subject: str = "", which: str = "") -> Any:
         """Return the value stored under ``(setting, subject, which)``, or None if it is not set."""
-        return self.values.get((setting, subject, which))
+        inherited = self.values.get((setting, self._source(setting, subject), which))
+        return inherited or self.values.get((setting, subject, which))
+
+    def _source(self, setting: str, subject: str) -> str:
+        """Return the space from which a channel inherits a setting, or else the subject itself."""
+        is_shared = setting in ("papel", "silenciado", "arquivado")
+        return self.values.get(("espaco", subject, ""), subject) if is_shared else subject
+
+    def space_of_link(self, id_: str) -> str:
+        """Return the space that a valid join link joins, or an empty string."""
+        spaces = (key[1] for key in self.values if key[::2] == ("link_espaco", id_))
+        return next((space for space in spaces if not self.get("arquivado", space)), "")
 
     def of(self, setting: str, subject: str = "") -> dict[str, Any]:
         """Return ``{which: value}`` for all values stored under a key ``(setting, subject, which)``."""
+        subject = self._source(setting, subject)
         return {key[2]: value for key, value in self.values.items() if key[:2] == (setting, subject)}
 
     @property
@@ -157,6 +170,8 @@ class Accounts:
             CommandKind.CANCEL_UPLOAD,
             CommandKind.WEBHOOK,
             CommandKind.LINK,
+            CommandKind.JOIN_LINK,
+            CommandKind.JOIN_SPACE,
             CommandKind.DELETE_RECENT,
         ):
             return None
@@ -294,7 +309,7 @@ class Accounts:
             owner = self.display_name_owner(change.value) if isinstance(change.value, str) else None
             return None if owner in (None, user) else Code.NAME_IN_USE
         if change.value:
-            if change.setting in ("administrador", "papel") and self.get("banido", "", user):
+            if change.setting in ("administrador", "papel", "convida") and self.get("banido", "", user):
                 return Code.USER_REMOVED
             demotes = change.setting == "banido"
         else:
@@ -368,7 +383,15 @@ class Accounts:
         rank = self._rank(requester, channel)
         if change.setting == "silenciado" and rank == MODERATOR:
             return self._rank(Requester(change.which, AuthMethod.TOKEN), channel) < OWNER
-        return rank >= RANKS_NEEDED[change.setting] or (leaves and requester.is_authenticated)
+        if change.setting == "papel":
+            return self.can_assign(requester, change) or (leaves and requester.is_authenticated)
+        return rank >= RANKS_NEEDED[change.setting]
+
+    def can_assign(self, requester: Requester, change: SettingChange) -> bool:
+        """Return whether the requester's rank allows a role change."""
+        roles = {change.value, self.get("papel", change.subject, change.which)}
+        only_enrols = self.get("espaco", change.subject) and roles <= {None, "membro"}
+        return self._rank(requester, change.subject) >= (MODERATOR if only_enrols else OWNER)
 
     def can_read_channel(self, reader: str, channel: str) -> bool:
         """Return whether a user may read a channel. ``reader`` is empty for an unauthenticated request."""
@@ -411,10 +434,22 @@ class Accounts:
             return Code.NOT_AUTHORIZED
         if link is not None:
             link.used_by = new_token.request
+        elif verifier is None and (space := self.space_of_link(new_token.invite)):
+            creator = self.get("link_espaco", space, new_token.invite)
+            may_invite = creator in self.administrators or self.get("convida", creator)
+            if self.get("barrado", space, user) or (self.get("politica") == "convite" and not may_invite):
+                return Code.WRONG_INVITE
+            self.values["papel", space, user] = "membro"
         elif verifier is None and not self._is_invited(new_token.invite, time):
             return Code.WRONG_INVITE
         self._add_token(user, new_token, time)
         return None
+
+    def may_claim_name(self, user: str, invite: str) -> bool:
+        """Return whether a login with this invitation may give an existing user their first password."""
+        creator = self.get("link_espaco", self.space_of_link(invite), invite)
+        is_restricted = self.get("politica") == "convite" and creator not in (None, *self.administrators)
+        return not is_restricted or bool(self.get("senha", user))
 
     def _is_invited(self, invite: str, time: float) -> bool:
         link = self.links.find(invite, time)
@@ -464,7 +499,7 @@ class Accounts:
         """Drop a user's roles and links, and the named settings of their own."""
         self.links.drop_of(user)
         for setting, subject, which in list(self.values):
-            if (setting in own_settings and subject == user) or (
+            if (setting in (*own_settings, "convida") and subject == user) or (
                 setting in ("papel", "administrador") and which == user
             ):
                 del self.values[setting, subject, which]

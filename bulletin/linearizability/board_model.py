@@ -7,6 +7,7 @@ more than :data:`~bulletin.core.limits.DEDUP_WINDOW_OPERATIONS` operations.
 import math
 from base64 import b64decode
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Any, Final
 
 import attrs
@@ -53,6 +54,7 @@ from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Reque
 from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.linearizability.request_content import content_of_command
 from bulletin.linearizability.retry_model import RetryModel, findings_of
+from bulletin.linearizability.space_model import Spaces
 from bulletin.linearizability.thread_model import Threads
 
 
@@ -65,7 +67,7 @@ class WriteOutcome:
     :param seq: the sequence number of a new or changed post, the piece count of a file, the number of deleted posts, or 0.
     :param clock: the board's logical clock after the write, or 0 for a refusal that is not remembered.
     :param secret: for an edit or deletion, the hash of the post's secret, or empty.
-    :param channel: the group conversation that was opened, or empty.
+    :param channel: the group conversation, space or space's channel that the reply names, or empty.
     """
 
     refused: Code | None = None
@@ -203,6 +205,11 @@ class BoardModel:
             CommandKind.WEBHOOK: self._webhook,
             CommandKind.LINK: self._link,
             CommandKind.PIN: self._pin,
+            CommandKind.CREATE_SPACE: self._change_space,
+            CommandKind.ADD_SPACE_CHANNEL: self._change_space,
+            CommandKind.SET_ROLES: self._change_space,
+            CommandKind.JOIN_LINK: self._change_space,
+            CommandKind.JOIN_SPACE: self._change_space,
             CommandKind.FOLLOW: self._follow,
             CommandKind.RESOLVE: self._resolve,
             CommandKind.MARK_THREAD: self._mark_thread,
@@ -278,6 +285,8 @@ class BoardModel:
         if setup:
             is_taken = setup[2] == user or accounts.get("grupo", setup[2])
             refused = Code.NAME_IN_USE if is_taken else self._name_refusal(setup[2], StreamKind.CHANNEL)
+        if user in self.users and not accounts.may_claim_name(user, login.invite):
+            refused = Code.NAME_IN_USE
         refused = refused or accounts.apply_login(user, login, command.time)
         if refused is not None:
             return WriteOutcome(refused)
@@ -294,6 +303,22 @@ class BoardModel:
                 ("papel", channel, user): "dono",
             }
         return WriteOutcome(existing=existing)
+
+    @property
+    def _spaces(self) -> Spaces:
+        register = partial(self._register, kind=StreamKind.CHANNEL)
+        return Spaces(
+            self.accounts, self.users, self._is_free, self._has_room, self._is_title_taken, register
+        )
+
+    def _is_free(self, name: str) -> bool:
+        return not (self._kind_of(name) or self._has_title(name, besides=name))
+
+    def _change_space(self, requester: Requester, command: Command) -> WriteOutcome:
+        result = self._spaces.apply(requester, command)
+        if isinstance(result, Code):
+            return WriteOutcome(result)
+        return WriteOutcome(existing=result.existing, seq=result.changed, channel=result.channel)
 
     def _link(self, requester: Requester, command: Command) -> WriteOutcome:
         return WriteOutcome(self.accounts.change_link(requester, command, self.users))
@@ -388,11 +413,11 @@ class BoardModel:
     def _is_orphaned(self, name: str) -> bool:
         return bool(self.accounts.get("banido", "", self.accounts.get("criador_grupo", name) or ""))
 
-    def _is_at_channel_limit(self) -> bool:
+    def _has_room(self, channels: int) -> bool:
         get = self.accounts.get
         existing = filter(self._kind_of, self.channels)
         active = sum(not (get("grupo", name) or get("arquivado", name)) for name in existing)
-        return active >= (get("limite_canais", "") or self.channels_max)
+        return active + channels <= (get("limite_canais", "") or self.channels_max)
 
     def _groups(self) -> list[str]:
         return [name for name in self.channels if self.accounts.get("grupo", name) and self._kind_of(name)]
@@ -566,9 +591,7 @@ class BoardModel:
             return Code.NAME_IN_USE
         if kind is StreamKind.INBOX and self.accounts.display_name_owner(name):
             return Code.NAME_IN_USE
-        is_full = (
-            len(self.users) >= self.users_max if kind is StreamKind.INBOX else self._is_at_channel_limit()
-        )
+        is_full = len(self.users) >= self.users_max if kind is StreamKind.INBOX else not self._has_room(1)
         return Code.FULL if is_full else None
 
     def _register(self, name: str, kind: StreamKind) -> bool:
@@ -639,7 +662,7 @@ class BoardModel:
         limits = [self.accounts.get(limit, change.subject) for limit in ("guardar_dias", "guardar_posts")]
         if change.limits not in (None, limits):
             return WriteOutcome()
-        self.accounts.set(change, command.time)
+        self._spaces.set(requester, change, command.time)
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)
         elif change.setting == "removido" and change.value:
@@ -661,7 +684,7 @@ class BoardModel:
 
     def _setting_access_refusal(self, requester: Requester, change: SettingChange) -> Code | None:
         """Return the error code for a setting whose subject is missing, or that the requester may not change."""
-        of_user = change.setting in (*OWN_SETTINGS, "senha")
+        of_user = change.setting in (*OWN_SETTINGS, "senha", "convida")
         if change.subject and not of_user and self._kind_of(change.subject) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
         referenced = (
@@ -697,6 +720,7 @@ class BoardModel:
         return (
             refused
             or self.accounts.mute_refusal(requester, change, command.time)
+            or self._spaces.setting_refusal(requester, change, command.time)
             or self.accounts.setting_block_refusal(requester, change)
             or self.accounts.person_refusal(requester, change, command.time)
             or self._value_refusal(change)
@@ -707,18 +731,30 @@ class BoardModel:
         if change.setting == "apagado_ate":
             last = len(self._posts[change.subject])
             return None if self._removed_through(change.subject) < value <= last else Code.NO_SUCH_POST
-        if change.setting == "titulo" and value != change.subject:
-            return (
-                Code.NAME_IN_USE if value in self._kinds or self._has_title(value, change.subject) else None
-            )
+        if change.setting == "titulo" and value:
+            space = self.accounts.get("espaco", change.subject)
+            is_taken = partial(self._spaces.has_title, space) if space else self._is_title_taken
+            return Code.NAME_IN_USE if is_taken(value, change.subject) else None
         if change.setting == "arquivado" and not value and self.accounts.get("arquivado", change.subject):
-            return Code.FULL if self._is_at_channel_limit() else None
-        right = change.value and change.setting in ("administrador", "papel")
-        return Code.NO_PASSWORD if right and not self.accounts.get("senha", change.which) else None
+            others = self._spaces.channels_in(change.subject)
+            inheriting = sum(("arquivado", name, "") not in self.accounts.values for name in others)
+            return None if self._has_room(1 + inheriting) else Code.FULL
+        right = change.value and change.setting in ("administrador", "papel", "convida")
+        return (
+            Code.NO_PASSWORD
+            if right and not self.accounts.get("senha", change.which or change.subject)
+            else None
+        )
+
+    def _is_title_taken(self, title: str, channel: str) -> bool:
+        return title != channel and (title in self._kinds or self._has_title(title, channel))
 
     def _has_title(self, title: str | None, besides: str) -> bool:
-        """Return whether any channel other than ``besides`` has this title."""
-        titles = (self.accounts.get("titulo", channel) for channel in self.channels if channel != besides)
+        """Return whether any channel outside the spaces, other than ``besides``, has this title."""
+        get = self.accounts.get
+        titles = (
+            get("titulo", name) for name in self.channels if name != besides and not get("espaco", name)
+        )
         return title is not None and title in titles
 
     def _removed_through(self, stream: str) -> int:
@@ -797,8 +833,10 @@ class BoardModel:
         match query, result:
             case ListUsers(_, after), UserNames(names, more):
                 return self._compare_listing(self.users, StreamKind.INBOX, after, names, more=more)
-            case ListChannels(_, after), ChannelNames(names, more, _, titles, archived):
-                if not all(self.accounts.can_read_channel(reader, name) for name in (*titles, *archived)):
+            case ListChannels(_, after), ChannelNames(names, more, _, titles, archived, spaces):
+                if not all(
+                    self.accounts.can_read_channel(reader, name) for name in (*titles, *archived, *spaces)
+                ):
                     return "the reply reveals the title or state of a channel that the reader may not read"
                 return self._compare_listing(
                     self._channels_of(reader), StreamKind.CHANNEL, after, names, more=more
@@ -915,6 +953,8 @@ class BoardModel:
                 "topico": get("topico", channel) or "",
                 "privado": get("privado", channel) is True,
                 "papel": of("papel", channel),
+                "espaco": get("espaco", channel) or "",
+                "arquivado": get("arquivado", channel) is True,
                 "silenciado": of("silenciado", channel),
                 **{
                     kind: get(kind, channel) is True for kind in ("anuncios", "fios", "mencao_todos", "grupo")

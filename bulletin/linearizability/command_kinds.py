@@ -24,3 +24,8 @@ class CommandKind(IntEnum):
     VOTE = 19
     OPEN_GROUP = 20
     DELETE_RECENT = 21
+    CREATE_SPACE = 27
+    ADD_SPACE_CHANNEL = 28
+    SET_ROLES = 29
+    JOIN_LINK = 30
+    JOIN_SPACE = 31

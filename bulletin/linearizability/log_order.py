@@ -33,6 +33,7 @@ from bulletin.core.wire.replies import (
     WebhookCreated,
 )
 from bulletin.core.wire.requests import EditPost, History, PasswordLogin, React
+from bulletin.core.wire.space_replies import RolesChanged, SpaceChannelAdded, SpaceEntered
 from bulletin.core.wire.thread_requests import FollowThread, ResolveThread
 from bulletin.linearizability import anomaly
 from bulletin.linearizability.account_model import auth_method_of
@@ -140,7 +141,7 @@ def check_log_order(
         while at < len(reads_left) and reads_left[at].position < position:
             replay.check_read(reads_left[at])
             at += 1
-        replay.apply(position, _with_text(command, writes))
+        replay.apply(position, with_text(command, writes))
     for read_call in reads_left[at:]:
         replay.check_read(read_call)
     for write in writes:
@@ -148,7 +149,7 @@ def check_log_order(
     return worst_first(replay.finish())
 
 
-def _with_text(command: Command, writes: Sequence[WriteCall]) -> Command:
+def with_text(command: Command, writes: Sequence[WriteCall]) -> Command:
     """Restore the text that a server has left out of a command, because it expected a refusal or a retry."""
     if not (content := findings_of(command).content):
         return command
@@ -390,6 +391,11 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
                 else PostsDeleted(outcome.seq, outcome.existing)
             )
             return None if answer == reply else f"got {answer}, expected {reply}"
+        case SpaceEntered() | SpaceChannelAdded() | RolesChanged():
+            # A space's channels are read when the reply is built, so a retry may get others.
+            entered = SpaceEntered(outcome.channel, getattr(answer, "channels", ()), outcome.existing)
+            is_right = answer in (entered, SpaceChannelAdded(outcome.channel), RolesChanged(outcome.seq))
+            return None if is_right else f"got {answer}, expected {outcome}"
         case Noted() | WebhookCreated() | LinkCreated() if not outcome.seq:
             return None
         case Posted(reply_id, seq, receipt) if outcome.seq:

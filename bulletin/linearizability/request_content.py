@@ -7,9 +7,11 @@ from bulletin.core.board.content.attachments import blob_hash, references_to, sp
 from bulletin.core.board.handlers.accounts import ChannelKind, LinkChange
 from bulletin.core.board.handlers.bulk_deletion import RecentPosts
 from bulletin.core.board.handlers.group_conversations import GroupMembers
+from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
 from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
 from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.handlers.webhooks import WebhookChange
@@ -20,6 +22,7 @@ from bulletin.core.wire.people_requests import CreateLink, DeleteRecent, OpenGro
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import CreateChannel, EditPost, Login, Publish, React, Send
 from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
 from bulletin.core.wire.thread_requests import (
     FollowThread,
     MarkThread,
@@ -82,6 +85,16 @@ def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one ca
 
 def _content_of_setting_request(request: Write) -> RequestContent:
     match request:
+        case CreateLink(user, _, key, _, days, space, replaces) if space:
+            return (
+                CommandKind.JOIN_LINK,
+                user,
+                space,
+                "",
+                JoinLinkChange(token_id(key), days or 7, replaces).pack(),
+            )
+        case RevokeLink(user, link_id, space) if space:
+            return CommandKind.JOIN_LINK, user, space, "", JoinLinkChange(link_id).pack()
         case CreateLink(user, kind, key, which, days):
             link = LinkChange(token_id(key), kind.value, which, days or (7 if kind == "invite" else 1))
             return CommandKind.LINK, user, "", "", link.pack()
@@ -90,7 +103,7 @@ def _content_of_setting_request(request: Write) -> RequestContent:
         case PinPost(user, channel, seq, removes):
             return CommandKind.PIN, user, channel, "", Pin(seq, removes).pack()
         case SetSetting(user, what, channel, which, value, keeps_webhooks):
-            names_user = what in ("senha", "apelido")
+            names_user = what in ("senha", "apelido", "convida")
             subject = (which or user) if names_user else user if what in OWN_SETTINGS else channel
             return (
                 CommandKind.SET,
@@ -120,6 +133,25 @@ def _content_of_conversation_request(request: Write) -> RequestContent:
             return CommandKind.OPEN_GROUP, user, "", "", GroupMembers(sorted(set(members))).pack()
         case DeleteRecent(user, author):
             return CommandKind.DELETE_RECENT, user, "", "", RecentPosts(author).pack()
+    return _content_of_space_request(request)
+
+
+def _content_of_space_request(request: Write) -> RequestContent:
+    """Cover what the simulated clients send: ordinary members, and titles that are one lowercase word."""
+    match request:
+        case CreateSpace(user, space, channels, members=members):
+            names = [space, *(f"{space}-{each.title}" for each in channels[1:])]
+            listed = [(name, each.title, each.kind) for name, each in zip(names, channels, strict=True)]
+            new = NewSpace(listed, [(member, "membro") for member in members])
+            return CommandKind.CREATE_SPACE, user, space, "", new.pack()
+        case AddSpaceChannel(user, space, title, kind):
+            channel = NewSpaceChannel(f"{space}-{title}", title, kind)
+            return CommandKind.ADD_SPACE_CHANNEL, user, space, "", channel.pack()
+        case SetRoles(user, space, members=members, remove=removed):
+            roles = dict.fromkeys(removed) | dict.fromkeys(members, "membro")
+            return CommandKind.SET_ROLES, user, space, "", RosterChange(list(roles.items())).pack()
+        case JoinSpace(user, key):
+            return CommandKind.JOIN_SPACE, user, "", "", UsedLink(token_id(key)).pack()
     raise AssertionError(f"the model has no {type(request).__name__}")
 
 

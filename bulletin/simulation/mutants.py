@@ -17,7 +17,7 @@ import attrs
 from bulletin.core.board.access import permissions
 from bulletin.core.board.commands import AuthMethod, Command, Findings
 from bulletin.core.board.dedup import DedupWindow
-from bulletin.core.board.handlers import posts
+from bulletin.core.board.handlers import joining, posts
 from bulletin.core.board.model import Post
 from bulletin.core.board.retries import Retries
 from bulletin.core.board.settings import OWNER, VOTE
@@ -35,6 +35,7 @@ from bulletin.core.server.blobs import uploads
 from bulletin.core.server.blobs.collector import Collector
 from bulletin.core.server.blobs.local import LocalBlobs
 from bulletin.core.server.cluster.blob_census import Census
+from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.reading.reads import Reads
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.writing import post_inspection
@@ -408,6 +409,10 @@ def _collect_without_barrier(begin: Callable[..., None], collector: Collector, *
     collector._batch = attrs.evolve(collector._batch, barrier=0)
 
 
+def _broadcast_spaces(of_channel: Callable[..., Audience], listeners: Listeners, channel: str) -> Audience:
+    return None if listeners._settings.space_of(channel) else of_channel(listeners, channel)
+
+
 def _administer_groups(
     role_of: Callable[..., str | None], settings: SettingsStore, user: str, auth: AuthMethod, channel: str
 ) -> str | None:
@@ -481,6 +486,8 @@ BOARD_BUGS: Final = (
         "board",
     ),
     Bug("C4", "a changed vote is ignored", SettingsStore, "set", _keep_first_vote, "board"),
+    Bug("SP1", "a space's events reach everybody", Listeners, "of_channel", _broadcast_spaces, "board"),
+    Bug("SP2", "a removed member returns by link", joining, "check_admission", lambda *_: None, "board"),
     Bug("F1", "an upload is acknowledged with one copy", uploads, "is_quorum", lambda *_: True, "board"),
     Bug(
         "F2",

@@ -43,6 +43,9 @@ CONVERSATIONS_SHARE: Final = 0.5
 Only these have the malicious administrator, beside whom no other administrator is ever the last one.
 """
 
+SPACES_SHARE: Final = 0.6
+"""The fraction of the remaining runs that have a client which runs spaces."""
+
 REQUIRED_EVENTS: Final = (
     "calls",
     "attacks",
@@ -56,6 +59,7 @@ REQUIRED_EVENTS: Final = (
     "group_opened",
     "group_attacked",
     "voted",
+    "space_joined",
 )
 """Events that must occur in a campaign."""
 
@@ -74,6 +78,7 @@ class BoardOptions:
     :param round_trip: the round-trip time between two servers, in seconds.
     :param favours_files: see :data:`FILES_SHARE`.
     :param favours_conversations: see :data:`CONVERSATIONS_SHARE`.
+    :param has_spaces: see :data:`SPACES_SHARE`.
     :param skip: the sequence numbers of injections to leave out.
     """
 
@@ -88,6 +93,7 @@ class BoardOptions:
     round_trip: float = 0.0
     favours_files: bool = False
     favours_conversations: bool = False
+    has_spaces: bool = False
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -109,7 +115,8 @@ class BoardOptions:
         if rng.random() < SNAPSHOTS_SHARE:
             options = attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)
         has_conversations = not options.favours_files and rng.random() < CONVERSATIONS_SHARE
-        return attrs.evolve(options, favours_conversations=has_conversations)
+        has_spaces = not (options.favours_files or has_conversations) and rng.random() < SPACES_SHARE
+        return attrs.evolve(options, favours_conversations=has_conversations, has_spaces=has_spaces)
 
     def __str__(self) -> str:
         faults = " ".join(f"{kind}/{mean}s" for kind, mean in self.faults) or "none"

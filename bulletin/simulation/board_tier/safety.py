@@ -12,7 +12,7 @@ from bulletin.core.board.commands import IdScope, OperationId, decode
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Refusal
-from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
+from bulletin.core.log.interface import Entry, EntryKind, decode_batch, index_of, position_of
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.wire.channel_requests import CountUnread
 from bulletin.core.wire.feed import ListChanges
@@ -20,11 +20,13 @@ from bulletin.core.wire.operations import Query
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import Search
 from bulletin.core.wire.setting_requests import ShowSettings
-from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
+from bulletin.linearizability.board_model import BoardModel
+from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order, with_text
 from bulletin.simulation.board_tier.clients import Call
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.intruders import check_non_interference
 from bulletin.simulation.board_tier.roles import SimulatedServer
+from bulletin.simulation.board_tier.space_workload import check_no_post_leaked
 
 
 class BoardSafety:
@@ -33,12 +35,14 @@ class BoardSafety:
     def __init__(self, cluster: BoardCluster) -> None:
         self._cluster = cluster
         self._entries: dict[int, Entry] = {}
+        self._applied_at: dict[int, float] = {}
         self._digests: dict[int, bytes] = {}
         """The digest of the state machine after each log index."""
         self._delivered_ids: dict[tuple[Stream, int], str] = {}
 
     def check_applied(self, entry: Entry) -> None:
         known = self._entries.setdefault(entry.index, entry)
+        self._applied_at.setdefault(entry.index, self._cluster.time.now)
         same = (known.term, known.kind, known.body) == (entry.term, entry.kind, entry.body)
         assert same, f"S4: servers applied different entries at index {entry.index}"
 
@@ -87,9 +91,14 @@ class BoardSafety:
         for intruder in self._cluster.intruders:
             intruder.check_replays(log, document)
             intruder.check_groups_are_hidden()
+        writes = _merge_writes(self._cluster.calls)
+        if self._cluster.options.has_spaces:
+            timed = ((self._applied_at[index_of(at)], with_text(decode(each), writes)) for at, each in log)
+            model = BoardModel(document.users_max, document.channels_max)
+            check_no_post_leaked(model, timed, self._cluster.calls)
         anomalies = check_log_order(
             [(position, decode(command)) for position, command in log],
-            _merge_writes(self._cluster.calls),
+            writes,
             reads,
             users_max=document.users_max,
             channels_max=document.channels_max,
@@ -98,7 +107,7 @@ class BoardSafety:
 
 
 def _is_modelled(query: Query) -> bool:
-    """Return whether the model can check a reply. The others are checked only for what they reveal (S19)."""
+    """Return whether the model can check a reply. The others are checked only for what they reveal (S19, S20)."""
     match query:
         case ListChanges() | CountUnread() | Search(channel=None) | ShowSettings(audit_log=True):
             return False
