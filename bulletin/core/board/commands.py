@@ -39,6 +39,9 @@ def is_file_id(raw: object) -> bool:
     return type(raw) is str and _FILE_ID.fullmatch(raw) is not None
 
 
+_EMPTY_SECRET_HASH: Final = blake2b(digest_size=SECRET_HASH_BYTES)
+
+
 def secret_hash(secret: bytes) -> bytes:
     """Return a fast hash of a secret.
 
@@ -49,7 +52,9 @@ def secret_hash(secret: bytes) -> bytes:
 
 def token_id(token: str) -> str:
     """Return the id under which a token or a webhook key is stored: a one-way hash of it."""
-    return secret_hash(token.encode()).hex()
+    digest = _EMPTY_SECRET_HASH.copy()  # Faster than a new one, and a poll hashes each listener's token.
+    digest.update(token.encode())
+    return digest.hexdigest()
 
 
 def invite_hash(code: str | None) -> str:

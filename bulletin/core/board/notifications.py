@@ -1,6 +1,7 @@
 """Applies the rule of :mod:`bulletin.core.board.attention` to users' settings, and selects whom to push."""
 
 from collections.abc import Iterable, Set as AbstractSet
+from functools import cache
 
 from bulletin.core.board.access.blocking import blocked_authors, possible_blockers
 from bulletin.core.board.access.permissions import is_private, may_read
@@ -65,8 +66,9 @@ def quiet_users(settings: SettingsStore, among: AbstractSet[str], *times: float)
     """
     hours, pauses, first = settings.by_subject(QUIET_HOURS), settings.by_subject(PAUSE), int(min(times))
     quiet = {user for user in pauses.keys() & among if pauses[user][""] > first}
-    for minute in {int(time // 60) for time in times}:
-        quiet.update([user for user in hours.keys() & among if covers(hours[user][""], minute)])
+    minutes = {int(time // 60) for time in times}
+    is_covered = cache(lambda interval: any(covers(interval, minute) for minute in minutes))
+    quiet.update([user for user in hours.keys() & among if is_covered(hours[user][""])])
     return quiet
 
 
@@ -137,6 +139,8 @@ def singled_out(board: StateMachine, post: Post, replied_to: str, among: Abstrac
 
 def attention_of(board: StateMachine, user: str, post: Post, replied_to: str, now: float) -> int:
     """Return the attention flags of a post for a user who may read it."""
+    if user == post.user:
+        return 0  # The feed asks this for every post, so skip the lookups.
     level = notification_level(board, user, _conversation(post))
     key = post_key(post.stream, post.thread)
     follows_after = thread_value(board.settings, FOLLOWING, user, key) if post.thread else None

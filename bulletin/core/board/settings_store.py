@@ -416,9 +416,9 @@ class SettingsStore:
     def login_owner(self, token: str, time: float) -> str | None:
         """Like `token_owner`, but return None for a legacy webhook token too."""
         stored = self._tokens.get(token)
-        if stored is None or stored.expires_at <= time or stored.device == LEGACY_WEBHOOK_DEVICE:
+        if stored is None or stored.device == LEGACY_WEBHOOK_DEVICE:
             return None
-        return stored.user
+        return stored.user if self._capped(stored).expires_at > time else None
 
     def legacy_webhook_user(self, token: str) -> str | None:
         """Return the user whose login token an earlier version put into a webhook URL.

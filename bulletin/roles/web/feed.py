@@ -7,9 +7,9 @@ The more listeners there are, the further apart are the polls. Checking a token 
 to its stream.
 """
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable
-from functools import cache, partial
+from functools import cache, lru_cache, partial
 from operator import attrgetter
 from typing import Any, Final
 
@@ -65,6 +65,11 @@ class Subscription:
     cursor: str = ""
     written_at: float = float("-inf")
     present_until: float = float("-inf")
+
+
+@lru_cache(maxsize=64)
+def _event_head(since: str, cursor: str) -> bytes:
+    return f'event: changes\ndata: {{"since":"{since}","cursor":"{cursor}","events":['.encode()
 
 
 class ChangeFeed:
@@ -228,17 +233,22 @@ class ChangeFeed:
     def _deliver(self, changes: Changes, subscriptions: list[Subscription]) -> None:
         """Write to each stream once, with all of its events."""
         since, self._cursor, now = self._cursor, changes.cursor, self._seconds()
-        events: list[list[int]] = [[] for _ in changes.users]
+        # The numbers of the deliveries for everybody, and of each listener's further ones.
+        shared = tuple(number for number, delivery in enumerate(changes.deliveries) if delivery.to is None)
+        events: defaultdict[int, list[int]] = defaultdict(list)
         for number, delivery in enumerate(changes.deliveries):
-            for position in range(len(events)) if delivery.to is None else delivery.to:
+            for position in delivery.to or ():
                 events[position].append(number)
         encoded = [
             pack_json([event for event in delivery.events if event["event"] not in _NOT_FOR_PAGES])[1:-1]
             for delivery in changes.deliveries
         ]
         # Streams with the same events share one copy.
-        join = cache(lambda numbers: b",".join([encoded[number] for number in numbers if encoded[number]]))
-        for subscription, user, own in zip(subscriptions, changes.users, events, strict=False):
+        join = cache(
+            lambda own: b",".join([encoded[number] for number in sorted(shared + own) if encoded[number]])
+        )
+        for position, (subscription, user) in enumerate(zip(subscriptions, changes.users, strict=False)):
+            own = tuple(events[position]) if position in events else ()
             if subscription not in self._subscriptions:
                 continue
             consumer = subscription.consumer
@@ -250,15 +260,16 @@ class ChangeFeed:
             elif consumer is not None:
                 is_complete = changes.is_complete and subscription.cursor == since
                 subscription.cursor = self._cursor
-                batch = [event for number in own for event in changes.deliveries[number].events]
+                batch = [
+                    event for number in sorted(shared + own) for event in changes.deliveries[number].events
+                ]
                 consumer(batch if is_complete else None)
             elif not changes.is_complete:
                 self._send(subscription, changes.cursor, b"")  # the page sees the gap
-            elif (body := join(tuple(own))) or now - subscription.written_at >= CURSOR_SECONDS:
+            elif (body := join(own)) or now - subscription.written_at >= CURSOR_SECONDS:
                 self._send(subscription, subscription.cursor, body)
 
     def _send(self, subscription: Subscription, since: str, events: bytes) -> None:
         """Send all events of a page between the cursor ``since`` and the current one."""
         subscription.cursor, subscription.written_at = self._cursor, self._seconds()
-        head = f'event: changes\ndata: {{"since":"{since}","cursor":"{self._cursor}","events":['
-        subscription.stream.write(head.encode(), events, b"]}\n\n")
+        subscription.stream.write(_event_head(since, self._cursor), events, b"]}\n\n")

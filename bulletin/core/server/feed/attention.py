@@ -9,6 +9,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import cache
+from itertools import filterfalse
 from typing import Any, Final
 
 from bulletin.core.board.attention import ANYBODY, NOTIFIES, UNFOLLOWED, Viewer
@@ -115,9 +116,14 @@ def _cohorts(
     """
     starts = [seqs[0] - 1, *seqs]
     cohorts: defaultdict[tuple[str, int | None], list[str]] = defaultdict(list)
-    for user in levels | followers:
-        after = followers.get(user)
-        if after is not None and after != UNFOLLOWED:
-            after = starts[bisect_right(seqs, after)]
-        cohorts[levels.get(user, usual), after].append(user)
-    return {key: frozenset(users) for key, users in cohorts.items()}
+    by_start: defaultdict[int, list[str]] = defaultdict(list)
+    for user, after in followers.items():
+        by_start[after].append(user)
+    for after, users in by_start.items():
+        start = after if after == UNFOLLOWED else starts[bisect_right(seqs, after)]
+        cohorts[usual, start] += filterfalse(levels.__contains__, users)
+        for user in filter(levels.__contains__, users):
+            cohorts[levels[user], start].append(user)
+    for user in filterfalse(followers.__contains__, levels):
+        cohorts[levels[user], None].append(user)
+    return {key: frozenset(users) for key, users in cohorts.items() if users}

@@ -1,6 +1,7 @@
 """Decides which listeners of a ``changes`` request are admitted, and which of them may see something."""
 
 from collections.abc import Iterable, Sequence, Set as AbstractSet
+from itertools import chain
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
@@ -35,8 +36,7 @@ class Listeners:
     def _admit(self, credential: str, time: float) -> str | None:
         settings = self._settings
         if not credential.startswith(NAME_PREFIX):
-            token = token_id(credential)
-            return None if settings.legacy_webhook_user(token) else settings.token_owner(token, time)
+            return settings.login_owner(token_id(credential), time)
         name = credential.removeprefix(NAME_PREFIX)
         return None if is_read_restricted(settings, StreamKind.INBOX, name) else name
 
@@ -47,7 +47,7 @@ class Listeners:
         return user in self._positions
 
     def of_users(self, users: Iterable[str]) -> tuple[int, ...]:
-        return tuple(sorted({position for user in users for position in self._positions.get(user, ())}))
+        return tuple(sorted(chain.from_iterable(filter(None, map(self._positions.get, frozenset(users))))))
 
     def readers_of(self, channel: str) -> AbstractSet[str]:
         """Return the names of the listeners who may read a channel."""
