@@ -78,3 +78,5 @@ LEVEL: Final = Argument(N_("LEVEL"), "level", profile.LEVEL, optional=True)
 
 
 DISPLAY_NAME: Final = Argument(N_("NAME"), "words", optional=True, many=True)
+
+WHEN: Final = Argument(N_("WHEN"), "words", optional=True, many=True)

@@ -10,6 +10,7 @@ import attrs
 
 from bulletin import invocation
 from bulletin.cli import (
+    blocking,
     bots,
     channels,
     finding,
@@ -20,6 +21,7 @@ from bulletin.cli import (
     polls,
     posting,
     profile,
+    quiet,
     reading,
     threads,
     unread,
@@ -42,6 +44,7 @@ from bulletin.cli.arguments import (
     REPLY,
     SINCE,
     USER,
+    WHEN,
     limit_option,
 )
 from bulletin.cli.command_runner import CommandRunner
@@ -382,12 +385,38 @@ command(
         "Shows or sets your notification level for a channel, on all your devices. all: every post. mentions: "
         "mentions and replies to you. none: the channel is muted. The default is mentions, or all in an "
         "announcement channel and a group conversation. By default, the owners and moderators of a threaded "
-        "channel are also notified of new threads."
+        "channel are also notified of new threads. With @USER for CHANNEL, none mutes that private "
+        "conversation, and all unmutes it."
     ),
     CHANNEL,
     LEVEL,
     needs_user=True,
 )(profile.notify)
+
+command(
+    "block",
+    N_("block a person, or list those whom you have blocked"),
+    N_(
+        "A blocked person and their bots can't write to you privately or add you to a group. Their posts "
+        "don't notify you, except announcements. Nobody else can read your list. It needs a password."
+    ),
+    attrs.evolve(USER, optional=True),
+    needs_user=True,
+)(blocking.block)
+
+command("unblock", N_("unblock a person"), "", USER, needs_user=True)(partial(blocking.block, remove=True))
+
+command(
+    "quiet",
+    N_("show or set quiet hours: 22:00-07:00, off, pause or resume"),
+    N_(
+        "Stops notifications and sounds on all your devices. WHEN is a daily interval such as 22:00-07:00, "
+        "followed by a time zone unless it is this machine's; off; pause, for an hour or a time such as 30m; "
+        "or resume."
+    ),
+    WHEN,
+    needs_user=True,
+)(quiet.quiet)
 
 command(
     "name",

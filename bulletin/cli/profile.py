@@ -9,6 +9,7 @@ from bulletin.core.board.attention import NEW_THREADS
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     DISPLAY_NAME,
+    MUTED_CONVERSATION,
     NOTIFY,
     NOTIFY_ALL,
     NOTIFY_MENTIONS,
@@ -45,13 +46,14 @@ LEVEL: Final = OptionType(_parse_level)
 
 
 def notification_levels(settings: Mapping[str, Any]) -> dict[str, str]:
-    """Return the level of each channel where it may differ from `NOTIFY_MENTIONS`.
+    """Return the level of each conversation where it may differ from `NOTIFY_MENTIONS`.
 
     :param settings: the result of `Board.settings` without a channel.
     """
     notifying = (*settings.get(ANNOUNCEMENTS, ()), *settings.get(GROUPS, ()))
     moderated = dict.fromkeys(settings.get("fios_moderados", ()), NEW_THREADS)
-    return moderated | dict.fromkeys(notifying, NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
+    muted = dict.fromkeys(settings.get(MUTED_CONVERSATION, ()), NOTIFY_NONE)
+    return muted | moderated | dict.fromkeys(notifying, NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
 
 
 def with_display_name(user: str, display_name: str) -> str:
@@ -61,6 +63,9 @@ def with_display_name(user: str, display_name: str) -> str:
 
 async def notify(host: CommandContext, channel: str, level: str | None) -> None:
     """Set the user's notification level for a channel if one is given, and print the current one."""
+    if channel.startswith("@") and channel not in await host.board.channels(mine=True):
+        await notify_of_messages(host, channel[1:], level)
+        return
     await host.board.settings(channel)  # finds the board's spelling of the name
     channel = host.board.spelled(channel)
     if level is None:
@@ -69,6 +74,20 @@ async def notify(host: CommandContext, channel: str, level: str | None) -> None:
         await host.board.set_notifications(channel, level)
     host.show.say(_LEVEL_DESCRIPTIONS[level], channel=channel)
     host.show.record(channel=channel, level=LEVEL_NAMES[NOTIFY_MENTIONS if level == NEW_THREADS else level])
+
+
+async def notify_of_messages(host: CommandContext, user: str, level: str | None) -> None:
+    """Like `notify`, for a private conversation."""
+    if level == NOTIFY_MENTIONS:
+        raise UsageError(N_("a private conversation has no mentions. Choose all or none"))
+    if level is None:
+        await host.board.person(user)  # refuses a wrong name, and finds the board's spelling
+        levels = notification_levels(await host.board.settings(mine=True))
+        level = levels.get(host.board.spelled(user), NOTIFY_ALL)
+    else:
+        await host.board.mute_conversation(user, remove=level == NOTIFY_ALL)
+    host.show.say(_LEVEL_DESCRIPTIONS[level], channel=f"@{host.board.spelled(user)}")
+    host.show.record(user=host.board.spelled(user), level=LEVEL_NAMES[level])
 
 
 async def name(host: CommandContext, words: tuple[str, ...]) -> None:

@@ -10,11 +10,15 @@ from bulletin.core.board.commands import Value
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     BANNED,
+    BLOCKED,
     CHANNEL_POLICY,
     DISPLAY_NAME,
+    MUTED_CONVERSATION,
     NOTIFY,
     PAGE_URL,
+    PAUSE,
     POLICY,
+    QUIET_HOURS,
 )
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import (
@@ -235,3 +239,24 @@ class CommunityOperations(ABC):
     async def set_notifications(self, channel: str, level: str | None) -> None:
         """Set what notifies in a channel: ``all``, ``mentions``, ``none``, or None for the default."""
         await self.set(NOTIFY, level, which=channel)
+
+    async def block(self, user: str, *, remove: bool = False) -> None:
+        """Block a person and their bots, or unblock them. It needs a login."""
+        await self.set(BLOCKED, None if remove else True, which=user)
+
+    async def blocked(self) -> list[str]:
+        """Return the people whom the user has blocked, sorted."""
+        shown = await self.ask(ShowSettings(_LEVEL, self.user, "", mine=True), SettingsShown)
+        return sorted(shown.settings.get(BLOCKED, ()))
+
+    async def mute_conversation(self, user: str, *, remove: bool = False) -> None:
+        """Stop or resume notifications of a person's private messages."""
+        await self.set(MUTED_CONVERSATION, None if remove else True, which=user)
+
+    async def set_quiet_hours(self, hours: str | None) -> None:
+        """Set daily quiet hours, such as ``22:00-07:00 America/Sao_Paulo``, or remove them with None."""
+        await self.set(QUIET_HOURS, hours)
+
+    async def pause_notifications(self, seconds: float | None = 3600) -> None:
+        """Pause notifications on all the user's devices, or resume them with None."""
+        await self.set(PAUSE, seconds)

@@ -87,6 +87,17 @@ class CommandTests(CommandTestCase):
         self.assertEqual(self.values("level", "ana", "notify", "geral"), ["mentions"])
         self.run_as("bia", "notify", "nowhere", "all", status=1)
 
+    def test_block_mute_and_quiet_hours(self):
+        self.run_as("ana", "block", "@Bia")
+        self.assertEqual(self.values("user", "ana", "block"), ["bia"])
+        self.run_as("bia", "send", "ana", "oi", status=1)
+        self.run_as("ana", "unblock", "bia")
+        self.run_as("ana", "notify", "@Bia", "none")
+        self.run_as("bia", "send", "ana", "oi")
+        self.assertEqual(self.values("level", "ana", "notify", "@Bia"), ["none"])
+        for words, hours in (("22-7 europe/lisbon", "22:00-07:00 Europe/Lisbon"), ("off", None)):
+            self.assertEqual(self.values("quiet_hours", "ana", "quiet", *words.split()), [hours])
+
     def test_thread_shows_the_whole_chain_and_nothing_else(self):
         self.patch(finding, "PAGE_POSTS_MAX", 2)
         self.run_as("ana", "publish", "geral", "question")
@@ -178,6 +189,13 @@ class ChatTests(SessionTestCase):
         self.type("/avisos nada")
         self.assertFalse(self.rings("@ana"))
         self.assertTrue(self.deliver("message", dst="ana", message="oi"))
+
+    def test_bell_is_silent_in_a_pause_and_for_a_muted_conversation(self):
+        self.type("/quiet pause")
+        self.assertFalse(self.rings("@ana"))
+        self.type("/quiet resume", "/notify none bia")
+        self.assertTrue(self.rings("@ana"))
+        self.assertFalse(self.deliver("message", dst="ana", message="oi"))
 
     def test_pins_threads_and_mentions_are_listed(self):
         self.rings("question")

@@ -6,7 +6,7 @@ from datetime import UTC, datetime, tzinfo
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
-from zoneinfo import ZoneInfo, available_timezones
+from zoneinfo import ZoneInfo
 
 import apsw
 import attrs
@@ -25,6 +25,7 @@ from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument
 from bulletin.cli.progress import Progress
+from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL, VALUES_PER_SETTING_MAX
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
@@ -61,12 +62,8 @@ def _parse_new_file(text: str) -> Path:
 
 
 def _parse_zone(text: str) -> tzinfo:
-    name = text.strip().replace(" ", "_").lower()
-    if name == "utc":
-        return UTC
-    for known in available_timezones():
-        if known.lower() == name:
-            return ZoneInfo(known)
+    if name := find_zone(text):
+        return ZoneInfo(name)
     raise UsageError(
         N_("{given} is no time zone. Use a name such as America/Sao_Paulo"), given=quote_input(text)
     )

@@ -48,6 +48,7 @@ class People:
         except (Refused, NoAnswer):
             return {}
         self._renderer.notification_levels = notification_levels(settings)
+        self._renderer.settings = settings
         self._renderer.groups = settings.get(GROUPS, {})
         self._renderer.following = settings.get(FOLLOWING, {})
         return settings

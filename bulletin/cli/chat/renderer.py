@@ -3,7 +3,7 @@
 import zlib
 from collections.abc import Callable, Container, Iterable
 from enum import StrEnum
-from typing import Final, Protocol
+from typing import Any, Final, Protocol
 
 import wcwidth
 from twisted.internet.defer import Deferred
@@ -27,7 +27,8 @@ from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
 from bulletin.core.board.attention import Viewer, address_of
 from bulletin.core.board.model import StreamKind, post_key
-from bulletin.core.board.settings import NOTIFY_MENTIONS
+from bulletin.core.board.quiet_hours import covers
+from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_HOURS
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
@@ -130,6 +131,8 @@ class Renderer(Printer):
         """The user's most recent post among those that were shown."""
         self.notification_levels: dict[str, str] = {}
         """The user's notification level in each channel. In all others, mentions notify."""
+        self.settings: dict[str, Any] = {}
+        """The user's settings, for blocks and quiet hours."""
         self.groups: dict[str, list[str]] = {}
         """The members of the user's group conversations, by channel."""
         self.following: dict[str, int] = {}
@@ -233,6 +236,23 @@ class Renderer(Printer):
         if revised:  # the user who changed a post is notified twice
             self._last_revision = post
         self._remember(post, new=new)
+        viewer = self._viewer(post)
+        is_ignored = viewer.ignores(
+            post.user, is_announcement=post.stream in self.settings.get(ANNOUNCEMENTS, ())
+        )
+        if is_ignored and post.user != self.user and not full:
+            folded = self.translate(N_("post from a blocked person"))
+            self._print(
+                [
+                    (
+                        (
+                            Style.DETAIL,
+                            f"{self.group_label(post.stream) or shown_name(post.stream)} #{post.seq} ({folded})",
+                        ),
+                    )
+                ]
+            )
+            return
         is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._is_for_user(post)
         partner = post.stream if post.user == self.user else post.user
         private = self.group_label(post.stream) if is_channel else f"@{shown_name(partner)}"
@@ -272,14 +292,24 @@ class Renderer(Printer):
             )
             hint = self.translate(N_("(too long; for the whole text, type {command})"), command=command)
             rows.append(((Style.DETAIL, CONTINUATION_PREFIX + hint),))
-        viewer = Viewer(self.user)
-        notifies = not viewer.ignores(post.user) and viewer.is_notified(
-            self.notification_levels.get(post.stream, NOTIFY_MENTIONS),
+        notifies = not is_ignored and viewer.is_notified(
+            self.notification_levels.get(post.stream if is_channel else post.user, NOTIFY_MENTIONS),
             is_addressed=is_for_user,
             is_reply=bool(post.reply),
             follows_after=self.following.get(post_key(post.stream, post.thread)),
         )
         self._print(rows, bell=new and not post.imported and notifies)
+
+    def _viewer(self, post: Published) -> Viewer:
+        """Return the attention rule's inputs for a post. The terminal gets no flags from the board."""
+        blocked = frozenset(self.settings.get("autores_bloqueados", ()))
+        hours, times = self.settings.get(QUIET_HOURS), (post.written, self.now().wall)
+        return Viewer(
+            self.user,
+            blocked=blocked | {post.user} if post.owner in blocked else blocked,
+            is_quiet=min(times) < (self.settings.get(PAUSE) or 0)
+            or bool(hours and any(covers(hours, int(time // 60)) for time in times)),
+        )
 
     def _remember(self, post: Published, *, new: bool) -> None:
         """Record what later posts and commands need to know about a post that is shown."""
@@ -378,7 +408,7 @@ class Renderer(Printer):
         after = self.following.get(post_key(post.stream, post.thread))
         replied_to = self.user if (post.stream, post.reply) in self._own_posts else ""
         address = address_of(self.user, *self._mentions(post), replied_to)
-        return Viewer(self.user).is_addressed(post.user, post.seq, address, after)
+        return self._viewer(post).is_addressed(post.user, post.seq, address, after)
 
     def _mentions(self, post: Published) -> tuple[Container[str], bool]:
         """Return whom a post mentions by name, and whether it mentions everyone."""

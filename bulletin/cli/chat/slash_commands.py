@@ -10,8 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import finding, moderation, profile, reading, take_back
-from bulletin.cli.arguments import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER
+from bulletin.cli import blocking, finding, moderation, profile, quiet, reading, take_back
+from bulletin.cli.arguments import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER, WHEN
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
@@ -176,10 +176,39 @@ async def topic(session: Session, text: str | None) -> None:
     "notify",
     N_("choose when this channel notifies you: all, mentions or none"),
     LEVEL,
+    OPTIONAL_USER,
     listed=False,
 )
-async def notify(session: Session, level: str | None) -> None:
-    await profile.notify(session, session.outbox.require_channel(), level)
+async def notify(session: Session, level: str | None, user: str | None) -> None:
+    if user:
+        await profile.notify_of_messages(session, await session.board.resolve_user(user), level)
+    else:
+        await profile.notify(session, session.outbox.require_channel(), level)
+    await session.people.load_settings()
+
+
+@command(
+    "bloquear",
+    "block",
+    N_("block a person, or list those whom you have blocked"),
+    OPTIONAL_USER,
+    listed=False,
+)
+async def block(session: Session, user: str | None, *, remove: bool = False) -> None:
+    await blocking.block(session, await session.board.resolve_user(user) if user else None, remove=remove)
+    await session.people.load_settings()
+
+
+@command("desbloquear", "unblock", N_("unblock a person"), USER, listed=False)
+async def unblock(session: Session, user: str) -> None:
+    await block(session, user, remove=True)
+
+
+@command(
+    "sossego", "quiet", N_("show or set quiet hours: 22:00-07:00, off, pause or resume"), WHEN, listed=False
+)
+async def quiet_hours(session: Session, words: tuple[str, ...]) -> None:
+    await quiet.quiet(session, words)
     await session.people.load_settings()
 
 

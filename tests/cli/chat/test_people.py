@@ -39,6 +39,16 @@ class ChangeNoticeTests(UnreadTestCase):
             self.assertEqual(self.session.board.names.display_names["bia"], name)
             self.pass_time(11)
 
+    def test_blocked_persons_post_is_folded(self):
+        self.type("/join geral", "/block @Bia")
+        self.board.leader.published.clear()
+        self.board.do("publish", **self.bia, channel="geral", message="@ana ofensa")
+        self.board.settle()
+        self.sockets.publish(*self.board.leader.published)
+        self.pass_time(0.1)
+        self.assertIn("#1", self.lines[-1])
+        self.assertNotIn("ofensa", self.lines[-1])
+
     def test_own_change_does_not_wait_for_those_of_others(self):
         self.rename("Beatriz")
         self.board.do("set", **self.ana, setting="avisos", which="geral", value="nada")

@@ -1,0 +1,37 @@
+"""The ``quiet`` command, for quiet hours and pauses of notifications."""
+
+import os
+from pathlib import Path
+
+from bulletin.cli.moderation import parse_duration
+from bulletin.cli.output import CommandContext
+from bulletin.core.board.quiet_hours import find_zone
+from bulletin.core.board.settings import PAUSE, QUIET_HOURS
+from bulletin.core.errors import N_
+
+
+def _local_zone() -> str:
+    """Return the name of this machine's time zone, or an empty string if it has no IANA name."""
+    path = os.environ.get("TZ") or Path("/etc/localtime").resolve().as_posix()
+    return find_zone(path.removeprefix(":").rpartition("zoneinfo/")[2]) or ""
+
+
+async def quiet(host: CommandContext, words: tuple[str, ...]) -> None:
+    """Change the quiet hours or the pause if there are words, and print both."""
+    board, show = host.board, host.show
+    match " ".join(words).lower().split():
+        case ["pause" | "pausar", *duration]:
+            await board.pause_notifications(parse_duration("".join(duration) or "1h"))
+        case ["resume" | "retomar"]:
+            await board.pause_notifications(None)
+        case ["off" | "desligar"]:
+            await board.set_quiet_hours(None)
+        case [*_, last]:
+            zone = _local_zone() if last[0].isdigit() else ""
+            await board.set_quiet_hours(" ".join((*words, zone)))
+    settings = await board.settings(mine=True)
+    hours, until = settings.get(QUIET_HOURS) or None, settings.get(PAUSE) or 0
+    show.say(N_("Quiet hours: {hours}") if hours else N_("You have no quiet hours."), hours=hours)
+    if is_paused := until > host.now().wall:
+        show.say(N_("Notifications are paused until {time}."), time=show.format_timestamp(until))
+    show.record(quiet_hours=hours, paused_until=until if is_paused else None)
