@@ -23,6 +23,7 @@ empty for a correct history. The sequential model (:mod:`~bulletin.linearizabili
 from the documentation. It shares only value types with :mod:`bulletin.core.board`, and no rules.
 :mod:`~bulletin.linearizability.account_model` has its rules for passwords, roles and other settings,
 :mod:`~bulletin.linearizability.thread_model` those for threads and polls,
+:mod:`~bulletin.linearizability.report_model` those for reports,
 :mod:`~bulletin.linearizability.link_model` those for links,
 :mod:`~bulletin.linearizability.retry_model` those for retries,
 :mod:`~bulletin.linearizability.request_content` its own translation of requests into commands, and

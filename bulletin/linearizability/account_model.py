@@ -136,6 +136,9 @@ class Accounts:
         """Return whether a webhook posts under this name."""
         return any(key[0] == "gancho" and value == name for key, value in self.values.items())
 
+    def is_barred_by_mute(self, user: str, channel: str, time: float) -> bool:
+        return self._muted(user, channel, time) and user not in self.administrators
+
     def is_legacy_token(self, user: str, token: str) -> bool:
         """Return whether a user's token is a legacy webhook token: one issued to the device name ``webhook``.
 
@@ -173,9 +176,10 @@ class Accounts:
             CommandKind.JOIN_LINK,
             CommandKind.JOIN_SPACE,
             CommandKind.DELETE_RECENT,
+            CommandKind.CLOSE_REPORT,
         ):
             return None
-        if command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD):
+        if command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD, CommandKind.REPORT):
             reader = requester.user if requester.is_authenticated else ""
             return None if self.can_read_channel(reader, command.target) else Code.FORBIDDEN
         return self._channel_refusal(requester, command)

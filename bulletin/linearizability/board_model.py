@@ -20,6 +20,7 @@ from bulletin.core.board.handlers.bulk_deletion import RecentPosts
 from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
+from bulletin.core.board.handlers.reports import ReportedPost, Verdict
 from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
@@ -43,6 +44,7 @@ from bulletin.core.wire.replies import (
     UserNames,
     WebhookList,
 )
+from bulletin.core.wire.report_requests import ListReports, ReportList
 from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search
 from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.core.wire.thread_requests import (
@@ -52,6 +54,7 @@ from bulletin.core.wire.thread_requests import (
 from bulletin.core.wire.webhook_requests import ListWebhooks
 from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
 from bulletin.linearizability.command_kinds import CommandKind
+from bulletin.linearizability.report_model import ModelReport, Reports
 from bulletin.linearizability.request_content import content_of_command
 from bulletin.linearizability.retry_model import RetryModel, findings_of
 from bulletin.linearizability.space_model import Spaces
@@ -103,6 +106,7 @@ class ModelFile:
 
     :param owner: the uploader, or an empty string for all unauthenticated users.
     :param stream: the stream of the post that it is attached to, or empty until there is one.
+    :param is_held: whether its post is deleted, and only a report keeps it.
     :param touched: when its latest piece arrived.
     """
 
@@ -113,6 +117,7 @@ class ModelFile:
     seq: int = 0
     gone: bool = False
     touched: float = 0.0
+    is_held: bool = False
 
     @property
     def is_complete(self) -> bool:
@@ -134,6 +139,12 @@ class BoardModel:
     clock: int = attrs.field(init=False, default=0)
     accounts: Accounts = attrs.field(init=False, factory=Accounts)
     threads: Threads = attrs.field(init=False, factory=Threads)
+    _reports: Reports = attrs.field(
+        init=False, default=attrs.Factory(lambda self: Reports(self.accounts), takes_self=True)
+    )
+    _position: int = attrs.field(init=False, default=0)
+    _former_texts: set[tuple[str, int, str | None]] = attrs.field(init=False, factory=set)
+    """What posts said before an edit or a deletion, which can overtake a report."""
     _posts: dict[str, list[ModelPost]] = attrs.field(init=False, factory=dict)
     _reactions: set[tuple[str, int, str, str]] = attrs.field(init=False, factory=set)
     """The stream, ``seq``, emoji and user of each reaction. A run lasts under a day, so all are recent."""
@@ -146,8 +157,9 @@ class BoardModel:
     """Channels that ever had limited retention or will be deleted. Their posts may vanish during a read."""
     _retries: RetryModel[WriteOutcome] = attrs.field(init=False, factory=RetryModel)
 
-    def apply(self, command: Command) -> WriteOutcome:
+    def apply(self, command: Command, position: int = 0) -> WriteOutcome:
         """Apply the next operation of the log, and return the outcome that its client should see."""
+        self._position = position
         requester, content = self.accounts.requester_of(command), content_of_command(command)
         first = self._retries.find(command, requester.auth, content)
         if first is not None:
@@ -214,6 +226,8 @@ class BoardModel:
             CommandKind.RESOLVE: self._resolve,
             CommandKind.MARK_THREAD: self._mark_thread,
             CommandKind.VOTE: self._vote,
+            CommandKind.REPORT: self._report,
+            CommandKind.CLOSE_REPORT: self._close_report,
             CommandKind.OPEN_GROUP: self._open_group,
             CommandKind.DELETE_RECENT: self._delete_recent,
         }
@@ -435,15 +449,55 @@ class BoardModel:
             and self._posts[channel][seq - 1].user == author
         ]
         for channel, seq in deletable:
-            self._drop_dependents(channel, range(seq, seq + 1))
-            self._posts[channel][seq - 1] = attrs.evolve(
-                self._posts[channel][seq - 1], message=None, edited=None
-            )
+            self._delete_post(channel, seq)
         if command.revision < Gate.FLOOD_CLEANUP:
             return WriteOutcome(seq=len(deletable))
         reactions = set() if deletable else {each for each in self._reactions if each[-1] == author}
         self._reactions -= reactions
         return WriteOutcome(existing=bool(deletable or reactions), seq=len(deletable))
+
+    def _delete_post(self, stream: str, seq: int) -> None:
+        post = self._posts[stream][seq - 1]
+        self._former_texts.add((stream, seq, post.message))
+        self._drop_dependents(stream, range(seq, seq + 1))
+        self._posts[stream][seq - 1] = attrs.evolve(post, message=None, edited=None)
+
+    def _report(self, requester: Requester, command: Command) -> WriteOutcome:
+        """Store a report. The outcome's ``seq`` is 1 if it goes to the moderators."""
+        target, stream, found = ReportedPost.unpack(command.payload), command.target, findings_of(command)
+        if not (target.inbox or self._has_post(stream, target.seq)):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        if requester.user not in self.users:
+            return WriteOutcome(Code.NO_SUCH_USER)
+        post = self._posts[stream][target.seq - 1]
+        text = found.copy[0] if (stream, post.seq, found.copy[0]) in self._former_texts else post.message
+        report = ModelReport(
+            self._position,
+            (stream, post.seq),
+            post.user,
+            text or "",
+            requester.user,
+            requester.is_authenticated,
+            command.message,
+            channel=stream,
+        )
+        refused = self._reports.add(report, has_copy=not found.content)
+        return WriteOutcome(refused, seq=int(bool(report.channel and not refused)))
+
+    def _close_report(self, requester: Requester, command: Command) -> WriteOutcome:
+        verdict = Verdict.unpack(command.payload)
+        visible = self._reports.seen_by(_owner(requester))
+        report = next((each for each in visible if each.id == verdict.report), None)
+        if report is None:
+            return WriteOutcome(Code.FORBIDDEN)
+        if self.accounts.is_barred_by_mute(requester.user, report.channel, command.time):
+            return WriteOutcome(Code.MUTED)
+        self._reports.close(requester.user, report)
+        if verdict.deletes:
+            self._delete_post(*report.post)
+        for file in self._files.values():
+            file.gone |= file.is_held and not self._reports.holds((file.stream, file.seq))
+        return WriteOutcome()
 
     def _has_post(self, channel: str, seq: int) -> bool:
         is_channel = self._kind_of(channel) is StreamKind.CHANNEL
@@ -512,7 +566,12 @@ class BoardModel:
         piece, owner = UploadPiece.unpack(command.payload), _owner(requester)
         file = self._files.get(command.target, ModelFile(owner, piece.size))
         known = len(file.pieces)
-        if file.gone or (file.owner, file.size) != (owner, piece.size) or piece.number > known + 1:
+        if (
+            file.gone
+            or file.is_held
+            or (file.owner, file.size) != (owner, piece.size)
+            or piece.number > known + 1
+        ):
             return WriteOutcome(Code.NO_SUCH_FILE)
         if not known and (refused := self._make_room(owner, piece, command)):
             return WriteOutcome(refused)
@@ -550,7 +609,7 @@ class BoardModel:
 
     def _cancel_upload(self, requester: Requester, command: Command) -> WriteOutcome:
         file = self._files.get(command.target)
-        if file is not None and not file.gone:
+        if file is not None and not (file.gone or file.is_held):
             if file.stream or file.owner != _owner(requester):
                 return WriteOutcome(Code.NO_SUCH_FILE)
             file.gone = True
@@ -570,7 +629,8 @@ class BoardModel:
                 del self.accounts.values["fixado", stream, pinned]
         for file in self._files.values():
             if file.stream == stream and file.seq in seqs:
-                file.gone = True
+                file.is_held = self._reports.holds((stream, file.seq))
+                file.gone |= not file.is_held
 
     def _kind_of(self, name: str) -> StreamKind | None:
         """Return whether a name is currently a channel or an inbox, or None if it is neither.
@@ -635,6 +695,7 @@ class BoardModel:
         if not command.message:
             self._drop_dependents(command.target, range(post.seq, post.seq + 1))
         if post.message is not None:
+            self._former_texts.add((command.target, post.seq, post.message))
             message, edited = (command.message, command.time) if command.message else (None, None)
             posts[edit.seq - 1] = attrs.evolve(post, message=message, edited=edited)
         return WriteOutcome(seq=edit.seq, secret=self._secrets[command.target, post.seq])
@@ -679,6 +740,7 @@ class BoardModel:
     def _delete_channel(self, channel: str) -> None:
         last = len(self._posts[channel])
         self.accounts.remove_channel(channel)
+        self._reports.forget_channel(channel)
         self.accounts.values |= {("removido", channel, ""): True, ("apagado_ate", channel, ""): last}
         self._drop_dependents(channel, range(last + 1))
 
@@ -771,7 +833,7 @@ class BoardModel:
         forbidden = Code.FORBIDDEN if reader else Code.NOT_AUTHORIZED
         channel = query.channel if isinstance(query, ShowSettings | Search | ChannelQuery) else None
         invited = bool(reader) or self.accounts.get("politica") != "convite" or isinstance(query, ShowAbout)
-        if not invited:
+        if not invited or (isinstance(query, ListReports) and not reader):
             return Code.NOT_AUTHORIZED
         if isinstance(query, ListWebhooks):
             return self._webhook_list_refusal(query.channel, reader, forbidden)
@@ -805,6 +867,10 @@ class BoardModel:
         """
         file = self._files.get(id_)
         if file is None or not file.stream or file.gone:
+            return Code.NO_SUCH_FILE
+        if any(report.post == (file.stream, file.seq) for report in self._reports.seen_by(reader)):
+            return None
+        if file.is_held:
             return Code.NO_SUCH_FILE
         inbox = self._kinds[file.stream] is StreamKind.INBOX
         reads = self.accounts.can_read_inbox if inbox else self.accounts.can_read_channel
@@ -864,18 +930,20 @@ class BoardModel:
                 expected = self._settings(query, reader)
                 wrong = {what for what, value in expected.items() if settings.get(what) != value}
                 return f"got {settings}, expected {expected}" if wrong else None
-        return self._compare_group_read(query, result)
+        return self._compare_group_read(query, result, reader)
 
     def _channels_of(self, reader: str) -> list[str]:
         """Return all channels except other people's group conversations."""
         get = self.accounts.get
         return [name for name in self.channels if not get("grupo", name) or get("papel", name, reader)]
 
-    def _compare_group_read(self, query: Query, result: Result) -> str | None:
+    def _compare_group_read(self, query: Query, result: Result, reader: str) -> str | None:
         get, administrators = self.accounts.get, self.accounts.administrators
         actual: object = result
         expected: object = None
         match query, result:
+            case ListReports(), ReportList():
+                return self._reports.compare(reader, result)
             case ShowAbout(), _:
                 expected = About(get("nome") or "", get("politica") or "aberto", bool(administrators))
             case ListPeople(), People(people):
@@ -973,6 +1041,7 @@ class BoardModel:
             "criar_canais": get("criar_canais") or "todos",
             "silenciado": of("silenciado"),
             "senha": get("senha", user) is not None,
+            "denuncias": len(self._reports.seen_by(user)) if reader == user != "" else None,
         }
         if reader == user:
             expected["lido"], expected["avisos"] = of("lido", user), of("avisos", user)

@@ -29,3 +29,5 @@ class CommandKind(IntEnum):
     SET_ROLES = 29
     JOIN_LINK = 30
     JOIN_SPACE = 31
+    REPORT = 40
+    CLOSE_REPORT = 41

@@ -32,6 +32,7 @@ from bulletin.core.wire.replies import (
     Result,
     WebhookCreated,
 )
+from bulletin.core.wire.report_requests import Reported, ReportPost
 from bulletin.core.wire.requests import EditPost, History, PasswordLogin, React
 from bulletin.core.wire.space_replies import RolesChanged, SpaceChannelAdded, SpaceEntered
 from bulletin.core.wire.thread_requests import FollowThread, ResolveThread
@@ -107,7 +108,7 @@ _STATE_CODES: Final = {
 }
 """Error codes that only the state machine produces, so a write refused with one must be in the log."""
 
-_ABOUT_A_POST: Final = (EditPost, React, PinPost, FollowThread, ResolveThread)
+_ABOUT_A_POST: Final = (EditPost, React, PinPost, FollowThread, ResolveThread, ReportPost)
 """The writes for which the server first reads a post, and which it refuses if that is missing."""
 
 _PERMISSION_CODES: Final = {Code.NOT_AUTHORIZED, Code.FORBIDDEN}
@@ -185,7 +186,7 @@ class _Replay:
         if position <= self._last:
             self._report(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
         self._last = position
-        outcome = self.model.apply(command)
+        outcome = self.model.apply(command, position)
         if command.kind == CommandKind.LOGIN and command.payload:
             token = NewToken.unpack(command.payload).token
             if token not in self._tokens or self._tokens[token][1].refused is not None:
@@ -383,6 +384,8 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
             return None if existing is outcome.existing else f"got existing={existing}"
         case PieceStored(seq) | Amended(seq) if outcome.seq:
             return None if seq == outcome.seq else f"got seq {seq}, expected {outcome.seq}"
+        case Reported(to_moderators):
+            return None if to_moderators == bool(outcome.seq) else f"got to_moderators={to_moderators}"
         case GroupOpened() | PostsDeleted():
             is_group = bool(outcome.channel)
             reply = (

@@ -10,6 +10,7 @@ from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
 from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
+from bulletin.core.board.handlers.reports import ReportedPost, Verdict
 from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
@@ -20,6 +21,7 @@ from bulletin.core.wire.file_requests import CancelUpload, Upload
 from bulletin.core.wire.operations import Write
 from bulletin.core.wire.people_requests import CreateLink, DeleteRecent, OpenGroup, RevokeLink
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
+from bulletin.core.wire.report_requests import CloseReport, ReportPost
 from bulletin.core.wire.requests import CreateChannel, EditPost, Login, Publish, React, Send
 from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
@@ -131,6 +133,10 @@ def _content_of_conversation_request(request: Write) -> RequestContent:
             return CommandKind.MARK_THREAD, user, channel, "", ThreadPosition(root, seq, only_higher).pack()
         case OpenGroup(user, members):
             return CommandKind.OPEN_GROUP, user, "", "", GroupMembers(sorted(set(members))).pack()
+        case ReportPost(user, channel, seq, reason):
+            return CommandKind.REPORT, user, channel or user, reason, ReportedPost(not channel, seq).pack()
+        case CloseReport(user, report, deletes):
+            return CommandKind.CLOSE_REPORT, user, "", "", Verdict(report, deletes).pack()
         case DeleteRecent(user, author):
             return CommandKind.DELETE_RECENT, user, "", "", RecentPosts(author).pack()
     return _content_of_space_request(request)

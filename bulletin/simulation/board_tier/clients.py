@@ -50,7 +50,8 @@ from bulletin.core.wire.people_replies import GroupOpened
 from bulletin.core.wire.people_requests import LinkLogin
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import Amended, LoggedIn, PieceStored, Posted
+from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PieceStored, Posted
+from bulletin.core.wire.report_requests import CloseReport, ListReports, Reported
 from bulletin.core.wire.requests import (
     CreateChannel,
     EditPost,
@@ -68,6 +69,7 @@ from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.webhook_requests import CreateWebhook, ListWebhooks, PublishByWebhook, RevokeWebhook
 from bulletin.simulation.board_tier.conversation_workload import KnownPost, Scene, conversation_request
 from bulletin.simulation.board_tier.people_workload import community_administration, community_request
+from bulletin.simulation.board_tier.report_workload import report_request
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine
 
@@ -341,6 +343,10 @@ class SimulatedClient(Machine):
             case _, GroupOpened(channel) if channel not in self._cluster.groups:
                 self._cluster.groups.append(channel)
                 self._cluster.count_event("group_opened")
+            case _, Reported():
+                self._cluster.count_event("reported")
+            case CloseReport(), Noted():
+                self._cluster.count_event("report_closed")
             case CastVote(), Amended():
                 self._cluster.count_event("voted")
 
@@ -380,7 +386,7 @@ class SimulatedClient(Machine):
             id_ = None  # a late reply to the other request would be mistaken for this one's
         accounts = GROUP_USERS if self._cluster.options.favours_conversations else PASSWORD_USERS
         reader = request.user if isinstance(request, Write) else self.rng.choice(("", *accounts))
-        if isinstance(request, ShowSettings | Search | Download | ListWebhooks):
+        if isinstance(request, ShowSettings | Search | Download | ListWebhooks | ListReports):
             reader = request.user
         token = self._tokens.get(reader, "") if self.rng.random() < 0.95 else ""
         if isinstance(request, PasswordLogin | LinkLogin) or not token:
@@ -436,6 +442,9 @@ class SimulatedClient(Machine):
         user = self.rng.choice(GROUP_USERS)
         if user not in self._tokens:
             return PasswordLogin(user, f"senha de {user}")
+        if self.rng.random() < 0.25:
+            recent = [(call.request, call.outcome) for call in self._cluster.calls[-200:]]
+            return report_request(self.rng, GROUP_USERS, recent)
         channels = CHANNELS[2], OWNED_CHANNEL, EPHEMERAL_CHANNEL
         scene = Scene(GROUP_USERS, USERS, channels, self._cluster.groups[-3:], self._posts)
         return conversation_request(self.rng, self._level(), scene, self._text())

@@ -18,6 +18,7 @@ from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.replies import TOKEN_PREFIX, LoggedIn, Posted, SettingsShown
+from bulletin.core.wire.report_requests import ListReports, ReportPost
 from bulletin.core.wire.requests import (
     CreateChannel,
     EditPost,
@@ -102,6 +103,7 @@ class MaliciousVisitor(SimulatedClient):
             CastVote(user, group, 1, (1,)),
             rng.choice((FollowThread, ResolveThread, PinPost))(user, group, 1),
             MarkThread(user, group, 0, 1),
+            ReportPost(user, group, 1),
         )
         self._cluster.count_event("group_attacked")
         self._send_attack(rng.choice(requests), None, self._account if token else "", token)
@@ -195,6 +197,8 @@ class MaliciousAdministrator(MaliciousVisitor):
             return rng.choice(
                 (search, CountUnread(level, SNOOP), DeleteRecent(SNOOP, rng.choice(GROUP_USERS)))
             )
+        if rng.random() < 0.2:  # Even the report of a group's post must not name the group.
+            return ListReports(level, SNOOP)
         changes = ListChanges(level, SNOOP, self._cursor)
         return rng.choice(
             (changes, changes, ListChannels(level), ShowSettings(level, SNOOP, "", rng.random() < 0.5))

@@ -60,6 +60,8 @@ REQUIRED_EVENTS: Final = (
     "group_attacked",
     "voted",
     "space_joined",
+    "reported",
+    "report_closed",
 )
 """Events that must occur in a campaign."""
 

@@ -1,0 +1,37 @@
+"""The part of the board tier's workload that reports posts and reviews the reports."""
+
+from collections.abc import Sequence
+from random import Random
+
+from bulletin.core.wire.file_requests import Download
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.replies import Posted
+from bulletin.core.wire.report_requests import CloseReport, ListReports, ReportList, ReportPost
+from bulletin.core.wire.requests import EditPost, Publish, Send
+
+
+def report_request(
+    rng: Random, accounts: Sequence[str], recent: Sequence[tuple[Write | Query, object]]
+) -> Write | Query:
+    """Return a random request about reports. Some come from users who may not make them.
+
+    :param recent: the latest requests of all clients, with their outcomes.
+    """
+    user = rng.choice(accounts)
+    filings: list[Write | Query] = []
+    reviews: list[Write | Query] = []
+    for request, outcome in recent:
+        match request, outcome:
+            case Publish(_, channel, files=files), Posted(seq=seq):
+                filings += [ReportPost(user, channel, seq)] * (10 if files else 1)
+            case Send(_, receiver), Posted(seq=seq):
+                filings.append(ReportPost(receiver, "", seq, "ofensa"))
+            case ListReports(_, reviewer), ReportList(reports) if reports:
+                report, actor = rng.choice(reports), rng.choice((reviewer, reviewer, user))
+                reviews += [CloseReport(actor, report.id, deletes) for deletes in (False, True)]
+                reviews += [Download(ReadLevel.LINEARIZABLE, actor, file.id) for file in report.files]
+                if report.channel:
+                    text = rng.choice(("", "outro"))
+                    reviews.append(EditPost(report.author, False, report.channel, report.seq, text))
+    listings: list[Write | Query] = [ListReports(ReadLevel.LINEARIZABLE, user)]
+    return rng.choice(rng.choice((filings, listings, reviews)) or listings)
