@@ -9,6 +9,7 @@ The commands::
     servers, machines, keys             the membership; adding and removing machines; encryption keys
     users, personal_data, links         accounts; their export and erasure; setup and invitation links
     policy, channel_policy, settings    who may join; who may create channels; name, URL and limits
+    sso                                 single sign-on
     webhooks, audit_log                 all webhooks; the audit log
     imports, importer/                  ``import``, and its readers for Slack and WhatsApp
 
@@ -26,7 +27,7 @@ What they build on::
 # Importing a module registers its commands, so this order is the order of the help.
 # isort: off
 from bulletin.cli.admin import backup, recovery, keys, doctor, upgrade, servers, machines  # noqa: F401
-from bulletin.cli.admin import settings  # noqa: F401
+from bulletin.cli.admin import settings, sso  # noqa: F401
 from bulletin.cli.admin import webhooks, links, users, policy, channel_policy, audit_log, imports  # noqa: F401
 
 # isort: on

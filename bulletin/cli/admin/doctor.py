@@ -16,6 +16,7 @@ from bulletin.cli.admin.diagnosis.room import is_nearly_full
 from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked
 from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.lockouts import say_lockouts
+from bulletin.cli.admin.sso import diagnose_provider
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
 from bulletin.cli.output import format_time
@@ -65,6 +66,7 @@ async def doctor(
     cluster, (findings, unchecked) = evidence.cluster, diagnose(evidence)
     backups = read_status(admin.options["data"])
     findings += check_backups(backups, admin.now().wall)
+    findings += await diagnose_provider(admin) if cluster.leader is not None else []
     for finding in findings:
         about = finding.about
         values = {

@@ -77,6 +77,7 @@ from bulletin.core.wire.space_replies import (
     SpaceList,
     SpaceMembers,
 )
+from bulletin.core.wire.sso_requests import ProviderChecked, ProviderShown, SsoResult, UnlinkedAccounts
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
@@ -133,6 +134,10 @@ EXAMPLES = {
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),
     LockoutList: LockoutList((Lockout("ana", 2),), 1),
+    SsoResult: SsoResult(False, user="ra1", display_name="Ana", is_name_fixed=True, obstacle="name_taken"),
+    ProviderShown: ProviderShown("https://login.example.edu", "board", "Escola", is_required=True),
+    ProviderChecked: ProviderChecked(False, "It is down."),
+    UnlinkedAccounts: UnlinkedAccounts(("ana",), "bia", more=True),
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
     SpaceEntered: SpaceEntered("calc", ("calc", "calc-duvidas"), existing=True),

@@ -10,6 +10,7 @@ from bulletin.core.board.settings import RULES
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
+from tests.support.id_tokens import ISSUER, PROVIDER
 from tests.support.memory_cluster import MemoryCluster
 
 CHANNEL, SPACE, JOIN_KEY = "sala", "turma", "j" * 22
@@ -166,6 +167,13 @@ TABLE = (
     Row("bots", {}, allow(OWNERS), "ajudante"),
     Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
     setting("robos_reservados", True, ADMINISTER),
+    Row("sso", {}, ANYBODY),
+    Row("sso_set", PROVIDER, allow(NOBODY)),
+    Row("sso_check", {"issuer": ISSUER}, allow(NOBODY)),
+    Row("sso_login", {"id_token": "a.b.c", "secret": KEY}, allow(NOBODY)),
+    Row("sso_unlinked", {}, ADMINISTER),
+    Row("sso_release", {"which": "member"}, allow(NOBODY)),  # test_sso.py has a removed user
+    Row("terminal_token", {"key": "bib_" + "t" * 32}, allow(ACCOUNTS)),
     Row("busiest", {}, ADMINISTER),
     Row("lockouts", {}, ADMINISTER),
     *(Row(name, {}, allow(ACCOUNTS)) for name in ("grants", "extend_login", "end_logins")),

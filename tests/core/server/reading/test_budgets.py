@@ -10,7 +10,8 @@ from tests.core.server.case import PHOTO, PLAN
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.core.server.set_up_case import SETUP, SETUP_KEY, SetUpBoardTestCase
 from tests.support.cost_meter import CostMeter
-from tests.support.memory_cluster import MemoryCluster
+from tests.support.id_tokens import ISSUER, PROVIDER, TokenIssuer
+from tests.support.memory_cluster import WALL, MemoryCluster
 
 KEY, LINK = "bib_" + "k" * 32, "l" * 22
 HERE, PAGE = {"channel": "geral"}, {"channel": "geral", "limit": 10}
@@ -18,8 +19,9 @@ CLASS = {"space": "calc"}
 FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
 BY_OPERATOR |= {"user_posts", "user_data", "audit_export", "erase_user"}
+BY_OPERATOR |= {"sso_set", "sso_check"}
 
-WHOLE_BOARD = [(name, {}) for name in ("users", "channels", "people", "settings")]
+WHOLE_BOARD = [(name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked")]
 """Without a filter, these list other people's names."""
 
 SEARCH_EVERYWHERE = {"user_posts", "user_data", "delete_recent", "erase_user"}
@@ -109,6 +111,14 @@ REQUESTS = (
     ("import_channel", {"channel": "antigo", "source": "s", "total": 1}),
     ("import_post", {"user": "eva", "channel": "antigo", "source": "s", "number": 1, "message": "oi"}),
     ("imports", {"source": "s"}),
+    ("sso_set", PROVIDER),
+    ("sso_check", {"issuer": ISSUER}),
+    ("sso", {}),
+    ("sso_unlinked", {}),
+    ("sso_login", {"user": "aluna", "create": True}),
+    ("set", {"setting": "banido", "which": "aluna", "value": True}),
+    ("sso_release", {"which": "aluna"}),
+    ("terminal_token", {"key": "bib_" + "t" * 32}),
     ("left_posts", {"limit": 10}),
     *((name, {"which": "caio"}) for name in ("user_posts", "user_data", "audit_export")),
     ("delete_recent", {"which": "caio", "everything": True}),
@@ -144,6 +154,8 @@ class BudgetTests(SetUpBoardTestCase):
     def start_board(self):
         self.cluster = MemoryCluster(7, size=1)
         self.cluster.push_gateway = ScriptedGateway(self.cluster)
+        self.provider = TokenIssuer(lambda: WALL + self.cluster.time)
+        self.cluster.fetch_keys = self.provider.fetch_keys
         self.cluster.form()
         self.administer("create_link", kind="setup", key=SETUP_KEY)
         self.ana = {"user": "ana", "token": self.done("setup", **SETUP)["token"]}
@@ -203,6 +215,7 @@ class BudgetTests(SetUpBoardTestCase):
         costs, exceeded = [], []
         for name, given in REQUESTS:
             fields = {key: self.cursors[name] if value is ... else value for key, value in given.items()}
+            fields |= self.provider.proof("1") if name == "sso_login" else {}
             with self.meter.measure(self.cluster.leader.disk.database) as cost:
                 if name in BY_OPERATOR:
                     reply = self.administer(name, **fields)

@@ -1,0 +1,274 @@
+"""The ``sso`` command, which configures single sign-on, and the doctor's check of the provider."""
+
+from typing import Any, Final
+
+import attrs
+from twisted.internet.task import deferLater
+from twisted.internet.threads import deferToThread
+
+from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.diagnosis.verdicts import Finding
+from bulletin.cli.admin.sso_secret_probe import is_secret_rejected
+from bulletin.cli.parser import YES, Argument
+from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX
+from bulletin.core.board.settings import INVITE_ONLY, POLICY
+from bulletin.core.errors import N_
+from bulletin.core.server.push.services import split_url
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.sso_requests import (
+    CheckProvider,
+    ListUnlinked,
+    ProviderChecked,
+    ProviderShown,
+    ReleaseIdentity,
+    SetProvider,
+    ShowProvider,
+    UnlinkedAccounts,
+)
+from bulletin.i18n import UserError
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import Option, OptionType, choice, integer
+
+POLL_SECONDS: Final = 0.2
+
+_EDITABLE_CLAIMS: Final = frozenset({"name", "nickname", "given_name", "middle_name", "family_name"})
+
+_UNUSABLE: Final = N_("The single sign-on provider cannot be used. {cause}")
+_NEEDS_HTTPS: Final = N_("Single sign-on needs the board's https address. Set it with: {command}")
+_WRONG_SECRET: Final = N_(
+    "The provider rejects the client id or secret. Start every web role with the current secret in "
+    "BULLETIN_SSO_SECRET."
+)
+_SET_PAGE: Final = ("page", "https://board.example.org")
+
+
+def _parse_join_rule(text: str) -> str:
+    claim, _, value = map(str.strip, text.partition("="))
+    if claim == "-":
+        return ""
+    if not (claim and value):
+        raise UsageError(N_("give a claim and its value, such as hd=example.edu"))
+    return f"{claim}={value}"
+
+
+def _parse_name_claim(text: str) -> str:
+    if (claim := text.strip()) in _EDITABLE_CLAIMS:
+        raise UsageError(N_("users can often edit this claim. Choose one that only the school can change"))
+    return "" if claim == "-" else claim
+
+
+def _parse_scope(text: str) -> str:
+    return " ".join(dict.fromkeys(["openid", *text.replace(",", " ").split()]))
+
+
+@command(
+    "sso",
+    N_("show or set up single sign-on with OpenID Connect"),
+    N_(
+        "Without ACTION, prints the redirect address, and shows and checks the provider. The actions are: "
+        "setup ISSUER CLIENT-ID (set the provider; without both, change only the given options), unlinked "
+        "(list the accounts without an identity), require (of everybody but administrators and bots), "
+        "optional, off, release NAME (let a removed user's identity get another account)."
+    ),
+    Argument(
+        N_("ACTION"),
+        "action",
+        choice("setup", "unlinked", "require", "optional", "off", "release"),
+        optional=True,
+    ),
+    Argument(N_("VALUE"), "value", optional=True),
+    Argument(N_("CLIENT-ID"), "client_id", optional=True),
+    options=(
+        Option("label", OptionType(str.strip), N_("the provider's name on the login button")),
+        Option(
+            "admit",
+            OptionType(_parse_join_rule),
+            N_("CLAIM=VALUE with which people join without an invitation; - removes it"),
+        ),
+        Option(
+            "name-claim",
+            OptionType(_parse_name_claim),
+            N_("the claim that fixes a new account's user name; - removes it"),
+        ),
+        Option("login-days", integer(1, LOGIN_DAYS_MAX), N_("how many days a login lasts; at first 7")),
+        Option("scope", OptionType(_parse_scope), N_("the scopes to request; at first openid profile email")),
+        YES,
+    ),
+)
+async def sso(
+    admin: Admin, action: str | None, value: str | None, client_id: str | None, *, yes: bool, **options: Any
+) -> None:
+    names = {"admit": "join_rule", "login_days": "days"}
+    changes = {names.get(name, name): given for name, given in options.items() if given is not None}
+    arguments = [each.strip() for each in (value, client_id) if each is not None]
+    if len(arguments) not in {"setup": (0, 2), "release": (1,)}.get(action or "", (0,)) or not all(arguments):
+        raise UsageError(
+            N_("setup takes ISSUER and CLIENT-ID, release takes NAME, and the others take nothing")
+        )
+    if changes and action not in {"setup", "require", "optional"}:
+        raise UsageError(N_("these options work only with setup, require and optional"))
+    if action == "unlinked":
+        await _list_unlinked(admin)
+    elif action == "release":
+        await send_request(admin, ReleaseIdentity("", arguments[0]))
+        message = admin.show.translate(N_("The identity can now get another account."))
+        admin.show.result([message], released=arguments[0])
+    elif action is None:
+        if (provider := await _show(admin)).issuer:
+            await _require_working(admin, provider.issuer)
+            await _require_secret(admin, provider)
+    else:
+        admin.require_unambiguous_board()
+        await (
+            _switch_off(admin, yes=yes)
+            if action == "off"
+            else _change(admin, action, arguments, changes, yes=yes)
+        )
+        await _show(admin)
+
+
+async def _fetch_provider(admin: Admin) -> ProviderShown:
+    provider = await send_request(admin, ShowProvider(ReadLevel.LINEARIZABLE))
+    assert isinstance(provider, ProviderShown)
+    return provider
+
+
+async def _switch_off(admin: Admin, *, yes: bool) -> None:
+    if (await _fetch_provider(admin)).issuer and not yes:
+        await admin.confirm(N_("Accounts without a password will need a reset link. Continue? [y/N]"))
+    await send_request(admin, SetProvider(""))
+
+
+async def _change(
+    admin: Admin, action: str, client: list[str], changes: dict[str, Any], *, yes: bool
+) -> None:
+    old = await _fetch_provider(admin)
+    new = attrs.evolve(
+        old, **changes, is_required=old.is_required if action == "setup" else action == "require"
+    )
+    if client:
+        issuer = client[0].removesuffix("/.well-known/openid-configuration")
+        parts = split_url(issuer)
+        new = attrs.evolve(
+            new, issuer=issuer, client_id=client[1], label=new.label or (parts[0].host if parts else "")
+        )
+    if not new.issuer:
+        template = N_("No provider is set. First run: {command}")
+        raise UserError(template, command=admin.command("sso", "setup", "ISSUER", "CLIENT-ID"))
+    if client or action == "require":  # The others must also work while the provider is down.
+        if not _is_secure(new.redirect_uri):
+            raise UserError(_NEEDS_HTTPS, command=admin.command(*_SET_PAGE))
+        await _require_working(admin, new.issuer)
+    if old.issuer and (old.issuer, old.client_id) != (new.issuer, new.client_id) and not yes:
+        await admin.confirm(
+            N_("With another issuer or client, linked identities may stop working. Continue? [y/N]")
+        )
+    if action == "require":
+        await _require_secret(admin, new)
+    if action == "require" and await _list_unlinked(admin) and not yes:
+        question = N_(
+            "The passwords of these accounts will serve only for linking, and their tokens will expire "
+            "within days, also those of scripts. Continue? [y/N]"
+        )
+        await admin.confirm(question)
+    fields = attrs.asdict(new, filter=attrs.filters.exclude("redirect_uri"))
+    await send_request(admin, SetProvider("", **fields))
+    if client:
+        admin.show.notice(
+            N_("Start every web role with the client secret in BULLETIN_SSO_SECRET, and try a login.")
+        )
+
+
+async def _show(admin: Admin) -> ProviderShown:
+    provider, say = await _fetch_provider(admin), admin.show.say
+    admin.show.record(**{name.removeprefix("is_"): value for name, value in attrs.asdict(provider).items()})
+    if _is_secure(provider.redirect_uri):
+        say(N_("Redirect address to register at the provider: {address}"), address=provider.redirect_uri)
+    else:
+        say(_NEEDS_HTTPS, command=admin.command(*_SET_PAGE))
+    if not provider.issuer:
+        say(N_("Single sign-on is off."))
+        return provider
+    values = attrs.asdict(provider)
+    say(N_("Provider: {label}, at {issuer}, with the client id {client_id}"), **values)
+    if provider.is_required:
+        say(N_("It is required, except of administrators and bots. Days per login: {days}"), **values)
+    else:
+        say(N_("It is optional: passwords also work. Days per login: {days}"), **values)
+    is_invite_only = (await fetch_settings(admin))[POLICY] == INVITE_ONLY
+    if provider.join_rule:
+        say(N_("People with the claim {join_rule} can join without an invitation."), **values)
+    elif is_invite_only:
+        say(N_("New accounts need an invitation."))
+    if not (is_invite_only or (provider.join_rule and (provider.is_required or provider.name_claim))):
+        say(
+            N_("Anybody can join. To restrict that, run: {command}"),
+            command=admin.command("policy", "invite"),
+        )
+    if provider.name_claim:
+        say(N_("The claim {name_claim} fixes new user names. Make sure that users cannot edit it."), **values)
+    return provider
+
+
+async def _list_unlinked(admin: Admin) -> int:
+    """Print the accounts without an identity, and return their number."""
+    count, cursor = 0, None
+    while cursor != "":
+        page = await send_request(admin, ListUnlinked(ReadLevel.LINEARIZABLE, "", cursor))
+        assert isinstance(page, UnlinkedAccounts)
+        for user in page.users:
+            admin.show.result([escape_controls(user)], unlinked=user)
+        count, cursor = count + len(page.users), page.cursor
+    admin.show.notice(N_("Unlinked accounts: {count}"), count=count)
+    return count
+
+
+def _is_secure(url: str) -> bool:
+    parts = split_url(url)
+    return parts is not None and (parts[0].scheme == "https" or parts[0].is_loopback)
+
+
+async def _problem_of(admin: Admin, issuer: str) -> str:
+    """Have the leader fetch a provider's keys, and return what went wrong, or an empty string."""
+    while True:
+        checked = await send_request(admin, CheckProvider("", issuer))
+        assert isinstance(checked, ProviderChecked)
+        if not checked.is_pending:
+            return escape_controls(checked.problem)
+        await deferLater(admin.reactor, POLL_SECONDS)
+
+
+async def _require_working(admin: Admin, issuer: str) -> None:
+    if problem := await _problem_of(admin, issuer):
+        raise UserError(_UNUSABLE, cause=problem)
+    admin.show.say(N_("The provider's discovery document and keys are valid."))
+
+
+async def _has_wrong_secret(admin: Admin, provider: ProviderShown) -> bool:
+    is_rejected = await deferToThread(is_secret_rejected, provider.redirect_uri)
+    if is_rejected is None:
+        template = N_("Could not check the client secret at {address}. Try a login.")
+        admin.show.notice(template, address=provider.redirect_uri)
+    return bool(is_rejected)
+
+
+async def _require_secret(admin: Admin, provider: ProviderShown) -> None:
+    if await _has_wrong_secret(admin, provider):
+        raise UserError(_WRONG_SECRET)
+
+
+async def diagnose_provider(admin: Admin) -> list[Finding]:
+    try:
+        provider = await _fetch_provider(admin)
+        problem = provider.issuer and await _problem_of(admin, provider.issuer)
+    except UserError:
+        return []  # The other lines of ``doctor`` explain an outage or an unfinished upgrade.
+    if provider.issuer and not _is_secure(provider.redirect_uri):
+        return [Finding("sso_address", "board", _NEEDS_HTTPS, command=_SET_PAGE)]
+    if problem:
+        return [Finding("sso_provider", "board", _UNUSABLE, {"cause": problem})]
+    if provider.issuer and await _has_wrong_secret(admin, provider):
+        return [Finding("sso_secret", "web", _WRONG_SECRET)]
+    return []
