@@ -23,6 +23,7 @@ from bulletin.cli import (
     profile,
     quiet,
     reading,
+    reports,
     threads,
     unread,
     webhooks,
@@ -467,6 +468,35 @@ command(
     options=(Option("remove", FLAG, N_("remove the reaction")),),
     needs_user=True,
 )(posting.react)
+
+
+command(
+    "report",
+    N_("report a post to the moderators or administrators"),
+    N_(
+        "Sends a copy of a post, with your name and reason, to the channel's moderators. From a private or "
+        "group conversation, a channel without moderators, or about a moderator, it goes to the "
+        "administrators. The author is not told, but may guess. For a private message that you received, "
+        "use your own name as CHANNEL."
+    ),
+    CHANNEL,
+    NUMBER,
+    Argument(N_("REASON"), "words", optional=True, many=True),
+    needs_user=True,
+)(reports.report)
+
+
+command(
+    "reports",
+    N_("review reported posts"),
+    N_(
+        "Lists the open reports that you review. 'dismiss ID' closes one, and 'delete ID' also deletes its "
+        "post. Before that, 'download ID' saves its attachments, and 'mute ID TIME' mutes its author."
+    ),
+    Argument(N_("ACTION"), "words", optional=True, many=True),
+    needs_user=True,
+    portuguese="denuncias",
+)(reports.reports)
 
 
 command(

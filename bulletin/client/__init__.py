@@ -27,6 +27,7 @@ their fields. Its modules are internal:
     conversations, polls      its methods for threads, votes, group conversations and read positions;
                               refused poll options
     directory                 its methods that find people and read class lists
+    reports                   its methods that report posts and review reports
     connection, reactor       sockets and timers; Twisted on asyncio
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
@@ -55,6 +56,7 @@ from bulletin.core.wire.login_requests import Grant, GrantList
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
+from bulletin.core.wire.report_requests import Report, Reported
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 
 __all__ = [
@@ -90,6 +92,8 @@ __all__ = [
     "Receipt",
     "Refusal",
     "Refused",
+    "Report",
+    "Reported",
     "Revised",
     "Stream",
     "StreamKind",

@@ -49,6 +49,7 @@ from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown
 from bulletin.client.outages import retry_in_handler
 from bulletin.client.outgoing_files import Files, PostUploader, Progress, is_final, sources_of
 from bulletin.client.polls import refused_option
+from bulletin.client.reports import ReportOperations
 from bulletin.client.spaces import SpaceOperations
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.commands import Value
@@ -128,7 +129,7 @@ class NewWebhook:
     address: str
 
 
-class Board(SpaceOperations, BotOperations):
+class Board(ReportOperations, SpaceOperations, BotOperations):
     """A client that acts as one user of a board, with a coroutine for each operation.
 
     :param link: the open connection to the board.

@@ -9,6 +9,7 @@ from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import GROUPS
 from bulletin.core.board.settings import FOLLOWING
+from bulletin.core.errors import N_
 from bulletin.core.wire.publications import ChangeNotice
 
 REFRESH_PAUSE_SECONDS: Final = 10.0
@@ -33,6 +34,7 @@ class People:
         self._stale_users: set[str] = set()
         self._has_stale_settings = False
         self._is_refreshing = False
+        self._open_reports = 0
 
     async def load(self) -> None:
         """Fetch the display names of the people near the user, and the user's settings."""
@@ -51,6 +53,10 @@ class People:
         self._renderer.settings = settings
         self._renderer.groups = settings.get(GROUPS, {})
         self._renderer.following = settings.get(FOLLOWING, {})
+        known, self._open_reports = self._open_reports, settings.get("denuncias", 0)
+        if self._open_reports > known:
+            command = self._renderer.command("reports")
+            self._renderer.notice(N_("A post was reported. Review it with {command}."), command=command)
         return settings
 
     def on_change_notice(self, notice: ChangeNotice) -> None:

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import blocking, finding, moderation, profile, quiet, reading, take_back
+from bulletin.cli import blocking, finding, moderation, profile, quiet, reading, reports, take_back
 from bulletin.cli.arguments import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER, WHEN
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
@@ -412,13 +412,28 @@ async def edit(session: Session, seq: int | None, text: str | None, partner: str
         session.show.screen.prefill(f"{prefix}{session.show.command('edit')} #{number} {old_text}")
 
 
-_CONVERSATION_COMMANDS: Final = (reply, react, file, download, delete, edit)
+@command(
+    "denunciar",
+    "report",
+    N_("report message #NUMBER, with an optional reason"),
+    NUMBER,
+    OPTIONAL_TEXT,
+    listed=False,
+)
+async def report(session: Session, seq: int, text: str | None, partner: str = "") -> None:
+    if partner:
+        await session.board.received(partner, seq)  # a mistyped number must not disclose another's message
+    place = session.board.user if partner else session.outbox.require_channel()
+    await reports.report(session, place, seq, [text or ""])
+
+
+_CONVERSATION_COMMANDS: Final = (reply, react, file, download, delete, edit, report)
 
 
 @command(
     "com",
     "with",
-    N_("use /reply, /react, /file, /download, /edit or /delete on private messages"),
+    N_("use /reply, /react, /file, /download, /report, /edit or /delete on private messages"),
     USER,
     Argument(N_("COMMAND"), "line", is_text=True),
     listed=False,
@@ -427,7 +442,7 @@ async def with_(session: Session, user: str, line: str) -> None:
     parsed = parse_line(line if line.startswith("/") else f"/{line}", session.show.language)
     if not isinstance(parsed, ParsedCommand) or parsed.command.run not in _CONVERSATION_COMMANDS:
         raise UserError(
-            N_("Only /reply, /react, /file, /download, /edit and /delete work on private messages.")
+            N_("Only /reply, /react, /file, /download, /report, /edit and /delete work on private messages.")
         )
     await parsed.command.run(session, partner=await session.board.resolve_user(user), **parsed.values)
 

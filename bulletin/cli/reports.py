@@ -1,0 +1,106 @@
+"""The commands ``report`` and ``reports``."""
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final
+
+import attrs
+
+from bulletin.cli.moderation import parse_duration
+from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
+from bulletin.client.connection import Refused
+from bulletin.client.downloads import save
+from bulletin.core.board.settings import MUTED
+from bulletin.core.errors import N_, Code, Reason, Refusal
+from bulletin.core.formatting.captions import split_attachment_lines
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.wire.report_requests import Report
+from bulletin.i18n import UserError
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import integer
+
+_ID: Final = integer(1, CLOCK_MAX)
+
+
+async def report(host: CommandContext, channel: str, seq: int, words: Sequence[str] | None) -> None:
+    result = await host.board.report(channel, seq, reason=" ".join(words or ()))
+    host.show.say(
+        N_("Reported. The channel's moderators will see this post, your name and your reason.")
+        if result.to_moderators
+        else N_("Reported. The administrators will see this post, your name and your reason.")
+    )
+    host.show.say(N_("The author is not told, but may guess who reported it."))
+    host.show.record(type="reported", seq=seq, to_moderators=result.to_moderators)
+
+
+async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
+    board, show = host.board, host.show
+    match " ".join(words or ()).lower().split():
+        case [] | ["list"]:
+            await _list(host)
+        case ["dismiss" | "delete" as action, typed]:
+            id_, deletes = _ID.parse(typed), action == "delete"
+            await board.close_report(id_, delete=deletes)
+            show.say(N_("The reported post was deleted.") if deletes else N_("The report was dismissed."))
+            show.record(type="report_closed", id=id_, deleted=deletes)
+        case ["mute", typed, duration]:
+            seconds, found = parse_duration(duration), await _find(host, typed)
+            channel = found.channel if found.to_moderators else ""
+            await board.set(MUTED, seconds, channel=channel, which=found.author)
+            show.say(
+                N_("{user} is muted in {channel}. The report stays open.")
+                if channel
+                else N_("{user} is muted on the whole board. The report stays open."),
+                user=found.author,
+                channel=channel,
+            )
+            show.record(type="muted", user=found.author, channel=channel, seconds=seconds)
+        case ["download", typed]:
+            await _download(host, await _find(host, typed))
+        case _:
+            raise UsageError(N_("use one of: list, dismiss ID, delete ID, mute ID TIME, download ID"))
+
+
+async def _find(host: CommandContext, typed: str) -> Report:
+    id_ = _ID.parse(typed)
+    for each in await host.board.reports():
+        if each.id == id_:
+            return each
+    raise Refused(Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT), "")
+
+
+async def _list(host: CommandContext) -> None:
+    found = await host.board.reports()
+    for each in found:
+        host.show.result(_describe(host.show, each), type="report", **attrs.asdict(each))
+    if not found:
+        host.show.say(N_("You have no reports to review."))
+
+
+def _describe(show: Printer, found: Report) -> Iterator[str]:
+    conversation = N_("a group conversation") if found.in_group else N_("a private conversation")
+    yield show.translate(
+        N_("Report {id} by {reporter}: {author} wrote in {place}, {time}"),
+        id=str(found.id),
+        reporter=shown_name(found.reporter),
+        author=shown_name(found.author) + " [webhook]" * found.by_webhook,
+        place=f"{shown_name(found.channel)} #{found.seq}" if found.channel else show.translate(conversation),
+        time=format_time(found.posted_at),
+    )
+    caption, _ = split_attachment_lines(found.message, found.files)
+    yield from (f"  > {escape_controls(line)}" for line in caption.splitlines())
+    yield from ("  " + show.translate(N_("Attachment: {name}"), name=file.name) for file in found.files)
+    if found.reason:
+        yield "  " + show.translate(N_("Reason: {reason}"), reason=found.reason)
+
+
+async def _download(host: CommandContext, found: Report) -> None:
+    if not found.files:
+        raise UserError(N_("This post has no attachments."))
+    for file in found.files:
+        try:
+            path = await save(host.board.read_file(file.id), Path(), file.name, lambda _size: None)
+        except OSError as error:
+            raise UserError(N_("Cannot write {file}: {why}"), file=file.name, why=error.strerror) from None
+        host.show.result([escape_controls(str(path))], file=str(path), size=file.size)

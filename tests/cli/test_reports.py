@@ -1,0 +1,55 @@
+"""Reports and reviews posts from the command line and the chat."""
+
+import json
+from contextlib import chdir
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from bulletin.cli.chat import conversation_commands  # noqa: F401 - registers the commands
+from tests.support.command_test_case import CommandTestCase
+from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_terminal import SessionTestCase
+
+FILE = "f" * 32
+
+
+def board_with_message():
+    """Return a board on which bia has written to ana, and its administrator's token."""
+    board = CoreBoard()
+    token = board.account("head")
+    board.configure("administrador", True, "head")
+    board.do("login", user="ana")
+    board.do("upload", user="bia", file=FILE, size=3, part=1, data="YWJj")
+    board.do("message", user="bia", dst="ana", message="uma\nofensa", files=[{"id": FILE, "name": "a.txt"}])
+    return board, token
+
+
+class CommandTests(CommandTestCase):
+    def test_administrator_lists_downloads_mutes_and_deletes(self):
+        board, token = board_with_message()
+        self.sockets.board = board
+        self.run_command("report", "ana", "1", "me", "magoou")
+        self.environment = {"BULLETIN_USER": "head", "BULLETIN_TOKEN": token}
+        self.assertEqual(self.run_command("reports")[1:3], ["  > uma", "  > ofensa"])
+        (report,) = map(json.loads, self.run_command("--json", "reports"))
+        self.assertEqual((report["reporter"], report["reason"]), ("ana", "me magoou"))
+        id_ = str(report["id"])
+        with TemporaryDirectory() as folder, chdir(folder):
+            self.run_command("reports", "download", id_)
+            self.assertEqual(Path("a.txt").read_text(), "abc")
+        self.run_command("reports", "mute", id_, "2h")
+        self.assertEqual(board.ask("message", user="bia", dst="ana", message="oi")["erro"], "silenciado")
+        self.run_command("reports", "delete", id_)
+        self.assertTrue(board.do("history", user="ana")["messages"][0]["deleted"])
+        self.run_command("reports", "dismiss", id_, status=1)
+
+
+class ChatTests(SessionTestCase):
+    def test_only_a_message_of_the_named_partner_is_reported(self):
+        self.board, token = board_with_message()
+        self.sockets.board = self.board
+        self.board.do("message", user="caio", dst="ana", message="segredo")
+        self.begin()
+        self.type("/with bia /report #2", "/with bia /report #1 me magoou")
+        (report,) = self.board.do("reports", token=token)["reports"]
+        self.assertEqual((report["author"], report["reason"], len(self.errors)), ("bia", "me magoou", 1))
