@@ -58,6 +58,10 @@ ENTRY_POINTS = {
     "vote": ("vote", "vote", "vote"),
     "group": ("group", "group", "group"),
     "delete_recent": ("delete_recent", "channel", "delete-recent"),
+    "report": ("report", "report", "report"),
+    "check_report": (None, None, None),  # for the page's dialog; elsewhere, the result of `report` tells
+    "reports": ("reports", "reports", "reports"),
+    "close_report": ("close_report", "reports", "reports"),
     "left_posts": ("left_posts", "left-posts", None),
     "find_people": ("find_people", "people", "users"),
     "read_class_list": ("read_class_list", "channel", "member"),

@@ -67,6 +67,7 @@ from bulletin.core.wire.replies import (
     refuse,
     write,
 )
+from bulletin.core.wire.report_requests import Report, ReportAudience, Reported, ReportList
 from bulletin.core.wire.request_codec import result_of
 from bulletin.core.wire.space_replies import (
     MovePreview,
@@ -130,6 +131,9 @@ EXAMPLES = {
         threads=(ThreadSummary(5, 2, 9, ("bia",), is_answered=True),),
     ),
     Updates: Updates((), "ab-12", more=True, was_reset=True),
+    Reported: Reported(to_moderators=False),
+    ReportAudience: ReportAudience(True, ("ana",), more=True),
+    ReportList: ReportList((Report(9, 8, 2.0, "ana", "", False, "", 0, True, "bia", False, 1.0, "oi"),)),
     BotList: BotList((Bot("robo", "ana", is_revoked=True),)),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),

@@ -16,6 +16,7 @@ from tests.support.memory_cluster import MemoryCluster
 CHANNEL, SPACE, JOIN_KEY = "sala", "turma", "j" * 22
 TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
 FILE, KEY, OTHER_KEY = "f" * 32, "bib_" + "k" * 32, "bib_" + "o" * 32
+REASON = "me ofendeu"
 LINK_KEY = "l" * 22
 """The key of a link that resets the password of a user who is not among the callers."""
 
@@ -104,6 +105,13 @@ ANYBODY = allow(READERS)
 OWN = in_channel(OWNERS, ownerless=ADMINISTRATOR, ownerless_archived=ADMINISTRATOR)
 MODERATE = in_channel(MODERATORS, ownerless=MODERATORS - {"owner"}, ownerless_archived=MODERATORS - {"owner"})
 ADMINISTER = allow(ADMINISTRATOR)
+REVIEW = allow(
+    {"owner", "moderator"},
+    ownerless=MODERATORS - {"owner"},
+    ownerless_archived=MODERATORS - {"owner"},
+    deleted=ADMINISTRATOR,
+)
+"""Only the caller has their role, so the administrator finds an ownerless channel without moderators."""
 
 
 class Row(NamedTuple):
@@ -200,6 +208,11 @@ TABLE = (
         Row(name, {"which": "member"}, allow(NOBODY))
         for name in ("user_posts", "user_data", "audit_export", "erase_user")
     ),
+    Row("check_report", {"author": "bystander"} | HERE, READ),
+    Row("reports", {}, allow(ACCOUNTS)),
+    Row("reports", {}, REVIEW, REASON),
+    Row("close_report", {"report": ...}, REVIEW),
+    Row("report", {"seq": 2} | HERE, {state: READ[state] & named(PEOPLE)[state] for state in STATES}),
     Row("left_posts", {}, allow(ACCOUNTS)),
     Row("imports", {"source": "s"}, allow(NOBODY)),
     Row("push_key", {}, allow(CALLERS - LEGACY)),
@@ -384,6 +397,10 @@ class PermissionTests(AccountsTestCase):
             self.done("login", user=caller)  # only a registered name can be mentioned
         self.done("publish", message=f"{TEXT} @{caller}", files=attached, **HERE, **bystander)
         self.done("poll", question="Quando?", options=["hoje", "nunca"], **HERE, **bystander)
+        self.done("report", seq=2, reason=REASON, **HERE, **owner)
+        self.report_id = self.done("reports", **owner)["reports"][0]["id"]
+        self.token("principal")
+        self.administer("set", setting="administrador", which="principal", value=True)
         self.done("pin", seq=1, **HERE, **owner)
         self.done("login", user="forgetful")
         self.administer("create_link", kind="reset", key=LINK_KEY, which="forgetful")
@@ -438,10 +455,13 @@ class PermissionTests(AccountsTestCase):
             self.done("set", setting=name, value=value, **HERE, **owner)
 
     def own(self, field):
-        """Return the ``seq`` of the caller's own post, the first cursor, or a spare legacy token's id."""
-        return {"seq": self.own_seq, "cursor": self.cursor, "webhook": token_id(self.spare_legacy_token)}[
-            field
-        ]
+        """Return the caller's own post, the first cursor, the open report, or a spare legacy token's id."""
+        return {
+            "seq": self.own_seq,
+            "cursor": self.cursor,
+            "report": self.report_id,
+            "webhook": token_id(self.spare_legacy_token),
+        }[field]
 
     def check(self, caller, state):
         credentials, wrong = self.prepare(caller, state), []

@@ -71,6 +71,10 @@ REQUESTS = (
     ("mark_thread", FIRST | {"thread": 1}),
     ("react", FIRST | {"emoji": "🎉"}),
     ("edit", FIRST | {"message": "outra"}),
+    ("check_report", HERE | {"author": "caio"}),
+    ("report", HERE | {"seq": 3}),
+    ("reports", {}),
+    ("close_report", {"report": ..., "delete": True}),
     ("delete", HERE | {"seq": 2}),
     ("channel", {"channel": "novo"}),
     ("poll", {"channel": "novo", "question": "?", "options": ["a", "b"]}),
@@ -223,6 +227,8 @@ class BudgetTests(SetUpBoardTestCase):
                     reply = self.ask(name, **self.ana | fields)
                 self.cluster.run(0.5)
             self.assertNotIn("erro", reply, name)
+            if name == "reports":
+                self.cursors["close_report"] = reply["reports"][0]["id"]
             if ... in given.values():
                 self.assertGreater(cost["steps"], 0, f"the cursor of {name} selects no post")
             cost["bytes"], budget = len(json.dumps(reply)), OPERATIONS_BY_NAME[name].budget
