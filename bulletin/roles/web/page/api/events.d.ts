@@ -41,6 +41,9 @@ interface AccountSettings {
   grupos?: Record<string, string[]>;
   /** The threaded channels that the user owns or moderates. */
   fios_moderados?: string[];
+  /** The number of open reports that the user reviews. */
+  denuncias?: number;
+  em_sossego?: boolean;
   arquivo_max?: number;
   importados?: Record<string, number>;
   /** The last post of each channel that only members may read. It is there only for a user with a password. */

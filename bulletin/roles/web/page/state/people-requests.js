@@ -12,7 +12,10 @@ const LOOKUP_NAMES_MAX = 500;
 /** A reply waits this long for the profiles of the people in it. After that, it shows user names at first. */
 const LOOKUP_WAIT_MS = 1500;
 /** The fields of replies that have user names to show. Those of reactions and votes are loaded on demand. */
-const USER_FIELDS = new Set(['user', 'dst', 'creator', 'owner', 'mencoes', 'participants', 'unreachable']);
+const USER_FIELDS = new Set([
+  'user', 'dst', 'creator', 'owner', 'mencoes', 'participants', 'unreachable',
+  'author', 'reporter', 'reviewers',
+]);
 
 /** @param {unknown} error Whether the servers don't have an operation yet. */
 export const isUnsupported = (error) => error instanceof Refused && error.code === 'operacao_desconhecida';

@@ -14,6 +14,7 @@ export const DRAWINGS = {
   copyText: 'M7.5 7.5h9v9h-9zM12.5 4.5v-1h-9v9h1',
   markUnread: 'M11 5H3v10.5h14V10M3 5.5l7 5.5 2.6-2M16 3.2a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
   seenBy: 'M2.5 10q7.5-10 15 0-7.5 10-15 0ZM10 8a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
+  report: 'M5 17.5V3.5h10.5L13 7.2l2.5 3.8H5',
   pin: PIN,
   unpin: `${PIN}M3.5 3.5l13 13`,
   moreActions: 'M4.5 9.5v1M10 9.5v1M15.5 9.5v1',

@@ -78,6 +78,7 @@ export class PostActions {
       [isPinned ? 'unpin' : 'pin']:
         inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
+      report: (post.src ?? post.user) !== board.user && (() => this.report(this.#reportPost(post))),
       delete:
         (isMine || (!archived && inChannel && moderates)) &&
         !board.isErased(name) &&
@@ -140,6 +141,12 @@ export class PostActions {
     const answered = mention ? { type: post.type, user: mention.slice(1, -1) } : undefined;
     this.composer.edit({ target: targetOf(post), text, original: text, files: post.arquivos ?? [], answered });
   };
+
+  /** @param {Post} post */
+  async #reportPost(post) {
+    const module = await orOfferReload(import('../reports/report.js'));
+    await module?.askToReport(this.board, post);
+  }
 
   /** @param {Post} post */
   #delete(post) {

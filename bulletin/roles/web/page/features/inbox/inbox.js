@@ -4,6 +4,7 @@
 import { find } from '../../basics/dom.js';
 import { title } from '../../widgets/attention.js';
 import { isForUser } from '../../state/unread/attention.js';
+import { ReportNotice } from '../reports/notice.js';
 import { Alerts } from './alerts.js';
 import { showBadges } from './badges.js';
 import { ForMe } from './for-me.js';
@@ -27,12 +28,14 @@ export class Inbox {
     this.hooks = hooks;
     this.forMe = new ForMe(board, /** @type {HTMLElement} */ (find('for-me-open')), hooks.open);
     this.levelMenu = new LevelMenu(board, /** @type {HTMLElement} */ (find('level-open')), hooks.loadSettings);
+    this.reports = new ReportNotice(board);
     this.alerts = new Alerts(board, hooks);
   }
 
   /** @param {Change} change */
   follow(change) {
     this.alerts.follow(change);
+    if (change.event === 'settings') this.reports.update();
     if (change.event === 'counts' && change.news && this.forMe.dialog.open) this.forMe.refreshSoon();
     if ((change.event === 'post' || change.event === 'edit') && change.post.channel) {
       this.forMe.update(change.post, isForUser(change), change.event === 'edit', change.quoted);
@@ -44,7 +47,8 @@ export class Inbox {
     const name = this.hooks.current();
     this.forMe.show();
     this.levelMenu.show(board.ready && name && name !== `@${board.user}` && !board.isRemoved(name) ? name : '');
-    const { calls, count } = board.unread.totals();
+    const { calls: unreadCalls, count } = board.unread.totals();
+    const calls = unreadCalls + this.reports.count;
     title(name && board.shown(name), calls, count > 0);
     showBadges(calls, count > 0);
   }

@@ -148,7 +148,8 @@ export class Sidebar {
       this.inSight = here; // once: the person may scroll away from it
       open.scrollIntoView({ block: 'nearest' });
     }
-    showCount(find('elsewhere'), board.unread.totals().calls - (here && !board.isThreaded(here) ? board.unread.calls(here) : 0), 'unreadForYou');
+    const waiting = board.unread.totals().calls + (board.settings.denuncias ?? 0);
+    showCount(find('elsewhere'), waiting - (here && !board.isThreaded(here) ? board.unread.calls(here) : 0), 'unreadForYou');
     const hasNotified = (channel) => `#${channel}` !== here && board.unread.isProminent(`#${channel}`) && board.unread.count(`#${channel}`) > 0;
     this.dot.hidden = !find('elsewhere').hidden || !board.namedChannels().some(hasNotified);
     this.showAllRead();

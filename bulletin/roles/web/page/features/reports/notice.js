@@ -1,0 +1,66 @@
+// @ts-check
+// Tells a reviewer of open reports. The dialogs load on demand.
+
+import { element, find, icon } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { isInBackground, notify } from '../../widgets/attention.js';
+import { newCount } from '../../widgets/count.js';
+import { orOfferReload } from '../../widgets/lazy.js';
+import { toast } from '../../widgets/toast.js';
+import { DRAWINGS } from '../conversation/actions.js';
+import { chime } from '../inbox/chime.js';
+import { isPushOn } from '../push/subscription.js';
+
+const say = sentenceTable(
+  { reports: 'Reports', reported: 'A post was reported.' },
+  { reports: 'Denúncias', reported: 'Uma mensagem foi denunciada.' },
+);
+
+/** The address in a push. A channel's address has no leading slash. */
+const HASH = '#/reports';
+
+export class ReportNotice {
+  #badge = newCount('calls');
+  /** @type {import('./review.js').ReviewDialog | undefined} */
+  #dialog;
+  count = 0;
+
+  /** @param {import('../../state/store.js').Store} board */
+  constructor(board) {
+    this.board = board;
+    this.button = element('button',
+      { id: 'reports-open', className: 'plain', hidden: true, 'aria-haspopup': 'dialog', onclick: this.#open },
+      element('span', { className: 'hash' }, icon(DRAWINGS.report)),
+      element('span', { className: 'label' }, say('reports')), this.#badge);
+    find('for-me-open')?.after(this.button);
+    // This listener precedes the router's, which would look for a channel of that name.
+    addEventListener('hashchange', this.#followAddress);
+    this.#followAddress();
+  }
+
+  /** Call this whenever the user's settings have been read. */
+  update() {
+    const { user, isLoaded, settings: { denuncias: count = 0, em_sossego: isQuiet } } = this.board;
+    const isNews = count > this.count;
+    this.count = count;
+    this.button.hidden = this.#badge.hidden = !count;
+    this.#badge.textContent = `${count}`;
+    this.#dialog?.refresh();
+    if (!isNews) return;
+    toast(say('reported'));
+    if (!isLoaded || isQuiet || !isInBackground() || isPushOn(user)) return;
+    notify(say('reports'), say('reported'), HASH, this.#open);
+    chime();
+  }
+
+  #followAddress = () => {
+    if (location.hash !== HASH) return;
+    history.replaceState(history.state, '', '#');
+    this.#open();
+  };
+
+  #open = async () => {
+    const module = await orOfferReload(import('./review.js'));
+    if (module) (this.#dialog ??= new module.ReviewDialog(this.board, say('reports'))).open();
+  };
+}

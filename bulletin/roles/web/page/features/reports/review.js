@@ -1,0 +1,146 @@
+// @ts-check
+// Lists the open reports that the user reviews, with one card for each version of a post.
+
+import { read, write } from '../../api/ask.js';
+import { coalesced } from '../../basics/coalesced.js';
+import { element } from '../../basics/dom.js';
+import { language, say as sayCommon } from '../../basics/sentences.js';
+import { captionOf } from '../../model/caption.js';
+import { path, size } from '../../model/files.js';
+import { MUTE_SECONDS } from '../../model/mute-durations.js';
+import { displayName } from '../../model/names/directory.js';
+import { readable } from '../../model/names/readable.js';
+import { panel } from '../../widgets/panel.js';
+import { question, reason } from '../../widgets/question.js';
+import { say } from './sentences.js';
+
+/**
+ * @typedef {Pick<Post, 'message' | 'arquivos'> & {
+ *   id: number, case: number, reporter: string, reason: string, to_moderators: boolean, channel: string,
+ *   in_group: boolean, author: string, by_webhook: boolean, posted_at: number,
+ * }} Report
+ */
+
+/** @param {string} user A display name can change, and can resemble somebody else's. */
+const fullName = (user) => (displayName(user) === user ? user : `${displayName(user)} (${readable(user)})`);
+
+export class ReviewDialog {
+  #status = element('p', { className: 'muted', role: 'status', tabIndex: -1 });
+  #problem = element('p', { className: 'error', role: 'alert' });
+  #list = element('div', {});
+  #more = element('button', { type: 'button', className: 'plain', hidden: true }, say('more'));
+  #pages = 1;
+  #shownIds = '';
+
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {string} title
+   */
+  constructor(board, title) {
+    this.board = board;
+    this.dialog = panel('reports', title, this.#status, this.#problem, this.#list, this.#more);
+    this.dialog.onclose = () => this.#show([]); // the copies don't stay in the page
+    this.refresh = coalesced(() => this.#load().catch((error) => (this.#problem.textContent = reason(error))));
+    this.#more.onclick = () => {
+      this.#pages += 1;
+      this.refresh();
+    };
+  }
+
+  open() {
+    this.#pages = 1;
+    this.#status.textContent = '';
+    if (!this.dialog.open) this.dialog.showModal();
+    this.refresh();
+  }
+
+  async #load() {
+    if (!this.dialog.open) return;
+    /** @type {Report[]} */
+    const reports = [];
+    let more = true;
+    for (let count = 0; more && count < this.#pages; count += 1) {
+      const page = await read('reports', { user: this.board.user, since: reports.at(-1)?.id ?? 0 });
+      reports.push(...page.reports);
+      more = page.more;
+    }
+    if (!this.dialog.open) return;
+    this.#problem.textContent = '';
+    this.#status.textContent = say(reports.length ? 'help' : 'empty');
+    this.#more.hidden = !more;
+    this.#show(reports);
+  }
+
+  /** @param {Report[]} reports */
+  #show(reports) {
+    const ids = reports.map(({ id }) => id).join();
+    if (ids === this.#shownIds) return; // keeps the focus
+    this.#shownIds = ids;
+    /** @type {Map<number, Report[]>} */
+    const cases = new Map();
+    for (const report of reports) cases.set(report.case, [...(cases.get(report.case) ?? []), report]);
+    if (this.#list.contains(document.activeElement)) this.#status.focus({ preventScroll: true });
+    this.#list.replaceChildren(...[...cases.values()].map((each) => this.#card(each)));
+  }
+
+  /** @param {Report[]} reports All are of the same version of one post. */
+  #card(reports) {
+    const { board } = this;
+    const [report] = reports;
+    const { author, channel } = report;
+    const place = channel ? board.shown(`#${channel}`) : say(report.in_group ? 'group' : 'private');
+    const time = new Date(report.posted_at * 1000)
+      .toLocaleString(language, { dateStyle: 'medium', timeStyle: 'short' });
+    // Links, not pictures: a reviewer chooses when to look, and the offline cache keeps no copy.
+    const files = (report.arquivos ?? []).map((file) => element('p', {},
+      element('a', { href: `${path(file)}?user=${encodeURIComponent(board.user)}`, target: '_blank' },
+        `${readable(file.nome)} (${size(file.tamanho)})`)));
+    const outcome = element('p', { role: 'status' });
+    /** @type {(action: 'mute' | 'dismiss' | 'delete', onclick: () => void) => HTMLElement} */
+    const button = (action, onclick) =>
+      element('button', { type: 'button', className: 'plain', 'data-action': action, onclick }, say(action));
+    return element('article', {},
+      element('b', { dir: 'auto' }, report.by_webhook ? `${readable(author)} (webhook)` : fullName(author)),
+      element('p', { className: 'muted' }, element('bdi', {}, place), ` · ${time}`),
+      // Unformatted, so that markup can't hide a link's target.
+      element('blockquote', { dir: 'auto', tabIndex: 0 }, captionOf(report), ...files),
+      ...reports.map((each) => element('p', {}, say('reportedBy', { name: fullName(each.reporter) }),
+        ...(each.reason ? [': ', element('q', { dir: 'auto' }, each.reason)] : []))),
+      outcome,
+      element('footer', {},
+        button('mute', () => this.#mute(report, outcome)),
+        button('dismiss', () => this.#close(report, 'dismiss')),
+        button('delete', () => this.#close(report, 'delete'))));
+  }
+
+  /**
+   * @param {Report} report
+   * @param {'dismiss' | 'delete'} action
+   */
+  #close({ id }, action) {
+    const send = async () => {
+      await write('close_report', { user: this.board.user, report: id, delete: action === 'delete' });
+      this.refresh();
+    };
+    question({ title: say(`${action}Question`), help: say('closeHelp'), button: say(action), send });
+  }
+
+  /**
+   * @param {Report} report
+   * @param {HTMLElement} outcome
+   */
+  #mute(report, outcome) {
+    const { board } = this;
+    const channel = report.to_moderators ? report.channel : '';
+    const names = { name: fullName(report.author), channel: board.shown(`#${channel}`) };
+    const duration = element('select', { 'aria-label': sayCommon('howLong') }, ...Object.entries(MUTE_SECONDS)
+      .map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
+    const send = async () => {
+      const value = Number(duration.value);
+      await write('set', { user: board.user, channel, setting: 'silenciado', which: report.author, value });
+      outcome.textContent = say('muted', names);
+    };
+    const title = say(channel ? 'muteInChannel' : 'muteOnBoard', names);
+    question({ title, details: [duration], button: say('mute'), send });
+  }
+}

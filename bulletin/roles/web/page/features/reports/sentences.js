@@ -1,0 +1,56 @@
+// @ts-check
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+export const say = sentenceTable({
+  question: 'Report this post?',
+  toModerators: 'It goes to the moderators of this channel: {names}.',
+  toAdministrators: 'It goes to the administrators: {names}.',
+  disclosure: 'The report has only this post with its attachments, your name and your reason. ' +
+    'The author is not told, but may guess who reported it.',
+  noReviewer: 'This board has no other administrator to review the report. Talk to somebody you trust.',
+  reason: 'Reason (optional)',
+  sentToModerators: 'Reported to the moderators',
+  sentToAdministrators: 'Reported to the administrators',
+  help: 'Each post is shown as it was when it was reported.',
+  empty: 'You have no reports to review.',
+  more: 'Show more',
+  private: 'Private conversation',
+  group: 'Group conversation',
+  reportedBy: 'Reported by {name}',
+  delete: 'Delete post',
+  deleteQuestion: 'Delete this post and close the report?',
+  dismiss: 'Dismiss',
+  dismissQuestion: 'Close the report without deleting the post?',
+  closeHelp: 'The report and its copy of the post are removed permanently.',
+  mute: 'Mute author',
+  muteInChannel: 'Mute {name} in {channel}?',
+  muteOnBoard: 'Mute {name} on the whole board?',
+  muted: '{name} is muted. The report stays open.',
+}, {
+  question: 'Denunciar esta mensagem?',
+  toModerators: 'Ela vai para os moderadores deste canal: {names}.',
+  toAdministrators: 'Ela vai para os administradores: {names}.',
+  disclosure: 'A denúncia leva só esta mensagem com seus anexos, seu nome e seu motivo. ' +
+    'O autor não é avisado, mas pode adivinhar quem denunciou.',
+  noReviewer: 'Este mural não tem outro administrador para analisar a denúncia. ' +
+    'Fale com alguém de sua confiança.',
+  reason: 'Motivo (opcional)',
+  sentToModerators: 'Denunciada aos moderadores',
+  sentToAdministrators: 'Denunciada aos administradores',
+  help: 'Cada mensagem aparece como estava ao ser denunciada.',
+  empty: 'Você não tem denúncias para analisar.',
+  more: 'Mostrar mais',
+  private: 'Conversa privada',
+  group: 'Conversa em grupo',
+  reportedBy: 'Denunciada por {name}',
+  delete: 'Apagar mensagem',
+  deleteQuestion: 'Apagar esta mensagem e fechar a denúncia?',
+  dismiss: 'Descartar',
+  dismissQuestion: 'Fechar a denúncia sem apagar a mensagem?',
+  closeHelp: 'A denúncia e sua cópia da mensagem são removidas definitivamente.',
+  mute: 'Silenciar autor',
+  muteInChannel: 'Silenciar {name} em {channel}?',
+  muteOnBoard: 'Silenciar {name} em todo o mural?',
+  muted: '{name} não pode mais escrever. A denúncia continua aberta.',
+});
