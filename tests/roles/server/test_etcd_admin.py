@@ -1,0 +1,77 @@
+"""Tests of the administrative requests against a real etcd, and of the search for leftover prefixes."""
+
+from pathlib import Path
+from types import SimpleNamespace
+
+from twisted.internet import reactor
+from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.task import deferLater
+from twisted.trial.unittest import TestCase
+
+from bulletin.core.etcd.keys import TXN_PATH, EtcdKeys, LogStart
+from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.roles.server.etcd_admin import EtcdAdmin
+from bulletin.roles.server.leftovers import CLAIM_AGE_MAX_SECONDS, PrefixState, find_leftovers
+from bulletin.roles.server.options import LOG
+from bulletin.storage.blobs.s3_bucket import Bucket
+from bulletin.storage.offline.provenance import successor_id
+from bulletin.torture.etcd import EtcdCluster
+from tests.support.fake_s3 import FakeS3
+from tests.support.optional import ETCD, skip_reason
+
+skip = skip_reason(ETCD)
+
+MEMBER = Member(bytes(16), "server1", "", 1)
+OLD, STRANGER = b"o" * 16, b"s" * 16
+OWN, SIBLING = successor_id(OLD), successor_id(OLD)
+
+
+class EtcdAdminTests(TestCase):
+    def setUp(self):
+        cluster = EtcdCluster(Path(self.mktemp()).absolute(), members=1)
+        (member,) = cluster.members
+        member.start()
+        self.addCleanup(member.kill)
+        member.wait_ready()
+        self.url = cluster.address
+        self.etcd = EtcdAdmin(reactor, LOG.parse(f"{self.url}/outer/own"))
+
+    async def tearDown(self):
+        for _ in range(3):  # a connection takes these turns to close
+            await deferLater(reactor, 0)
+
+    async def test_concurrent_reservations_get_different_numbers(self):
+        replies = await gatherResults([Deferred.fromCoroutine(self.etcd.reserve_number(3)) for _ in range(4)])
+        self.assertEqual({each["number"] for each in replies}, {4, 5, 6, 7})
+
+    async def test_only_unused_prefixes_of_related_boards_are_offered_for_deletion(self):
+        boards = {"old": OLD, "outer": OLD, "outer/own": OWN, "running": SIBLING, "reused": STRANGER}
+        bucket = Bucket((s3 := FakeS3(self)).address)
+        for name, cluster in boards.items():
+            start = LogStart(BootstrapDocument(cluster, (MEMBER,)).encode(), 1, 1)
+            await self.etcd.request(TXN_PATH, EtcdKeys(name).bootstrap(start))
+            bucket.put(f"{cluster.hex()}/claim", b"token")
+        await self.etcd.request(TXN_PATH, EtcdKeys("running").announce(MEMBER, 0, "0"))
+        s3.modified[f"{OLD.hex()}/claim"] -= 2 * CLAIM_AGE_MAX_SECONDS
+
+        def in_s3(cluster):
+            return f"{s3.address.location}/{cluster.hex()}?endpoint={s3.address.endpoint}"
+
+        core = SimpleNamespace(bootstrap=SimpleNamespace(document=BootstrapDocument(OWN, (MEMBER,))))
+        elsewhere = "etcd://127.0.0.1:1/far", f"s3://other/{OLD.hex()}"
+        recorded = [
+            *(f"{self.url}/{name}" for name in (*boards, "deleted")),
+            in_s3(successor_id(OLD)),
+            *elsewhere,
+        ]
+        self.assertEqual(
+            await find_leftovers(SimpleNamespace(core=core, etcd=self.etcd, bucket=bucket), recorded),
+            {
+                f"{self.url}/old": PrefixState.UNUSED,
+                f"{self.url}/outer": PrefixState.NESTED,
+                f"{self.url}/running": PrefixState.IN_USE,
+                in_s3(OLD): PrefixState.UNUSED,
+                in_s3(SIBLING): PrefixState.IN_USE,
+                **dict.fromkeys(elsewhere, PrefixState.UNKNOWN),
+            },
+        )
