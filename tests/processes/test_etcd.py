@@ -1,11 +1,13 @@
 """Server failures and migration on real boards that keep their log in etcd."""
 
+import json
 import tempfile
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.etcd import EtcdCluster
+from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 from tests.processes.changes import Operator, Writers
 from tests.support.optional import ETCD, skip_reason
@@ -39,6 +41,20 @@ class EtcdTests(SynchronousTestCase):
             operator.add()
         writers.end()
         self.check(operator, writers)
+
+        def admin(*words):
+            return run(
+                "bulletin-admin", "--data", operator.board.data(operator.board.servers[2]), "--json", *words
+            )
+
+        def missed():
+            findings = map(json.loads, admin("doctor").stdout.splitlines())
+            return {each["about"] for each in findings if each["code"] == "server_silent"}
+
+        first, second, running = (each.name for each in operator.board.servers[:3])
+        until(lambda: missed() == {first, second}, "the doctor to miss both", 30.0)
+        self.assertEqual([admin("remove", name).returncode for name in (first, running, "nobody")], [0, 1, 1])
+        until(lambda: missed() == {second}, "the doctor to miss only one", 30.0)
 
     def test_board_migrates_to_etcd_through_a_backup(self) -> None:
         """The restored server provides the data, and other servers join it."""

@@ -78,7 +78,7 @@ class _Handler(BaseHTTPRequestHandler):
         elif store.error or bucket != BUCKET:
             self._refuse(403 if store.error else 404, store.error or "NoSuchBucket")
         elif not key:
-            self._reply(200, self._listing(dict(parse_qsl(url.query))).encode())
+            self._reply(200, self._listing(dict(parse_qsl(url.query, keep_blank_values=True))).encode())
         elif self.command == "PUT":
             store.modified[key], store.objects[key] = time.time(), body
             self._reply(200)

@@ -165,22 +165,22 @@ async def has_current_tables(admin: Admin, server: Path) -> bool:
 
 async def request_probe(admin: Admin, server: Path) -> Mapping[str, Any]:
     """Return a server's reply to ``POST /probe``: empty if there is none, as from a server of level 18."""
-    return await _inspect(admin, server, "POST /probe")
+    return await _inspect(admin, server, "POST /probe") or {}
 
 
-async def request_leftovers(admin: Admin, server: Path, recorded: Sequence[str]) -> Mapping[str, Any]:
-    """Return a server's reply to ``POST /leftovers``, which is empty if there is none."""
+async def request_leftovers(admin: Admin, server: Path, recorded: Sequence[str]) -> Mapping[str, Any] | None:
+    """Return a server's reply to ``POST /leftovers``, or None if there is none."""
     return await _inspect(admin, server, "POST /leftovers", json.dumps(recorded).encode())
 
 
-async def _inspect(admin: Admin, server: Path, request: str, body: bytes = b"") -> Mapping[str, Any]:
+async def _inspect(admin: Admin, server: Path, request: str, body: bytes = b"") -> Mapping[str, Any] | None:
     try:
         answer = await http_client.send_request(
             admin.reactor, server, request, PROBE_TIMEOUT_SECONDS, body=body, bytes_max=FRAME_BYTES_MAX
         )
     except (OSError, ConnectError, ConnectionClosed, DeferTimeoutError):
-        return {}
-    return dict(json.loads(answer.body)) if answer.status == HTTPStatus.OK else {}
+        return None
+    return dict(json.loads(answer.body)) if answer.status == HTTPStatus.OK else None
 
 
 async def send_request(admin: Admin, request: Write | Query) -> Result:

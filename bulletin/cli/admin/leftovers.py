@@ -24,8 +24,8 @@ _TEMPLATES: Final = {
         "again, delete it, with your credentials: {command}"
     ),
     PrefixState.UNKNOWN: N_(
-        "Before its recovery, the board used {prefix}, which it cannot check now. Unless a board still uses "
-        "it, delete it, with your credentials: {command}"
+        "Before its recovery, the board used {prefix}, which it cannot check now. If this is a rehearsal, "
+        "the original still needs it. Otherwise delete it, with your credentials: {command}"
     ),
     PrefixState.NESTED: N_(
         "A restore or a rescue has left data in {prefix}, but another board's keys begin with that prefix too. "
@@ -50,7 +50,13 @@ async def say_leftovers(admin: Admin, server: Path) -> None:
         return
     # A backup doesn't know the boards that were restored from it earlier.
     recorded += filter(None, map(recorded_etcd_prefix, find_moved_aside(admin.options["data"])))
-    for url, state in (await request_leftovers(admin, server, recorded)).items():
+    found = await request_leftovers(admin, server, recorded)
+    if found is None and recorded:
+        say(
+            N_("Could not check {what}."),
+            what=admin.show.translate(N_("the prefixes that the recovery has left in etcd and S3")),
+        )
+    for url, state in (found or {}).items():
         if state != PrefixState.UNKNOWN or admin.now().wall - recovered < REMINDER_SECONDS:
             say(_TEMPLATES[state], prefix=url.partition("?")[0], command=_delete_command(url))
 

@@ -2,14 +2,17 @@
 
 import io
 import json
+from pathlib import Path
 from types import SimpleNamespace
 
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, succeed
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.admin import votes
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.output import Console, Printer
+from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import Language, UserError
 from tests.runtime.test_process import NO_SOCKETS
@@ -32,6 +35,20 @@ class ExitStatusTests(SynchronousTestCase):
 
             self.start(command)
             self.assertEqual((self.statuses, self.err.getvalue()), ([status], b"gone\n"))
+
+    def test_change_that_the_leader_never_completes_is_announced_and_times_out(self):
+        async def command(admin):
+            admin.options = {"timeout": 5.0, "data": Path("data")}
+            admin.now = lambda: SimpleNamespace(monotonic=admin.reactor.seconds())
+            await votes.reserve_server_number(admin, 3)
+
+        for outcome in (VoterChangeOutcome.WAIT, VoterChangeOutcome.BEHIND):
+            self.patch(votes, "ask_leader", lambda *_, outcome=outcome: succeed({"outcome": outcome}))
+            clock = self.start(command).reactor
+            clock.pump([1] * 5)
+            self.assertEqual((self.statuses, bool(self.err.getvalue())), ([], True))
+            clock.advance(votes.CATCH_UP_TIMEOUT_SECONDS)
+            self.assertEqual(self.statuses, [3])
 
     def test_internal_error_is_logged_and_reported_in_one_line(self):
         async def command(_admin):

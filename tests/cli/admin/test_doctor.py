@@ -267,6 +267,25 @@ class EvidenceTests(SynchronousTestCase):
         ):
             self.assertEqual(self.verdict(**changes), expected, changes)
 
+    def test_board_on_etcd_needs_its_known_servers_and_room_below_the_quota(self):
+        healthy = {
+            "limits": {"users": (1, 10)},
+            "etcd": {"e": None},
+            "etcd_space": {"e": (79, 100)},
+            "known_servers": [*"abc"],
+        }
+        view = {"local_servers": [state(broker=True) | {"ready": True, "board_level": 20}]}
+        for changes, expected in (
+            ({}, ([], 0)),
+            ({"known_servers": [*"abcde"]}, (["server_silent"] * 2, 0)),
+            ({"known_servers": None}, ([], 1)),
+            ({"etcd_space": {"e": (80, 100)}}, (["etcd_space"], 0)),
+            ({"etcd_space": {"e": (80, -1)}}, ([], 0)),
+            ({"etcd_space": {"e": None}}, ([], 1)),
+            ({"etcd": dict.fromkeys("ef", "mvcc: database space exceeded")}, (["etcd_full"], 0)),
+        ):
+            self.assertEqual(self.verdict({"votes": False}, view, probe=healthy | changes), expected, changes)
+
     def test_missing_machine_is_reported_by_what_answers_at_its_address(self):
         machines = Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,))
         view = {"roster": Roster("board", "4", machines)}

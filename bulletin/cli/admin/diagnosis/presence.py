@@ -15,6 +15,9 @@ from bulletin.roles.machine.roster import Port, Stage
 from bulletin.roles.supervisor.identity import has_address
 from bulletin.runtime.version import are_different_builds
 
+_KNOWN_SERVERS_LEVEL: Final = 20
+"""From this level on, every server records its name in etcd."""
+
 _NO_CONNECTION: Final = {
     "broker": N_(
         "{server} has no connection to the broker at {address}. Start the broker, or check the network between them."
@@ -58,15 +61,15 @@ def _check_unlisted_servers(evidence: Evidence) -> Iterator[Verdict]:
         for machine in (each for each in cluster.roster.peers if each not in silent_machines(cluster)):
             for name in sorted({*machine.server_names} - known - cluster.roster.retired_servers):
                 yield Finding("server_silent", name, template, {"machine": machine.address})
+    if evidence.expected_servers is not None:
+        return
     if ever_seen := evidence.probe.get("known_servers"):
         if cluster.roster is not None:  # the servers of its machines have findings of their own
             known |= cluster.roster.retired_servers.union(
                 *(each.server_names for each in cluster.roster.peers)
             )
         yield from map(_stopped_with_etcd, sorted({*ever_seen} - known))
-    elif (
-        cluster.uses_etcd and evidence.expected_servers is None
-    ):  # earlier versions don't record their servers
+    if cluster.uses_etcd and not (ever_seen and cluster.level >= _KNOWN_SERVERS_LEVEL):
         template = N_(
             "No server runs in {directory}. Start it. If you have retired it, move that directory away."
         )

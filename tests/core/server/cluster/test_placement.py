@@ -1,6 +1,7 @@
 """Tests of how the leader places the votes on machines, and of how the machines follow its decisions."""
 
 import attrs
+from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.cluster.membership_messages import (
     ChangeVoter,
@@ -9,7 +10,7 @@ from bulletin.core.server.cluster.membership_messages import (
     ReserveNumber,
     VoterChangeOutcome,
 )
-from bulletin.roles.machine.following import awaits_decisions, follow
+from bulletin.roles.machine.following import awaits_decisions, follow, needed_with_etcd
 from bulletin.roles.machine.roster import Machine, Roster, Stage
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import MemoryCluster
@@ -173,3 +174,22 @@ class PlacementTests(BoardTestCase):
             leader.kill()
             leader.start()
         self.assertEqual(sorted(numbers), list(range(4, 13)))
+
+
+class EtcdPlacementTests(SynchronousTestCase):
+    def test_first_machine_gives_up_a_server_for_each_peer_with_all_attachments(self):
+        machines = (
+            Machine(str(each[0]), each[0], f"10.0.0.{each[0]}", 5555, each, Stage.SETTLED)
+            for each in ((1, 2, 3), (4,), (5,))
+        )
+        roster = Roster("board", "1", tuple(machines))
+        for missing, needed in (
+            ("00000", 1),
+            ("11111", 1),
+            ("0000", 2),
+            ("00001", 2),
+            ("000", 3),
+            ("10000", 3),
+        ):
+            reports = {f"server{number}": int(count) for number, count in enumerate(missing, 1)}
+            self.assertEqual(len(needed_with_etcd(roster, reports)), needed, missing)
