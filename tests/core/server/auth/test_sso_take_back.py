@@ -1,0 +1,47 @@
+"""The take-back, shared computers and the security log, with single sign-on."""
+
+from bulletin.core.errors import Reason
+from tests.core.server.auth.test_sso import TERMINAL, SsoTestCase
+
+
+class SsoTakeBackTests(SsoTestCase):
+    def setUp(self):
+        super().setUp()
+        self.intruder = self.sso("1", user="ana", password="segredo")["token"]
+
+    def test_identity_is_listed_and_only_the_password_unlinks_it(self):
+        self.assertTrue(self.done("grants", token=self.ana)["may_unlink"])
+        self.done("end_logins", token=self.ana, revoke=True)
+        self.assertIsNone(self.holder(self.intruder))
+        self.refused("senha_errada", "end_logins", token=self.ana, unlink_password="errado")
+        self.refused("nao_autorizado", "end_logins", user="ana", token=self.intruder, unlink_password="x")
+        again = self.sso("1")
+        self.assertEqual(self.account(again), "ana")
+        self.done("end_logins", token=self.ana, unlink_password="segredo")
+        self.assertEqual((self.account(again), self.account(self.sso("1"))), (None, None))
+        self.assertNotIn("provider", self.done("grants", token=self.ana))
+        log = "\n".join(self.cluster.leader.events)
+        self.assertIn('login account="ana" operation="sso_login"', log)
+        self.assertIn('login_refused account="ana" operation="end_logins"', log)
+
+    def test_identity_stays_if_it_is_the_only_way_in(self):
+        bia = self.join("2", "bia")
+        self.assertNotIn("may_unlink", self.done("grants", token=bia))
+        self.refused("senha_errada", "end_logins", token=bia, unlink_password="segredo")
+        self.configure(required=True)
+        self.assertNotIn("may_unlink", self.done("grants", token=self.ana))
+        self.assert_reason(
+            self.ask("end_logins", token=self.ana, unlink_password="segredo"), Reason.SSO_REQUIRED
+        )
+
+    def test_terminal_token_is_extended_only_with_its_shared_login(self):
+        shared = self.sso("1", shared=True)["token"]
+        self.done("terminal_token", token=shared, key=TERMINAL)
+        self.cluster.run(2)
+        almost_a_lease = 2399 / 86_400
+        self.refused("sem_permissao", "extend_login", token=TERMINAL)
+        self.assertIsNone(self.holder(TERMINAL, almost_a_lease))
+        self.done("extend_login", token=shared)
+        self.assertEqual(self.holder(TERMINAL, almost_a_lease), "ana")
+        self.done("end_logins", token=shared)
+        self.assertIsNone(self.holder(TERMINAL))
