@@ -2,16 +2,18 @@
 
     python -m benchmarks.campus [--boards FOLDER] [--only PART ...]
 
-For 20,000 people, each semester adds 2,000 private courses of 40, 3,000 groups, 300,000 posts and 200,000
-reactions. The parts are:
+For 20,000 people, each semester adds 2,000 spaces with 40 members and three channels, 3,000 groups, 300,000
+posts and 200,000 reactions. The parts are:
 
     fill      only fills the board
     browser   the requests of a real page, also on a board of a tenth of the size; needs Chromium
     costs     the CPU time of a person's actions, against that smaller board
     crowd     the delay of posts at thousands of simulated pages, also while a web role dies
+    sync      the time that a registrar's file of 2,000 spaces takes, and the delay of posts meanwhile
 
 To measure a deployment of your own, restore a backup of a filled board into it, and give --web-ports. The
-benchmark writes to it, but leaves out what needs its processes: CPU times, the erasure and the kill.
+benchmark writes to it, but leaves out what needs its processes: CPU times, the erasure, the kill and the
+sync.
 """
 
 import argparse
@@ -29,10 +31,11 @@ from benchmarks.campus.browser import measure_browser
 from benchmarks.campus.costs import compare_costs
 from benchmarks.campus.crowd import Crowd
 from benchmarks.campus.deployment import Deployment, start_copy
+from benchmarks.campus.enrolment import measure_sync
 from benchmarks.campus.filler import fill
 from benchmarks.campus.population import COURSE_SIZE, MANIFEST, Population
 
-PARTS = ("fill", "browser", "costs", "crowd")
+PARTS = ("fill", "browser", "costs", "crowd", "sync")
 
 
 def parse_options():
@@ -93,6 +96,8 @@ def measure(options, large):
         measure_browser(large)
     if "crowd" in options.only:
         asyncio.run(Crowd(large, options.pages, options.rate, options.seconds).measure())
+    if large.cluster and "sync" in options.only:
+        asyncio.run(measure_sync(large))
 
 
 def main():

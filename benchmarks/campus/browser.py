@@ -98,7 +98,7 @@ def _watch_stranger(deployment, browser):
 def measure_browser(deployment):
     print(f"a real page, with {deployment.population.people:,} people, not counting its event stream")
     with Browser(deployment, STUDENT) as student:
-        student.fill_login(next(iter(deployment.population.current_courses())))
+        student.fill_login(next(iter(deployment.population.current_chats())))
         with student.step("the first visit, with the login"):
             student.press(Keys.ENTER)
             student.find(".post")

@@ -15,7 +15,7 @@ ROUNDS = 3
 class Actions:
     def __init__(self, deployment):
         population = deployment.population
-        self._course = next(iter(population.current_courses()))
+        self._course = next(iter(population.current_chats()))
         self._student, self._administrator = (
             CampusPage(deployment.ports[0], population, user, self._course, Counter())
             for user in (STUDENT, ADMINISTRATOR)
@@ -39,13 +39,12 @@ class Actions:
         await self._student.ask("mentions")
 
     async def enrol(self):
-        ask, channel = self._administrator.ask, f"turma-{time.time_ns()}"
+        ask, space = self._administrator.ask, f"turma-{time.time_ns()}"
         users = list(itertools.islice(self._people, COURSE_SIZE))
-        await ask("channel", write=True, channel=channel, private=True)
+        await ask("create_space", write=True, space=space)
         roster = await ask("read_class_list", write=True, text="\n".join(map(display_name, users)))
         assert len(roster["entries"]) == len(users), roster
-        for user in users:
-            await ask("set", write=True, setting="papel", channel=channel, which=user, value="membro")
+        await ask("set_roles", write=True, space=space, members=users)
 
 
 ACTIONS = (
@@ -54,7 +53,7 @@ ACTIONS = (
     ("a search for a common word", Actions.search_common_word, 30),
     ("a search for a word that only others use", Actions.search_others_word, 60),
     ("the list of mentions", Actions.list_mentions, 60),
-    ("a roster of 40", Actions.enrol, 2),
+    ("a space of 40", Actions.enrol, 8),
 )
 """Each is repeated often enough for the kernel's CPU counters, which have a resolution of 10 ms."""
 

@@ -16,7 +16,7 @@ class Crowd:
         self._deployment, self._rate, self._seconds = deployment, rate, seconds
         self._requests, self._courses = Counter(), defaultdict(list)
         population, ports = deployment.population, deployment.ports
-        rosters = population.current_courses()
+        rosters = population.current_chats()
         for course, members in rosters.items():
             for user in members:
                 self._courses[user].append(course)

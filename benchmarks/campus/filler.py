@@ -10,7 +10,14 @@ from pathlib import Path
 
 import apsw
 
-from benchmarks.campus.population import ADMINISTRATOR, PUBLIC_CHANNELS, STUDENT, Population, display_name
+from benchmarks.campus.population import (
+    ADMINISTRATOR,
+    PUBLIC_CHANNELS,
+    STUDENT,
+    Population,
+    channels_of,
+    display_name,
+)
 from benchmarks.database_filler import DatabaseFiller, copy_server_directory
 from bulletin.core.board import settings
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, IdScope, token_id
@@ -23,6 +30,7 @@ from bulletin.core.store.records import post_key
 from bulletin.core.wire.people_requests import OpenGroup
 from bulletin.core.wire.requests import CreateChannel, Publish, React, Send
 from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.space_requests import CreateSpace
 from bulletin.roles.server.service import derive_key
 from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.disk.server_directory import DATABASE_FILE, SEARCH_INDEX_FILE
@@ -38,6 +46,9 @@ GROUPS_PER_PERSON = 0.15
 REACTIONS_PER_POST = 2 / 3
 """All four are per semester."""
 
+CHANNEL_SHARES = (0.1, 0.3, 0.6)
+"""How a course's posts divide among its announcements, questions and chat."""
+
 COMMON_WORD = "prova"
 OTHERS_WORD = "laboratorio"
 """It is in a fifth of the private posts that `STUDENT` may not read, and in no other."""
@@ -47,6 +58,8 @@ _ZIPF_WEIGHTS = list(accumulate(1 / rank for rank in range(3, len(_WORDS) + 3)))
 _COMMANDS_PER_ENTRY = 256
 _POSTS_PER_INDEX_BATCH = 5000
 _DAY = 86_400
+
+Rosters = dict[str, list[str]]
 
 
 class CampusFiller(DatabaseFiller):
@@ -95,8 +108,10 @@ class CampusFiller(DatabaseFiller):
             self._register(user)
         self._send(SetSetting("", settings.ADMINISTRATOR, "", ADMINISTRATOR, True))
         self._send(SetSetting("", settings.BOARD_NAME, "", "", "Campus"))
-        total = self._population.people * self._population.semesters
-        for limit, needed in ((settings.GROUP_LIMIT, total), (settings.ITEM_LIMIT, 50 * total)):
+        # Even a small board needs room for the registrar's file.
+        total = max(self._population.people, 20_000) * self._population.semesters
+        limits = {settings.CHANNEL_LIMIT: total, settings.GROUP_LIMIT: total, settings.ITEM_LIMIT: 60 * total}
+        for limit, needed in limits.items():
             self._send(SetSetting("", limit, "", "", needed))
         for channel in PUBLIC_CHANNELS:
             self._send(CreateChannel(ADMINISTRATOR, channel))
@@ -108,11 +123,12 @@ class CampusFiller(DatabaseFiller):
             if not self.board.has_user(user):
                 self._register(user)
                 self._send(SetSetting(user, settings.DISPLAY_NAME, "", "", display_name(user)))
-        for course, members in courses.items():
-            self._add_course(course, members)
+        for course, (teacher, *students) in courses.items():
+            self._send(CreateSpace(teacher, course, members=tuple(students)))
+        channels = {name: members for course, members in courses.items() for name in channels_of(course)}
         groups = self._add_groups(list(courses.values()))
-        self._add_posts(people, courses, groups)
-        for channel, members in (courses | groups).items():
+        self._add_posts(people, courses, channels, groups)
+        for channel, members in (channels | groups).items():
             for user in members:
                 read = max(0, self.board.last_seq(channel) - self._random.randrange(5))
                 self._send(SetSetting(user, settings.READ_POSITION, "", channel, read))
@@ -121,12 +137,6 @@ class CampusFiller(DatabaseFiller):
                 self._send(SetSetting(members[0], settings.ARCHIVED, course, "", True))
         self._flush()
         self._time = started + 180 * _DAY
-
-    def _add_course(self, course: str, members: list[str]) -> None:
-        teacher, *students = members
-        self._send(CreateChannel(teacher, course, private=True))
-        for user in students:
-            self._send(SetSetting(teacher, settings.ROLE, course, user, settings.MEMBER))
 
     def _add_groups(self, rosters: list[list[str]]) -> dict[str, list[str]]:
         stored = self.board.settings
@@ -138,14 +148,12 @@ class CampusFiller(DatabaseFiller):
         groups = stored.by_subject(settings.GROUP)
         return {name: list(stored.roles_in(name)) for name in groups if name not in older}
 
-    def _add_posts(
-        self, people: list[str], courses: dict[str, list[str]], groups: dict[str, list[str]]
-    ) -> None:
+    def _add_posts(self, people: list[str], courses: Rosters, channels: Rosters, groups: Rosters) -> None:
         """Write posts in random order. Of the private ones, 70 % are in courses, and 15 % in groups."""
         random, private = self._random, len(people) * POSTS_PER_PERSON - PUBLIC_POSTS
         places = [
             *random.choices([(name, people) for name in PUBLIC_CHANNELS], k=PUBLIC_POSTS),
-            *random.choices(list(courses.items()), k=private * 70 // 100),
+            *random.choices(list(channels.items()), CHANNEL_SHARES * len(courses), k=private * 70 // 100),
             *random.choices(list(groups.items()), k=private * 15 // 100),
             *random.choices([("", members) for members in courses.values()], k=private * 15 // 100),
         ]
@@ -154,18 +162,20 @@ class CampusFiller(DatabaseFiller):
             words = random.choices(_WORDS, cum_weights=_ZIPF_WEIGHTS, k=12)
             if members is not people and STUDENT not in members and random.random() < 0.2:
                 words.append(OTHERS_WORD)
-            self._add_post(channel, members, " ".join(words), is_course=channel in courses)
+            self._add_post(channel, members, " ".join(words), is_announcement=channel in courses)
         self._flush()
         in_channels = [place for place in places if place[0]]
         for channel, members in random.choices(in_channels, k=int(len(places) * REACTIONS_PER_POST)):
             seq = random.randint(1, self.board.last_seq(channel))
             self._send(React(random.choice(members), False, channel, seq, random.choice("👍🎉😂")))
 
-    def _add_post(self, channel: str, members: list[str], text: str, *, is_course: bool) -> None:
+    def _add_post(self, channel: str, members: list[str], text: str, *, is_announcement: bool) -> None:
         (user, other), chance = self._random.sample(members, 2), self._random.random()
         if not channel:
             self._send(Send(user, other, text))
-        elif is_course and chance < 0.03:
+        elif is_announcement and chance >= 0.3:
+            self._send(Publish(members[0], channel, text))
+        elif is_announcement:
             self._send(Publish(members[0], channel, f"@todos {text}"), Findings(mentions_all=True))
         elif chance < 0.1:
             self._send(Publish(user, channel, f"@{other} {text}"), Findings(mentions=(other,)))

@@ -10,6 +10,7 @@ import attrs
 
 from bulletin.core.server.auth.passwords import TOKEN_BYTES
 from bulletin.core.wire.replies import TOKEN_PREFIX
+from bulletin.core.wire.space_requests import CreateSpace
 
 ADMINISTRATOR = "secretaria"
 STUDENT = "estudante"
@@ -39,6 +40,11 @@ def display_name(user: str) -> str:
     rest, first = divmod(int(user.removeprefix("ra")) * 7919, len(_FIRST_NAMES))
     last, middle = divmod(rest, len(_SURNAMES))
     return f"{_FIRST_NAMES[first]} {_SURNAMES[middle]} {_SURNAMES[last % len(_SURNAMES)]}"
+
+
+def channels_of(course: str) -> list[str]:
+    """Return the channels of a course's space: for announcements, questions and chat."""
+    return [channel.name for channel in CreateSpace("", course).new_channels()]
 
 
 @attrs.frozen
@@ -75,5 +81,6 @@ class Population:
             roster.append(STUDENT)
         return {f"disciplina-{semester}-{number}": roster for number, roster in enumerate(rosters)}
 
-    def current_courses(self) -> dict[str, list[str]]:
-        return self.courses(self.semesters)
+    def current_chats(self) -> dict[str, list[str]]:
+        """Return the members of the chat channel of each course in the last semester."""
+        return {channels_of(course)[-1]: members for course, members in self.courses(self.semesters).items()}
