@@ -225,6 +225,25 @@ class ReportTests(AttachmentTestCase):
         self.close("tutor")
         self.by("victim", "report", **post)
 
+    def test_long_list_comes_in_pages(self):
+        for _ in range(4):
+            self.report(text="x" * 60_000)
+        first = self.by("tutor", "reports")
+        rest = self.by("tutor", "reports", since=first["reports"][-1]["id"])
+        self.assertEqual((first["more"], rest.get("more", False)), (True, False))
+        self.assertEqual([each["seq"] for each in first["reports"] + rest["reports"]], [1, 2, 3, 4])
+
+    def test_blocked_authors_message_can_be_reported(self):
+        post = self.write(channel="")
+        self.by("victim", "set", setting="bloqueado", which="author", value=True)
+        self.by("victim", "report", **post)
+        self.assertEqual(self.listed("head")[0]["message"], TEXT)
+
+    def test_previous_level_refuses_reports(self):
+        post = self.write()
+        self.cluster.leader.core.replica.board.level = 19
+        self.refused("operacao_desconhecida", "report", **self.login["victim"], **post)
+
     def test_refused_report_does_not_copy_the_post_into_the_log(self):
         post = self.write()
         self.refusal("author", "report", **post)
