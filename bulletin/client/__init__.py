@@ -42,6 +42,7 @@ from bulletin.client.api import Board, NewWebhook
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.links import NewLink
 from bulletin.client.runner import connect, run
+from bulletin.core.board.access.grants import GrantKind
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.model import File, Poll, StreamKind
 from bulletin.core.board.reading.search import FilterProblem, TypedFilter
@@ -55,8 +56,10 @@ from bulletin.core.wire.directory_requests import ClassListEntry
 from bulletin.core.wire.login_requests import Grant, GrantList
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
+from bulletin.core.wire.receipt_requests import SeenBy
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
 from bulletin.core.wire.report_requests import Report, Reported
+from bulletin.core.wire.space_replies import MovePreview, Space, SpaceEntered, SpaceMembers
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 
 __all__ = [
@@ -74,12 +77,14 @@ __all__ = [
     "File",
     "FilterProblem",
     "Grant",
+    "GrantKind",
     "GrantList",
     "Link",
     "LinkChecked",
     "LinkKind",
     "LoggedIn",
     "MentionReport",
+    "MovePreview",
     "NewLink",
     "NewWebhook",
     "NoAnswer",
@@ -95,6 +100,10 @@ __all__ = [
     "Report",
     "Reported",
     "Revised",
+    "SeenBy",
+    "Space",
+    "SpaceEntered",
+    "SpaceMembers",
     "Stream",
     "StreamKind",
     "Subject",

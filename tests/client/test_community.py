@@ -8,7 +8,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.client import About, Board, Code, LinkKind, MentionReport, Refusal, Refused, Unread
 from bulletin.core.board.access.links import StoredLink
 from bulletin.core.board.commands import token_id
-from bulletin.core.wire import replies, request_codec
+from bulletin.core.server import space_operations
+from bulletin.core.wire import replies, request_codec, space_requests
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 
 SETUP_KEY = "s" * 22
@@ -85,3 +86,31 @@ class GroupTests(SynchronousTestCase):
         core.until(lambda: len(core.leader.replica.board.users(None, 1 << 20)[0]) == len(calls))
         people = self.successResultOf(Board(DirectLink(core)).people())
         self.assertEqual(sorted(person.name for person in people), sorted(names))
+
+
+class SpaceTests(SynchronousTestCase):
+    def test_script_runs_spaces_in_batches_and_pages(self):
+        self.patch(space_requests, "ROLES_PER_REQUEST_MAX", 1)
+        self.patch(space_operations, "SPACES_PER_PAGE", 1)
+        self.successResultOf(self.run_term(CoreBoard().with_page()))
+
+    async def run_term(self, core):
+        ana, bia, caio = (Board(DirectLink(core), user) for user in ("ana", "bia", "caio"))
+        for board in (ana, bia, caio):
+            await board.login(password="segredo")
+        await ana.create_space("calc", roles={"bia": "moderator", "caio": "member"}, language="en")
+        await ana.create_space("fis", {"Mural": "announcements"})
+        lab = await ana.add_space_channel("fis", "Lab")
+        link = await ana.create_join_link("fis")
+        self.assertEqual((await bia.join_space(link.address)).channels, ("fis", lab))
+        self.assertEqual((await ana.check_move(lab, "calc")).gain, ("caio",))
+        await ana.move_channel(lab, "calc")
+        await ana.archive_space("fis")
+        listed = [(space.role, len(space.channels), space.archived) for space in await bia.spaces()]
+        self.assertEqual(listed, [("moderator", 4, False), ("member", 1, True)])
+        with self.assertRaises(Refused) as caught:
+            await ana.set("role", None, channel="calc-chat", which="caio")
+        self.assertEqual(caught.exception.refusal.space, "calc")
+        self.assertEqual(await ana.set_roles("calc", {"ana": None, "bia": "owner"}), 2)
+        self.assertEqual((await caio.space_members("calc")).owners, ("bia",))
+        self.assertEqual([space.name for space in await ana.spaces(["calc", "fis"])], ["fis"])

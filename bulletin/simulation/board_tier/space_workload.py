@@ -88,15 +88,14 @@ class SpaceClient(SimulatedClient):
         rng, level = self.rng, self._level()
         if rng.random() < 0.05:  # The simulated store builds its whole index for this.
             return Search(level, user, _MARK, None, None, 50)
-        return rng.choice(
-            (
-                *[Publish(user, channel, f"{_MARK}{rng.getrandbits(32):08x}")] * 3,
-                JoinSpace(user, key),
-                History(level, PageQuery(StreamKind.CHANNEL, channel, None, None, None, 20)),
-                ShowSettings(level, user, rng.choice((channel, space, ""))),
-                ListChanges(level, user, self._cursor),
-            )
+        requests: tuple[Write | Query, ...] = (
+            *[Publish(user, channel, f"{_MARK}{rng.getrandbits(32):08x}")] * 3,
+            JoinSpace(user, key),
+            History(level, PageQuery(StreamKind.CHANNEL, channel, None, None, None, 20)),
+            ShowSettings(level, user, rng.choice((channel, space, ""))),
+            ListChanges(level, user, self._cursor),
         )
+        return rng.choice(requests)
 
     def _note_conversation(self, call: Call) -> None:
         if isinstance(call.outcome, Changes):

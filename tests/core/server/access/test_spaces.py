@@ -1,7 +1,10 @@
 """Spaces: their channels, their shared roster, their join links and their archiving."""
 
+from itertools import starmap
+
 from bulletin.core.board.commands import token_id
 from bulletin.core.limits import NAME_BYTES_MAX, SPACE_CHANNELS_MAX, SPACE_LINKS_MAX
+from bulletin.core.wire.publications import ChangeNotice, read
 from tests.core.server.case import PHOTO
 from tests.core.server.set_up_case import OTHER_KEY, SETUP, SETUP_KEY, THIRD_KEY as KEY, SetUpBoardTestCase
 from tests.support.memory_cluster import MemoryCluster
@@ -219,6 +222,15 @@ class RosterTests(SpaceTestCase):
         updates = str(self.done("updates", **bot, cursor=cursor))
         self.assertEqual(("@robo antes" in updates, "@robo depois" in updates), (False, True))
 
+    def test_subscribers_hear_of_every_channel(self):
+        self.cluster.publications.clear()
+        self.roles(self.bia, members=["eva"])
+        self.change(self.bia, "papel", None, channel=SPACE, which="eva")
+        notices = [
+            each for each in starmap(read, self.cluster.publications) if isinstance(each, ChangeNotice)
+        ]
+        self.assertEqual([set(notice.settings) for notice in notices], [set(CHANNELS)] * 2)
+
     def test_a_mute_in_one_channel_holds_in_all(self):
         self.change(self.caio, "silenciado", 60, channel=CHAT, which="dora")
         self.refused("silenciado", "publish", **self.dora, channel=QUESTIONS, message="oi")
@@ -299,6 +311,14 @@ class LinkTests(SpaceTestCase):
             self.assertEqual(self.done("check_link", key=KEY)["which"], SPACE)
             end()
             self.refused("link_invalido", "join_space", **self.eva, key=KEY)
+
+    def test_a_link_expires(self):
+        self.link(self.bia, days=1)
+        self.link(self.bia, OTHER_KEY)
+        self.cluster.ahead += 2 * 86_400
+        self.cluster.run(10)
+        self.refused("link_invalido", "join_space", **self.eva, key=KEY)
+        self.done("join_space", **self.eva, key=OTHER_KEY)
 
     def test_links_are_counted_for_each_space(self):
         for number in range(SPACE_LINKS_MAX):
