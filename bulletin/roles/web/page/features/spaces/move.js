@@ -44,10 +44,15 @@ function askToMoveIn(board, channel, move) {
     box.replaceChildren(element('p', { className: 'error' }, reason(error)));
 
   const listSpaces = async () => {
-    /** @type {{spaces: {name: string, title: string, role: string, archived: boolean}[]}} */
-    const { spaces } = await read('spaces');
+    /** @type {{name: string, title: string, role: string, archived: boolean}[]} */
+    const spaces = [];
+    for (let more = true; more; ) {
+      const page = await read('spaces', spaces.length ? { since: spaces[spaces.length - 1].name } : {});
+      spaces.push(...page.spaces);
+      more = page.more;
+    }
     const owned = spaces.filter(({ role, archived }) =>
-      !archived && (role === 'dono' || board.settings.administrador));
+      !archived && (role === 'owner' || board.settings.administrador));
     select.append(...owned.map(({ name, title }) => element('option', { value: name }, readable(title || name))));
     if (!owned.length) box.textContent = say('noSpaces');
   };
