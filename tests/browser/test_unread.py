@@ -174,3 +174,39 @@ class UnreadTests(BrowserCase):
         for number in (374, 375):
             self.publish("geral", [number])
             self.wait_for_view(f"n{number}")
+
+
+class SeenByTests(BrowserCase):
+    def test_newcomer_has_the_last_announcements_unread_and_the_teacher_sees_who_has_read(self):
+        write = self.page.write
+        prof, *_ = (
+            {"user": user, "token": write("login", user=user, password="segredos")["token"]}
+            for user in ("prof", "ana", "bia", "caio")
+        )
+        write("channel", **prof, channel="geral")
+        write("create_space", **prof, space="7A", members=["bia"])
+        for number in range(8):
+            write("publish", **prof, channel="7A", message=f"@todos aviso {number}")
+        ana, teacher = (self.person(name, size=(390, 844)) for name in ("ana", "prof"))
+        ana.log_in_with_password("segredos", "/#geral")
+        write("set_roles", **prof, space="7A", members=["ana"])
+        write("publish", **prof, channel="7A", message="A prova é na sexta.")
+        write("set_roles", **prof, space="7A", members=["caio"])
+        count = "return document.querySelector(`#lists [href='#7A'] .count:not([hidden])`)?.textContent"
+        ana.wait_until(lambda: ana.run(count) == "6", "six unread announcements")
+        ana.run("location.hash = '#7A'")
+        ana.wait_until(lambda: "leu" in ana.find("#only-reads").text, "the notice")
+        self.check_screen(ana, "read-receipts-notice")
+        ana.wait_until(lambda: ana.run(count) is None, "everything read")
+        ana.driver.refresh()  # saves the position at once
+
+        teacher.log_in_with_password("segredos", "/#7A")
+        teacher.wait_until(lambda: write("seen_by", **prof, channel="7A", seq=9)["seen"], "ana's position")
+        teacher.press_action(teacher.find(".post:last-child"), "seenBy")
+        self.assertIn("1 de 2", teacher.find("#seen-by strong").text)
+        listed = [
+            teacher.find(f"#seen-by-{kind} .person").get_attribute("data-user")
+            for kind in ("unseen", "later")
+        ]
+        self.assertEqual(listed, ["bia", "caio"])
+        self.check_screen(teacher, "seen-by")

@@ -57,6 +57,16 @@ class LevelTests(BoardTestCase):
         self.restart(*self.board.servers, holds_upgrade=True)
         self.assert_level(NEW)
 
+    def test_read_receipts_cover_only_the_posts_after_the_upgrade(self):
+        ask = self.board.ask
+        owner = {"channel": "avisos", "token": ask("login", user="ana", password="segredo")["token"]}
+        ask("channel", **owner, private=True, announcements=True)
+        ask("publish", **owner, message="antes")
+        self.restart(*self.board.servers)
+        self.assert_level(NEW)
+        ask("publish", **owner, message="depois")
+        self.assertEqual([ask("seen_by", **owner, seq=seq).get("seen") for seq in (1, 2)], [None, 0])
+
     def test_one_server_holds_the_upgrade_until_the_operator_finishes_it(self):
         first, *others = self.board.servers
         self.restart(first, holds_upgrade=True)
