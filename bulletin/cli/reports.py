@@ -79,12 +79,13 @@ async def _list(host: CommandContext) -> None:
 
 
 def _describe(show: Printer, found: Report) -> Iterator[str]:
+    author = shown_name(found.author)
     conversation = N_("a group conversation") if found.in_group else N_("a private conversation")
     yield show.translate(
         N_("Report {id} by {reporter}: {author} wrote in {place}, {time}"),
         id=str(found.id),
         reporter=shown_name(found.reporter),
-        author=shown_name(found.author) + " [webhook]" * found.by_webhook,
+        author=show.translate(N_("the webhook {name}"), name=author) if found.by_webhook else author,
         place=f"{shown_name(found.channel)} #{found.seq}" if found.channel else show.translate(conversation),
         time=format_time(found.posted_at),
     )
