@@ -57,6 +57,12 @@ class Relay(ThreadingTCPServer):
             while self._connections:
                 _disconnect(self._connections.pop())
 
+    def switch_to(self, page):
+        """Send all further requests to another web role, as a load balancer may."""
+        self.cut()
+        self._target = ("127.0.0.1", urlsplit(page.address).port)
+        self.restore()
+
     def restore(self):
         self._is_cut = False
 

@@ -151,6 +151,10 @@ _AXE_SCRIPT = ROOT / "tests/browser/node_modules/axe-core/axe.min.js"
 AXE_CORE = Dependency(
     "axe-core", "npm install, in tests/browser", lambda: _AXE_SCRIPT.exists() and _AXE_SCRIPT
 )
+_OIDC_PACKAGE = ROOT / "tests/browser/node_modules/oidc-provider"
+OIDC_PROVIDER = Dependency(
+    "oidc-provider", "npm install, in tests/browser", lambda: _OIDC_PACKAGE.exists() and _OIDC_PACKAGE
+)
 
 # Languages
 BASH = _program("bash", "bash")

@@ -21,6 +21,7 @@ import { offerPrivacy } from '../features/privacy/menu.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
 import { offerSpaces } from '../features/spaces/open.js';
+import { offerProviderMenu } from '../features/sso/loader.js';
 import { startWelcome } from '../features/welcome/welcome.js';
 import { isAnybodyKnown, isKnown, markKnown } from '../state/known-users.js';
 import { wipeCopy } from '../state/offline/copy.js';
@@ -134,6 +135,7 @@ async function start() {
     chat.go(name);
     chat.sidebar.drawer(false);
   });
+  offerProviderMenu(chat.account);
   offerLeftPosts(chat.account);
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);

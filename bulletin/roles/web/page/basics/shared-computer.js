@@ -12,7 +12,7 @@ const IDLE_TIMEOUT_MS = 30 * 60_000;
 /** The keys, up to the first slash, that reloads and other tabs need. None may hold a post's text. */
 const STORED_KEYS = new Set([
   CHOICE, LAST_INPUT, 'name', 'read', 'positions', 'board-of-read', 'leaving', 'board-name', 'link',
-  'last-reload', 'silent', 'chimed',
+  'last-reload', 'sso', 'silent', 'chimed',
 ]);
 
 let wasShared = false; // A suspended tab must not save its drafts after another tab has ended the login.

@@ -1,7 +1,7 @@
 // @ts-check
 // What an administrator can do about one person.
 
-import { read } from '../../api/ask.js';
+import { random, read, write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
@@ -96,6 +96,19 @@ export function personView(admin, person, back) {
 
   const removal = actionRow('remove-person', say('access'), () => (person.removed ? set('banido', null) : admin.attempt(() => askForRemoval(admin, person, deletePosts))));
 
+  let hasProvider = false;
+  let isReleased = false;
+  const identity = actionRow('release-identity', say('singleSignOn'), () => question({
+    title: say('release'),
+    help: say('releaseHelp'),
+    button: say('release'),
+    send: async () => {
+      await write('sso_release', { user: admin.user, which: name, id: random(16) });
+      isReleased = true;
+      show();
+    },
+  }));
+
   const face = avatar(name);
   const heading = element('h3', { tabIndex: -1, dir: 'auto' });
   const labels = element('div', { className: 'badges' });
@@ -134,6 +147,12 @@ export function personView(admin, person, back) {
       hidden: removed || Boolean(person.owner),
     });
     removal.update({ label: say(removed ? 'restore' : 'remove'), explanation: say(removed ? 'restoreHelp' : 'removeHelp'), hidden: isMe });
+    identity.update({
+      label: say('release'),
+      explanation: say(isReleased ? 'released' : 'releaseHelp'),
+      hidden: !removed || !hasProvider || Boolean(person.owner),
+      disabled: isReleased,
+    });
     removal.button.classList.toggle('danger', !removed);
   };
   show();
@@ -146,7 +165,7 @@ export function personView(admin, person, back) {
         icon('m12 5-5 5 5 5'), say('allPeople')),
       element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
       element('ul', { className: 'action-rows' },
-        ...[reset, mute, posts, exemption, rename, inviting, role, removal].map(({ row }) => row)),
+        ...[reset, mute, posts, exemption, rename, inviting, role, removal, identity].map(({ row }) => row)),
     ),
     async load() {
       const [{ people }, { settings }] = await Promise.all([
@@ -154,6 +173,7 @@ export function personView(admin, person, back) {
         read('settings'),
       ]);
       [person] = people;
+      hasProvider = Boolean(settings.provedor);
       limit = { isOn: settings.limite_ritmo, isExempt: settings.sem_limite?.[name] === true };
       show();
     },

@@ -2,6 +2,7 @@
 // Finds out who uses the page: by a setup or reset link, from an earlier visit, or by the login form.
 
 import { address } from '../../basics/address.js';
+import { arriveFromProvider } from '../sso/loader.js';
 import { checkLink, dropLink, namesChannel, takeLink } from './links.js';
 import { login } from './login.js';
 
@@ -12,6 +13,17 @@ function openAsChannel({ channel }) {
 }
 
 /**
+ * Goes on to the link that was opened before a login through the provider.
+ * @param {string} user
+ * @param {import('./links.js').Link | null} link
+ */
+async function continueWithLink(user, link) {
+  const valid = link?.kind === 'join' && (await checkLink(link));
+  if (valid) await (await import('./join.js')).enterSpace(link.key, valid, user);
+  return { user, isChecked: true, isReset: link?.kind === 'reset' };
+}
+
+/**
  * Returns the user's name, and whether the board has just accepted it.
  * @param {string | undefined} known Who used the board in this browser before.
  * @param {string} refused A known user whom the board has just refused, or ''.
@@ -19,7 +31,9 @@ function openAsChannel({ channel }) {
  */
 export async function identify(known, refused) {
   const withoutLink = async () => ({ user: known ?? (await login(refused)), isChecked: !known });
+  const arrived = await arriveFromProvider();
   const link = takeLink();
+  if (arrived) return continueWithLink(arrived, link);
   if (!link) return withoutLink();
   if (await namesChannel(link, known)) {
     openAsChannel(link);

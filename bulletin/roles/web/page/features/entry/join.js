@@ -31,8 +31,10 @@ const say = sentenceTable({
   refused: 'Não foi possível participar de {space}',
 });
 
+const submit = async () => {};
+
 /**
- * Joins the space, and puts it into the address. Returns the same as `identify`.
+ * Has the user log in or confirm, and joins the space. Returns the same as `identify`.
  * @param {string} key
  * @param {{which: string, title: string, creates_accounts?: boolean}} link The reply of `check_link`.
  * @param {string | undefined} known Who used the board in this browser before.
@@ -40,20 +42,32 @@ const say = sentenceTable({
  */
 export async function joinSpace(key, { which, title, creates_accounts: createsAccounts }, known, refused) {
   const space = readable(title);
-  const submit = async () => {};
   let user = known ?? '';
   // The channels that the user is a member of. They are missing without a password or a valid login.
   const memberships = user && (await answerOrNull('settings', { user, mine: true }))?.settings.canais;
   if (!memberships) {
     /** @type {HTMLInputElement} */ (find('login-name')).value = user || refused;
-    user = await login('', key, createsAccounts ? { greeting: say('anybody', { space }) }
-      : { greeting: say('onlyAccounts', { space }), refusal: say('noAccount') });
+    const ssoGreeting = say('onlyAccounts', { space });
+    user = await login('', key, createsAccounts ? { ssoGreeting, greeting: say('anybody', { space }) }
+      : { ssoGreeting, greeting: ssoGreeting, refusal: say('noAccount') });
   } else if (!Object.hasOwn(memberships, which)) {
     await showScreen({
       id: 'join', title: say('question', { space }), help: say('help', { user }), action: sayOfEntry('join'),
       mayCancel: true, submit,
     });
   }
+  await enterSpace(key, { which, title }, user);
+  return { user, isChecked: !memberships };
+}
+
+/**
+ * Joins the space, and puts it into the address.
+ * @param {string} key
+ * @param {{which: string, title: string}} link
+ * @param {string} user
+ */
+export async function enterSpace(key, { which, title }, user) {
+  const space = readable(title);
   try {
     const request = { user, key, id: random(16) };
     await insist(() => write('join_space', request));
@@ -63,5 +77,4 @@ export async function joinSpace(key, { which, title, creates_accounts: createsAc
     await showScreen({ id: 'not-joined', title: say('refused', { space }), help, action, submit });
   }
   dropLink();
-  return { user, isChecked: !memberships };
 }

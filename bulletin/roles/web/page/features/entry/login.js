@@ -8,6 +8,7 @@ import { local } from '../../basics/storage.js';
 import { isKnown } from '../../state/known-users.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { endLogin, endLogins, loginFields, requireCookies } from '../account/account.js';
+import { offerProviderLogin } from '../sso/loader.js';
 import { newPasswordField, sharedComputerChoice } from './fields.js';
 import { parseLink } from './links.js';
 import { say as sayEntry } from './sentences.js';
@@ -19,7 +20,7 @@ const PASSWORD_WANTED = ['nao_autorizado', 'senha_errada', 'muitas_tentativas'];
 const GREETINGS = { contas: 'welcomeAccounts', convite: 'welcomeInviteOnly' };
 
 /** The invitation code in what was typed or pasted, which may be a whole invitation link. */
-const codeIn = (text) => parseLink(text.slice(Math.max(0, text.indexOf('#'))))?.key ?? text;
+export const codeIn = (text) => parseLink(text.slice(Math.max(0, text.indexOf('#'))))?.key ?? text;
 
 /**
  * Shows the first screen until the board knows the name. A promise of that name. `again`: somebody who was here under this name.
@@ -74,6 +75,7 @@ export function login(again = '', invitation = '', texts = {}) {
   greet();
   insist(() => read('about')).then((answer) => {
     about = answer;
+    offerProviderLogin(form, about, { user: again, invite: invitation }, texts.ssoGreeting);
     if (!find('login').hidden) greet();
   });
   busy(false);

@@ -9,6 +9,7 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
 import { endLogins, loginFields, requireCookies } from '../account/account.js';
+import { offerProviderLogin } from '../sso/loader.js';
 import {
   boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice, sharedComputerChoice,
 } from './fields.js';
@@ -138,7 +139,8 @@ export async function setUp({ key }, knownUser) {
  * @param {string} [knownUser] Who is logged in in this browser, if anybody.
  */
 export async function resetPassword({ key }, user, knownUser = user) {
-  showBoardName((await insist(() => read('about'))).name);
+  const about = await insist(() => read('about'));
+  showBoardName(about.name);
   const name = element('input', { id: 'reset-name', value: user, readOnly: true, dir: 'auto', autocomplete: 'username' });
   const password = element('input', { id: 'reset-password' });
   const submit = async () => {
@@ -149,7 +151,10 @@ export async function resetPassword({ key }, user, knownUser = user) {
   const help = knownUser === user ? say('resetHelp', { board: boardName() }) : say('resetOtherHelp', { name: user, known: knownUser });
   const fields = [labelled(say('yourName'), name), newPasswordField(say('newPassword'), password)];
   fields.push(sharedComputerChoice());
-  return showScreen({ id: 'reset', title: say('resetTitle'), help, fields, action: say('saveAndLogIn'), mayCancel: true, submit });
+  const [title, action] = [about.sso ? boardName() : say('resetTitle'), say('saveAndLogIn')];
+  const done = showScreen({ id: 'reset', title, help, fields, action, mayCancel: true, submit });
+  offerProviderLogin(/** @type {HTMLElement} */ (find('reset')), about, { user, key });
+  return done;
 }
 
 /**

@@ -39,7 +39,7 @@ export const say = sentenceTable({
   // login
   invited: 'You are invited. Choose a name and a password to join.',
   join: 'Join',
-  loginEnded: 'You were logged out on this device. Log in again with your password.',
+  loginEnded: 'You were logged out on this device. Log in again.',
   welcomeAccounts: 'Log in, or choose a name and a password if you are new here.',
   welcomeInviteOnly: 'Log in with your name and password. If you are new here, ask for an invitation link.',
   notLetIn: 'The name or the password is wrong. Type your full name, as you did when you joined. If you are new here, ask for an invitation link.',
@@ -83,7 +83,7 @@ export const say = sentenceTable({
   saveAndLogIn: 'Salvar e entrar',
   invited: 'Você recebeu um convite. Escolha um nome e uma senha para participar.',
   join: 'Participar',
-  loginEnded: 'Sua sessão neste aparelho terminou. Entre de novo com a sua senha.',
+  loginEnded: 'Sua sessão neste aparelho terminou. Entre de novo.',
   welcomeAccounts: 'Entre ou, se é a sua primeira vez, escolha um nome e uma senha.',
   welcomeInviteOnly: 'Entre com seu nome e sua senha. Se é a sua primeira vez, peça um link de convite.',
   notLetIn: 'O nome ou a senha não confere. Digite o seu nome completo, como quando entrou. Se é a sua primeira vez, peça um link de convite.',

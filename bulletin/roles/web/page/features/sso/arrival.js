@@ -1,0 +1,143 @@
+// @ts-check
+// Completes a login when the provider has redirected back. An identity without an account gets one screen.
+
+import { Refused, insist, read, write } from '../../api/ask.js';
+import { element, find } from '../../basics/dom.js';
+import { boardName, showBoardName } from '../../widgets/board-name.js';
+import { reason } from '../../widgets/question.js';
+import { endLogins, loginFields } from '../account/account.js';
+import { labelled } from '../entry/fields.js';
+import { codeIn } from '../entry/login.js';
+import { showScreen } from '../entry/screens.js';
+import { takeResponse } from './attempt.js';
+import { say } from './sentences.js';
+
+/**
+ * The reply of `sso_login`.
+ * @typedef {object} Reply
+ * @property {string} [token]
+ * @property {string} [user]
+ * @property {string} [display_name]
+ * @property {boolean} [name_fixed]
+ * @property {'uninvited' | 'name_taken' | 'no_name'} [obstacle]
+ */
+/** @typedef {(fields: object) => Promise<Reply>} Send */
+/** @typedef {{help: string, action: string, fields: HTMLElement[], submit: () => Promise<Reply>}} Form */
+
+const input = (/** @type {string} */ id, /** @type {object} */ properties = {}) =>
+  element('input', { id, required: true, dir: 'auto', autocomplete: 'off', spellcheck: false, ...properties });
+
+/**
+ * @param {Send} send
+ * @param {Reply} offer
+ * @returns {Form}
+ */
+function newAccountForm(send, { user = '', display_name: displayName = '', name_fixed: isFixed }) {
+  const name = input('sso-name', { value: isFixed ? displayName : user, required: !isFixed });
+  const fixed = isFixed ? [labelled(say('userName'), input('sso-user', { value: user, readOnly: true }))] : [];
+  return {
+    help: say('newHelp'),
+    action: say('create'),
+    fields: [labelled(say('yourName'), name), ...fixed],
+    submit: () => send({ create: true, [isFixed ? 'display_name' : 'user']: name.value.trim().normalize() }),
+  };
+}
+
+/**
+ * @param {Send} send
+ * @param {string} user
+ * @param {string} help
+ * @returns {Form}
+ */
+function linkForm(send, user, help = say('linkHelp')) {
+  const name = input('sso-user', { value: user, autocomplete: 'username', autocapitalize: 'off' });
+  const password = input('sso-secret', { type: 'password', autocomplete: 'current-password' });
+  const explain = (/** @type {Refused} */ error) => {
+    throw error.code === 'senha_errada' ? new Refused({ description: say('wrongPassword') }) : error;
+  };
+  const typed = () => (name.value === user ? user : name.value.trim().normalize());
+  return {
+    help,
+    action: say('link'),
+    fields: [labelled(say('userName'), name), labelled(say('boardPassword'), password)],
+    submit: () => send({ user: typed(), password: password.value }).catch(explain),
+  };
+}
+
+/**
+ * @param {Send} send
+ * @param {import('./attempt.js').Purpose} purpose It gets the invitation.
+ * @returns {Form}
+ */
+function invitationForm(send, purpose) {
+  const code = input('sso-invite', { autocapitalize: 'off' });
+  const submit = async () => {
+    purpose.invite = codeIn(code.value.trim());
+    const offer = await send({});
+    if (offer.obstacle === 'uninvited') throw new Refused({ description: say('wrongInvitation') });
+    return offer;
+  };
+  return { help: say('uninvited'), action: say('proceed'), fields: [labelled(say('invitation'), code)], submit };
+}
+
+/**
+ * Returns whom an ID token names, so that nobody links a stranger's identity unawares. It is not verified.
+ * @param {string} idToken
+ */
+function nameIn(idToken) {
+  const bytes = atob(idToken.split('.')[1].replace(/-/g, '+').replace(/_/g, '/'));
+  const claims = JSON.parse(new TextDecoder().decode(Uint8Array.from(bytes, (each) => each.charCodeAt(0))));
+  return String(claims.email ?? claims.preferred_username ?? claims.name ?? claims.sub);
+}
+
+/**
+ * Shows the first login's screen until the identity has an account.
+ * @param {Send} send
+ * @param {Reply} offer
+ * @param {import('./attempt.js').Purpose} purpose
+ * @param {string} name The identity's.
+ */
+async function chooseAccount(send, offer, purpose, name) {
+  const about = await insist(() => read('about'));
+  showBoardName(about.name);
+  let links = Boolean(purpose.user);
+  while (!offer.token) {
+    const { obstacle, user = '' } = offer;
+    const isBlocked = obstacle === 'name_taken' || obstacle === 'no_name';
+    const form = links ? linkForm(send, purpose.user ?? '')
+      : isBlocked ? linkForm(send, user, say(obstacle, { name: user }))
+        : obstacle ? invitationForm(send, purpose) : newAccountForm(send, offer);
+    const help = `${say('identified', { provider: about.sso, name })} ${form.help}`;
+    const submitted = showScreen({ ...form, id: 'sso-first', title: boardName(), help, mayCancel: true });
+    const toggled = new Promise((resolve) => {
+      const onclick = () => {
+        links = !links;
+        find('sso-first')?.remove();
+        resolve(offer);
+      };
+      const hidden = purpose.links || (isBlocked && !links);
+      find('sso-first')?.lastChild?.before(element('button',
+        { type: 'button', id: 'sso-toggle', className: 'plain', hidden, onclick },
+        say(links ? 'amNew' : 'haveAccount')));
+    });
+    offer = await Promise.race([submitted, toggled]);
+  }
+  return offer;
+}
+
+/** Returns the user who has logged in, or an empty string after showing why nobody has. */
+export async function completeLogin() {
+  try {
+    const { purpose, grant } = takeResponse();
+    const { id_token: idToken } = await insist(() => write('sso_exchange', grant));
+    await insist(endLogins); // later, it would end the new login
+    const proof = { id_token: idToken, state: grant.state, ...loginFields() };
+    /** @type {Send} */
+    const send = (fields) => insist(() => write('sso_finish', { ...proof, invite: purpose.invite, ...fields }));
+    const reply = purpose.links ? {} : await send({ user: purpose.user, key: purpose.key });
+    return (reply.token ? reply : await chooseAccount(send, reply, purpose, nameIn(idToken))).user ?? '';
+  } catch (error) {
+    const [title, help, action] = [say('failed'), reason(error), say('back')];
+    return showScreen({ id: 'sso-failed', title, help, action, submit: async () => '' });
+  }
+}

@@ -1,0 +1,38 @@
+// @ts-check
+// Adds the provider's button to the login form, and to the form of a reset link.
+
+import { element } from '../../basics/dom.js';
+import { reason } from '../../widgets/question.js';
+import { leaveForProvider } from './attempt.js';
+import { say } from './sentences.js';
+
+/**
+ * @param {HTMLElement} form
+ * @param {{sso: string, sso_required?: boolean}} about
+ * @param {import('./attempt.js').Purpose} purpose
+ * @param {string} [greeting] Shown while the password's fields are folded away.
+ */
+export function addProviderButton(form, { sso: provider, sso_required: isRequired }, purpose, greeting) {
+  const { user = '', key, invite } = purpose;
+  const problem = element('p', { className: 'error', role: 'alert' });
+  const leave = (/** @type {boolean} */ prompts) => () =>
+    leaveForProvider(purpose, prompts).catch((error) => (problem.textContent = reason(error)));
+  const plainButton = (/** @type {string} */ id, /** @type {string} */ label, /** @type {Function} */ onclick) =>
+    element('button', { type: 'button', id, className: 'plain', onclick }, label);
+  const button = element('button', { type: 'button', id: 'sso-login', onclick: leave(false) },
+    say('logIn', { provider }));
+  const unfold = () => {
+    form.classList.remove('sso-only');
+    /** @type {HTMLElement} */ (form.querySelector('input[required]:not([readonly])')).focus();
+  };
+  const occasion = key ? 'reset' : invite ? 'invited' : user ? 'ended' : 'greeting';
+  form.querySelector('.muted')?.after(element('div', { className: 'sso' },
+    element('p', { className: 'muted' }, greeting ?? say(occasion, { name: user })),
+    form.querySelector('.shared'), button, problem,
+    key ? '' : plainButton('sso-other', say('otherAccount'), leave(true)),
+    plainButton('sso-password', say(isRequired ? 'asAdministrator' : 'withPassword'), unfold),
+    element('p', { className: 'or' }, say('or'))));
+  if (!isRequired && !invite) return;
+  form.classList.add('sso-only');
+  button.focus();
+}

@@ -1,0 +1,69 @@
+"""The web role's steps of single sign-on."""
+
+import re
+from urllib.parse import parse_qsl, urlsplit
+
+from twisted.internet.defer import execute
+
+from bulletin.core.board.settings import PROVIDER
+from bulletin.core.errors import Reason
+from bulletin.roles.oidc.workers import Workers
+from tests.support.core_backed_board import BOARD_URL, CoreBoard
+from tests.support.fake_browser import WebTestCase
+from tests.support.http_provider import HttpProvider
+from tests.support.id_tokens import CLIENT, TokenIssuer
+from tests.support.memory_cluster import WALL
+
+
+class CodeFlowTests(WebTestCase):
+    make_board = CoreBoard
+
+    def setUp(self):
+        self.patch(Workers, "run", lambda _self, function: execute(function))
+        super().setUp()
+        self.provider, self.tokens = HttpProvider(self), TokenIssuer(lambda: WALL + self.board.time)
+        self.board.fetch_keys = self.tokens.fetch_keys
+        self.board.with_page().configure(
+            PROVIDER, [self.provider.issuer, CLIENT, "Escola", "openid", "", "", 7]
+        )
+        self.board.run(0.3)
+
+    def post(self, step, cookie="", **fields):
+        response = self.request(f"/api/sso_{step}", body=fields, Cookie=cookie)
+        self.pass_time(0.1)
+        return response
+
+    def start(self, **fields):
+        """Return the query for the provider, and the attempt's cookie."""
+        response = self.post("start", **fields)
+        cookie = re.search("Set-Cookie: ([^;]+);.*HttpOnly", response.head)[1]
+        self.assertNotIn(cookie.partition("=")[2], response.body.decode())
+        return dict(parse_qsl(urlsplit(response.json["url"]).query)), cookie
+
+    def test_client_chooses_the_prompt_but_not_the_redirect(self):
+        query, _ = self.start(prompt=True, redirect_uri="https://elsewhere.invalid/")
+        self.assertEqual((query["prompt"], query["redirect_uri"]), ("login", f"{BOARD_URL}/"))
+        self.assertNotIn("prompt", self.start()[0])
+
+    def test_code_is_exchanged_only_with_this_browsers_state_and_the_right_issuer(self):
+        (query, cookie), (other, other_cookie) = self.start(), self.start()
+        swapped = f"{cookie.split('=')[0]}={other_cookie.split('=')[1]}"
+        attempts = [(cookie, state) for state in (other["state"], "", None, ["x"], "é")]
+        for sent, state in (*attempts, ("", query["state"]), ("", ""), (swapped, query["state"])):
+            for step in ("exchange", "finish"):
+                reply = self.post(step, sent, state=state, code="c", id_token="t").json
+                self.assertEqual(reply["motivo"], Reason.SSO_EXPIRED.word)
+        self.assertEqual(
+            self.post("exchange", cookie, state=query["state"], code="c", iss="other").status, 403
+        )
+        self.assertEqual(self.provider.exchanges, [])
+
+    def test_login_replaces_the_secret_with_the_token_of_the_identitys_account(self):
+        for fields in ({"user": "bia", "create": True}, {"user": "somebody else"}):
+            query, cookie = self.start()
+            id_token = self.tokens.sign(self.tokens.claims(query["nonce"], iss=self.provider.issuer))
+            head = self.post("finish", cookie, state=query["state"], id_token=id_token, **fields).head
+            self.assertIn(f"{cookie.split('=')[0]}=; Max-Age=0", head)
+            login = re.search(r"bulletin-\w+=bib_\w+", head)[0]
+            settings = self.request("/api/settings?user=bia", Cookie=login).json["settings"]
+            self.assertTrue(settings["provider"]["linked"])

@@ -1,0 +1,44 @@
+"""An OpenID Connect provider's HTTP endpoints on loopback, with responses that a test can change."""
+
+import json
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from threading import Thread
+from urllib.parse import parse_qsl
+
+DISCOVERY = "/.well-known/openid-configuration"
+
+
+class _Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        status, document = self.server.responses[self.path]
+        self.send_response(status)
+        self.send_header("Location", "/keys")
+        self.end_headers()
+        self.wfile.write(json.dumps(document).encode())
+
+    def do_POST(self):
+        form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        self.server.exchanges.append(form)
+        self.do_GET()
+
+    def log_message(self, *_arguments):
+        pass
+
+
+class HttpProvider(HTTPServer):
+    """Serves until the test ends. ``responses`` has the status and JSON for each path."""
+
+    def __init__(self, test):
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.issuer = f"http://127.0.0.1:{self.server_port}"
+        paths = {
+            "issuer": "",
+            "authorization_endpoint": "/auth",
+            "token_endpoint": "/token",
+            "jwks_uri": "/keys",
+        }
+        self.discovery = {name: self.issuer + path for name, path in paths.items()}
+        self.responses, self.exchanges = {DISCOVERY: (200, self.discovery)}, []
+        Thread(target=self.serve_forever, args=(0.005,), daemon=True).start()
+        test.addCleanup(self.server_close)
+        test.addCleanup(self.shutdown)
