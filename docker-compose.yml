@@ -80,12 +80,13 @@ services:
       proxy: {condition: service_started}
       referencia: {condition: service_started}
 
-  # The servers' only way out: it connects them to the push services, and to nothing else.
+  # The servers' only way out: it connects them to the push services and the login provider.
   push:
     <<: *role
     command: ["bulletin-push", "--listen", "*:5554", "--http", "*:8080"]
     environment:
       BULLETIN_PUSH_ORIGINS: ${BULLETIN_PUSH_ORIGINS:-}
+      BULLETIN_SSO_ORIGINS: ${BULLETIN_SSO_ORIGINS:-}
     networks: [clients, servers]
 
   # http://127.0.0.1:5559/
@@ -101,6 +102,7 @@ services:
     environment:
       BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
       BULLETIN_HOSTNAMES: ${BULLETIN_HOSTNAMES:-}
+      BULLETIN_SSO_SECRET: ${BULLETIN_SSO_SECRET:-}
     tmpfs: ["/tmp:mode=1777,size=256m"]  # for uploads without Content-Length
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5559:5559"]
     networks: [clients, servers]
