@@ -122,12 +122,13 @@ class TermTests(BrowserCase):
 
     def change_class(self):
         teacher, pupil = self.teacher, self.pupil
+        teacher.open("/#7C")  # the dialog's actions must not apply to the open channel
         self.open_space("7A")
         wait_for_texts(teacher, "#space-members .rows bdi", ["Álvaro", "bia", "marta", "zeca"])
         self.check_screen(teacher, "space-members")
         fill(teacher, "#space-members > input", "BI")
         wait_for_texts(teacher, "#space-members .rows bdi", ["bia"])
-        click(teacher, "#space-members .rows .icon", "#replace-link")
+        click(teacher, "#space-members .person", "#card-remove", "#replace-link")
         teacher.confirm()
         replacement = teacher.find(".share input").get_property("value")
         self.check_screen(teacher, "space-link")

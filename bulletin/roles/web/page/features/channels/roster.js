@@ -134,7 +134,8 @@ export class Roster {
     const total = words.length ? found.length : count;
 
     this.members.hidden = false;
-    this.members.firstChild.textContent = isUnlisted ? say('members') : sayOfChannels('memberCount', { count });
+    this.members.firstChild.textContent =
+      isUnlisted ? say('members') : sayOfChannels('memberCount', { count });
     this.members.querySelector('.add').hidden = !this.#mayEnrol;
     this.#search.hidden = count <= FEW && !settings.espaco && !words.length;
     this.expand.hidden = this.#isExpanded || listed.length >= total;
@@ -188,7 +189,8 @@ export class Roster {
    */
   #mutedRow(user, until) {
     const time = isPermanent(until) ? say('forGood') : say('until', { time: moment.format(until * 1000) });
-    const end = () => attempt(this.muted, this.view, (channel) => this.#set(channel, 'silenciado', user, null));
+    const end = () =>
+      attempt(this.muted, this.view, (channel) => this.#set(channel, 'silenciado', user, null));
     const controls = this.view.source.moderates ? [rowButton('unmute', 'unmuteWho', user, end)] : [];
     return personRow(user, time, ...controls);
   }

@@ -15,6 +15,7 @@ import { say as sayOfEntry } from './sentences.js';
 const say = sentenceTable({
   question: 'Join {space}?',
   help: 'You are logged in as {user}.',
+  needsPassword: 'Members need a password. Next, enter or choose one for {user}.',
   anybody: 'You are invited to {space}. Log in, or choose a name and a password if you are new here.',
   onlyAccounts: 'You are invited to {space}. Log in with your account to join.',
   noAccount: 'The name or the password is wrong. This link creates no accounts: if you are new here, '
@@ -23,6 +24,7 @@ const say = sentenceTable({
 }, {
   question: 'Participar de {space}?',
   help: 'Você entrou como {user}.',
+  needsPassword: 'Os membros precisam de senha. A seguir, digite ou escolha a de {user}.',
   anybody: 'Você recebeu um convite para {space}. Entre ou, se é a sua primeira vez, escolha um nome e '
     + 'uma senha.',
   onlyAccounts: 'Você recebeu um convite para {space}. Entre com a sua conta para participar.',
@@ -43,18 +45,20 @@ const submit = async () => {};
 export async function joinSpace(key, { which, title, creates_accounts: createsAccounts }, known, refused) {
   const space = readable(title);
   let user = known ?? '';
-  // The channels that the user is a member of. They are missing without a password or a valid login.
-  const memberships = user && (await answerOrNull('settings', { user, mine: true }))?.settings.canais;
+  const account = user && (await answerOrNull('settings', { user, mine: true }));
+  const memberships = account?.settings?.canais; // missing without a password or a valid login
+  if (account && !Object.hasOwn(memberships ?? {}, which)) {
+    const help = say(memberships ? 'help' : 'needsPassword', { user });
+    const action = sayOfEntry('join');
+    await showScreen({
+      id: 'join', title: say('question', { space }), help, action, mayCancel: true, submit,
+    });
+  }
   if (!memberships) {
     /** @type {HTMLInputElement} */ (find('login-name')).value = user || refused;
     const ssoGreeting = say('onlyAccounts', { space });
     user = await login('', key, createsAccounts ? { ssoGreeting, greeting: say('anybody', { space }) }
       : { ssoGreeting, greeting: ssoGreeting, refusal: say('noAccount') });
-  } else if (!Object.hasOwn(memberships, which)) {
-    await showScreen({
-      id: 'join', title: say('question', { space }), help: say('help', { user }), action: sayOfEntry('join'),
-      mayCancel: true, submit,
-    });
   }
   await enterSpace(key, { which, title }, user);
   return { user, isChecked: !memberships };

@@ -17,8 +17,8 @@ import { choose, fold } from '../../basics/text.js';
 export function inSpaceOrder(board, channels) {
   /** @type {(channel: string) => number} */
   const rank = (channel) => (board.announcements.has(channel) ? 0 : board.threaded.has(channel) ? 1 : 2);
-  return choose(channels, '', Boolean, Infinity, (channel) => `${rank(channel)} ${board.title(`#${channel}`)}`)
-    .names;
+  const sortKey = (/** @type {string} */ channel) => `${rank(channel)} ${board.title(`#${channel}`)}`;
+  return choose(channels, '', Boolean, Infinity, sortKey).names;
 }
 
 /**

@@ -12,8 +12,10 @@ import { say } from './sentences.js';
 /** @typedef {import('./channel-groups.js').SpaceGroup} SpaceGroup */
 
 /** @type {(properties: object) => HTMLElement} */
-const newToggle = (properties) => element('button', { type: 'button', className: 'plain fold', ...properties },
-  element('span', { className: 'hash' }, icon('m8 5 5 5-5 5')), element('bdi'), newCount(), newCount('calls'));
+const newToggle = (properties) =>
+  element('button', { type: 'button', className: 'plain fold', ...properties },
+    element('span', { className: 'hash' }, icon('m8 5 5 5-5 5')),
+    element('bdi'), newCount(), newCount('calls'));
 
 export class ChannelSections {
   #muted = newToggle({ id: 'muted-toggle', hidden: true });
@@ -102,7 +104,7 @@ export class ChannelSections {
       else if (isOpen) local.set(storageKey, 'yes');
       else local.remove(storageKey);
       this.redraw();
-      if (!isOpen && toggle === this.#archive) toggle.scrollIntoView(); // it is the list's last row
+      if (!isOpen) toggle.closest('.space, #archive')?.scrollIntoView({ block: 'nearest' });
     };
     const isVisible = (/** @type {string} */ channel) => isOpen || this.#current === `#${channel}`;
     const [, text, unreadBadge, callsBadge] = /** @type {HTMLElement[]} */ ([...toggle.children]);
@@ -111,7 +113,8 @@ export class ChannelSections {
     const hidden = channels.filter((channel) => !isVisible(channel)).map((channel) => `#${channel}`);
     const count = hidden.reduce((sum, name) => sum + unread.count(name), 0);
     const calls = hidden.reduce((sum, name) => sum + unread.calls(name), 0);
-    toggle.classList.toggle('prominent', hidden.some((name) => unread.isProminent(name) && unread.count(name)));
+    const isProminent = hidden.some((name) => unread.isProminent(name) && unread.count(name));
+    toggle.classList.toggle('prominent', isProminent);
     showCount(unreadBadge, count > calls ? count : 0, 'unread');
     showCount(callsBadge, calls, 'unreadForYou');
     return isVisible;

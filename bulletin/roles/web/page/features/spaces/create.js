@@ -4,6 +4,7 @@
 import { Refused, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
+import { fold } from '../../basics/text.js';
 import { question } from '../../widgets/question.js';
 import { KindChoice } from '../channels/kind.js';
 import { say as sayOfKinds } from '../threads/sentences.js';
@@ -40,7 +41,8 @@ function channelChoice(kind) {
  * @param {(space: string) => void} created
  */
 export function askForSpace({ board, refresh, go }, created) {
-  const name = textField({ id: 'space-name', placeholder: say('nameHint', { year: new Date().getFullYear() }) });
+  const placeholder = say('nameHint', { year: new Date().getFullYear() });
+  const name = textField({ id: 'space-name', placeholder });
   const choices = DEFAULT_CHANNELS.map(channelChoice);
   const details = [
     element('label', {}, say('name'), name),
@@ -50,14 +52,21 @@ export function askForSpace({ board, refresh, go }, created) {
   const send = async () => {
     const channels = choices.flatMap(({ chosen }) => chosen());
     if (!channels.length) throw new Refused({ description: say('noChannels') });
-    const { space } = await write('create_space', { user: board.user, space: name.value.trim(), channels });
+    if (new Set(channels.map((channel) => fold(channel.title))).size < channels.length) {
+      throw new Refused({ description: say('sameTitles') });
+    }
+    const request = { user: board.user, space: name.value.trim(), channels };
+    const { space } = await write('create_space', request).catch((error) => {
+      throw error.code === 'nome_em_uso' ? new Refused({ description: say('nameTaken') }) : error;
+    });
     await refresh();
     if (!name.isConnected) return; // the user has closed the dialog meanwhile
     name.closest('dialog')?.close();
     go(`#${space}`);
     created(space);
   };
-  question({ title: sayOfButtons('newSpace'), help: say('help'), details, button: sayCommon('create'), send });
+  const title = sayOfButtons('newSpace');
+  question({ title, help: say('help'), details, button: sayCommon('create'), send });
 }
 
 /**

@@ -2,7 +2,7 @@
 // A space's dialog: its roster, its join links and its settings.
 
 import { read, write } from '../../api/ask.js';
-import { element } from '../../basics/dom.js';
+import { element, find } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { spread } from '../../basics/spread.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
@@ -13,6 +13,7 @@ import { invitations } from '../admin/invite-tab.js';
 import { createLink } from '../admin/share.js';
 import { Roster } from '../channels/roster.js';
 import { say as sayOfModeration } from '../conversation/moderation.js';
+import { openCard } from '../conversation/person-card.js';
 import { askForSpace } from './create.js';
 import { say } from './sentences.js';
 import { settingsTab } from './settings-tab.js';
@@ -41,8 +42,18 @@ export class SpaceDialog extends TabbedDialog {
     const shows = (/** @type {string} */ channel) => this.dialog.open && channel === this.channel;
     this.roster = new Roster({ board, source: this, shows }, 'space-');
     board.onChange((change) => this.dialog.open && this.#follow(change));
-    // A member's card can open the private conversation with them.
-    addEventListener('hashchange', () => location.hash.startsWith('#@') && this.dialog.close());
+    this.dialog.addEventListener('click', (event) => {
+      const user = /** @type {Element} */ (event.target).closest('.person')?.getAttribute('data-user');
+      if (!user) return;
+      event.stopPropagation(); // the page's own handler would offer to moderate the open channel instead
+      openCard(user, false, board, this);
+    });
+    // The card can open a private conversation, which this dialog and the drawer would cover.
+    addEventListener('hashchange', () => {
+      if (!this.dialog.open || !location.hash.startsWith('#@')) return;
+      this.dialog.close();
+      find('curtain')?.click();
+    });
   }
 
   get owns() {
@@ -104,8 +115,9 @@ export class SpaceDialog extends TabbedDialog {
       this.select('links', view);
       await this.attempt(() => view.share(link));
     };
+    const names = { name: displayName(which), channel: board.spaceTitle(space) };
     question({
-      title: sayOfModeration('removeQuestion', { name: displayName(which), channel: board.spaceTitle(space) }),
+      title: sayOfModeration('removeQuestion', names),
       help: say('removeHelp'),
       details: hasLinks ? [element('label', { className: 'tick' }, replaces, say('replaceLink'))] : [],
       button: sayCommon('remove'),

@@ -53,7 +53,8 @@ function askToMoveIn(board, channel, move) {
     }
     const owned = spaces.filter(({ role, archived }) =>
       !archived && (role === 'owner' || board.settings.administrador));
-    select.append(...owned.map(({ name, title }) => element('option', { value: name }, readable(title || name))));
+    select.append(...owned.map(({ name, title }) =>
+      element('option', { value: name }, readable(title || name))));
     if (!owned.length) box.textContent = say('noSpaces');
   };
   const preview = async () => {

@@ -10,7 +10,7 @@ export const say = sentenceTable({
   about: 'Members and settings of {name}', moveIn: 'Move into a space', moveOut: 'Move out of the space',
 }, {
   space: 'Espaço', newSpace: 'Novo espaço', spaceInstead: 'Para uma turma ou equipe, crie um espaço',
-  about: 'Membros e configurações de {name}', moveIn: 'Mover para um espaço', moveOut: 'Tirar do espaço',
+  about: 'Membros e ajustes de {name}', moveIn: 'Mover para um espaço', moveOut: 'Tirar do espaço',
 });
 
 /**

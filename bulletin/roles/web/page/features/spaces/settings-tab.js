@@ -51,7 +51,8 @@ export function settingsTab(view) {
     });
   };
   show();
-  const list = element('ul', { id: 'space-settings', className: 'action-rows' }, name.row, channels.row, term.row);
+  const list = element('ul', { id: 'space-settings', className: 'action-rows' },
+    name.row, channels.row, term.row);
   const heading = element('h3', { className: 'spoken' }, say('settings'));
   return { content: element('div', {}, heading, list), load: async () => show() };
 }
