@@ -7,7 +7,7 @@ The more listeners there are, the further apart are the polls. Checking a token 
 to its stream.
 """
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Callable
 from functools import cache, lru_cache, partial
 from operator import attrgetter
@@ -65,6 +65,15 @@ class Subscription:
     cursor: str = ""
     written_at: float = float("-inf")
     present_until: float = float("-inf")
+
+
+def _merge(shared: list[int], mask: int) -> list[int]:
+    """Return the numbers of the shared deliveries and of a mask's bits, in ascending order."""
+    numbers = shared.copy()
+    while mask:
+        numbers.append(mask.bit_length() - 1)
+        mask ^= 1 << numbers[-1]
+    return sorted(numbers)
 
 
 @lru_cache(maxsize=64)
@@ -233,22 +242,21 @@ class ChangeFeed:
     def _deliver(self, changes: Changes, subscriptions: list[Subscription]) -> None:
         """Write to each stream once, with all of its events."""
         since, self._cursor, now = self._cursor, changes.cursor, self._seconds()
-        # The numbers of the deliveries for everybody, and of each listener's further ones.
-        shared = tuple(number for number, delivery in enumerate(changes.deliveries) if delivery.to is None)
-        events: defaultdict[int, list[int]] = defaultdict(list)
+        shared = [number for number, delivery in enumerate(changes.deliveries) if delivery.to is None]
+        masks = [0] * len(changes.users)  # A listener has a bit for each further delivery that it gets.
         for number, delivery in enumerate(changes.deliveries):
+            bit = 1 << number
             for position in delivery.to or ():
-                events[position].append(number)
+                masks[position] |= bit
         encoded = [
             pack_json([event for event in delivery.events if event["event"] not in _NOT_FOR_PAGES])[1:-1]
             for delivery in changes.deliveries
         ]
         # Streams with the same events share one copy.
         join = cache(
-            lambda own: b",".join([encoded[number] for number in sorted(shared + own) if encoded[number]])
+            lambda own: b",".join([encoded[number] for number in _merge(shared, own) if encoded[number]])
         )
-        for position, (subscription, user) in enumerate(zip(subscriptions, changes.users, strict=False)):
-            own = tuple(events[position]) if position in events else ()
+        for subscription, user, own in zip(subscriptions, changes.users, masks, strict=False):
             if subscription not in self._subscriptions:
                 continue
             consumer = subscription.consumer
@@ -261,7 +269,7 @@ class ChangeFeed:
                 is_complete = changes.is_complete and subscription.cursor == since
                 subscription.cursor = self._cursor
                 batch = [
-                    event for number in sorted(shared + own) for event in changes.deliveries[number].events
+                    event for number in _merge(shared, own) for event in changes.deliveries[number].events
                 ]
                 consumer(batch if is_complete else None)
             elif not changes.is_complete:

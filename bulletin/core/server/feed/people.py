@@ -105,14 +105,19 @@ def people_events(
         yield None, {"event": "erased", "fingerprints": sorted(map(fingerprint, erased))}
 
 
-def with_profiles(board: StateMachine, event: dict[str, Any], time: float) -> dict[str, Any]:
-    """Add the people whom a post names to its event, so that its readers don't all look them up at once."""
+def with_profiles(
+    board: StateMachine, event: dict[str, Any], time: float, described: dict[str, Any]
+) -> dict[str, Any]:
+    """Add the people whom a post names to its event, so that its readers don't all look them up at once.
+
+    :param described: caches the profiles across the events of one reply.
+    """
     if "post" not in event or _count_people(board) <= SMALL_BOARD_PEOPLE:
         return event
     post = event["post"]
     named = post.get("user"), event.get("quoted", {}).get("user"), *post.get("mencoes", ())
     people = [
-        _describe(board, name, time, is_compact=True)
+        described.get(name) or described.setdefault(name, _describe(board, name, time, is_compact=True))
         for name in dict.fromkeys(named[:POST_PROFILES_MAX])
         if name and board.names.is_listed(name)
     ]

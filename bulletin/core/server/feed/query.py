@@ -303,8 +303,9 @@ def _events(
     yield from _thread_events(board, changes, listeners)
     attention = FeedAttention(board, listeners, posts.with_replied_to() if query.attention else (), time)
     yield from attention.events()
+    profiles: dict[str, Any] = {}
     for audience, event in _post_events(board, posts, listeners, attention.defaults):
-        yield audience, with_profiles(board, event, time) if query.caches_people else event
+        yield audience, with_profiles(board, event, time, profiles) if query.caches_people else event
     yield from _vote_events(board, changes, listeners)
     reactions = [one for one in changes if one.kind is Kind.REACTION]
     yield from _reaction_events(board, reactions, listeners, with_counts=query.reaction_counts)
