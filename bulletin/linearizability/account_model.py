@@ -169,6 +169,9 @@ class Accounts:
             return Code.NAME_IN_USE
         if command.kind in (
             CommandKind.LOGIN,
+            CommandKind.TERMINAL_TOKEN,
+            CommandKind.SET_PROVIDER,
+            CommandKind.RELEASE_IDENTITY,
             CommandKind.SET,
             CommandKind.CANCEL_UPLOAD,
             CommandKind.WEBHOOK,
@@ -424,7 +427,9 @@ class Accounts:
             if subject == channel and setting not in ("removido", "apagado_ate", "grupo"):
                 del self.values[setting, subject, which]
 
-    def apply_login(self, user: str, new_token: NewToken, time: float) -> Code | None:
+    def apply_login(
+        self, user: str, new_token: NewToken, time: float, *, is_admitted: bool = False
+    ) -> Code | None:
         """Apply a password login that the server has verified. Return the error code of the refusal, or None."""
         link = self.links.of_login(user, new_token, time)
         if new_token.link and link is None:
@@ -440,11 +445,11 @@ class Accounts:
             link.used_by = new_token.request
         elif verifier is None and (space := self.space_of_link(new_token.invite)):
             creator = self.get("link_espaco", space, new_token.invite)
-            may_invite = creator in self.administrators or self.get("convida", creator)
+            may_invite = is_admitted or creator in self.administrators or self.get("convida", creator)
             if self.get("barrado", space, user) or (self.get("politica") == "convite" and not may_invite):
                 return Code.WRONG_INVITE
             self.values["papel", space, user] = "membro"
-        elif verifier is None and not self._is_invited(new_token.invite, time):
+        elif verifier is None and not (is_admitted or self._is_invited(new_token.invite, time)):
             return Code.WRONG_INVITE
         self._add_token(user, new_token, time)
         return None

@@ -54,6 +54,7 @@ from bulletin.core.wire.thread_requests import (
 from bulletin.core.wire.webhook_requests import ListWebhooks
 from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
 from bulletin.linearizability.command_kinds import CommandKind
+from bulletin.linearizability.identity_model import Identities
 from bulletin.linearizability.report_model import ModelReport, Reports
 from bulletin.linearizability.request_content import content_of_command
 from bulletin.linearizability.retry_model import RetryModel, findings_of
@@ -155,6 +156,9 @@ class BoardModel:
     _kinds: dict[str, StreamKind] = attrs.field(init=False, factory=dict)
     ephemeral: set[str] = attrs.field(factory=set)
     """Channels that ever had limited retention or will be deleted. Their posts may vanish during a read."""
+    _identities: Identities = attrs.field(
+        init=False, default=attrs.Factory(lambda self: Identities(self.accounts), takes_self=True)
+    )
     _retries: RetryModel[WriteOutcome] = attrs.field(init=False, factory=RetryModel)
 
     def apply(self, command: Command, position: int = 0) -> WriteOutcome:
@@ -168,6 +172,7 @@ class BoardModel:
             return self._run(requester, command)  # a refusal that is not remembered
         self.clock = max(self.clock + 1, command.clock)
         outcome = attrs.evolve(self._run(requester, command), clock=self.clock)
+        self._identities.drop_orphans()
         if outcome.refused is not Code.TIMED_OUT:  # that asks for a retry with the same id
             self._retries.remember(
                 command, requester.auth, content, outcome, was_accepted=not outcome.refused
@@ -183,8 +188,8 @@ class BoardModel:
         """
         is_outside = requester.auth in (AuthMethod.UNAUTHENTICATED, AuthMethod.INVALID_TOKEN)
         is_stranger = is_outside and self.accounts.get("politica") == "convite"
-        is_password_login = command.kind == CommandKind.LOGIN and command.payload
-        if refused and not is_password_login and (is_stranger or command.kind not in _NAMING):
+        has_credentials = command.kind in (CommandKind.LOGIN, CommandKind.SSO_LOGIN) and command.payload
+        if refused and not has_credentials and (is_stranger or command.kind not in _NAMING):
             return refused
         if command.kind in (CommandKind.EDIT, CommandKind.REACT):
             payload = (PostEdit if command.kind == CommandKind.EDIT else Reaction).unpack(command.payload)
@@ -217,6 +222,10 @@ class BoardModel:
             CommandKind.WEBHOOK: self._webhook,
             CommandKind.LINK: self._link,
             CommandKind.PIN: self._pin,
+            CommandKind.SSO_LOGIN: self._log_in_with_identity,
+            CommandKind.TERMINAL_TOKEN: self._change_identities,
+            CommandKind.SET_PROVIDER: self._change_identities,
+            CommandKind.RELEASE_IDENTITY: self._change_identities,
             CommandKind.CREATE_SPACE: self._change_space,
             CommandKind.ADD_SPACE_CHANNEL: self._change_space,
             CommandKind.SET_ROLES: self._change_space,
@@ -301,9 +310,14 @@ class BoardModel:
             refused = Code.NAME_IN_USE if is_taken else self._name_refusal(setup[2], StreamKind.CHANNEL)
         if user in self.users and not accounts.may_claim_name(user, login.invite):
             refused = Code.NAME_IN_USE
+        identities, uses_link = self._identities, link is not None and not link.used_by
+        if identities.forbids_policy(setup[1]) if setup else identities.forbids_password(user, login):
+            refused = Code.FORBIDDEN
         refused = refused or accounts.apply_login(user, login, command.time)
         if refused is not None:
             return WriteOutcome(refused)
+        if uses_link and login.verifier:
+            identities.unlink(user)
         existing = self._register(user, StreamKind.INBOX)
         if setup:
             name, policy, channel = setup[:3]
@@ -333,6 +347,14 @@ class BoardModel:
         if isinstance(result, Code):
             return WriteOutcome(result)
         return WriteOutcome(existing=result.existing, seq=result.changed, channel=result.channel)
+
+    def _log_in_with_identity(self, _requester: Requester, command: Command) -> WriteOutcome:
+        refused = self._name_refusal(command.user, StreamKind.INBOX)
+        refused = refused or self._identities.log_in(command, exists=command.user in self.users)
+        return WriteOutcome(refused, existing=not refused and self._register(command.user, StreamKind.INBOX))
+
+    def _change_identities(self, requester: Requester, command: Command) -> WriteOutcome:
+        return WriteOutcome(self._identities.apply(requester, command))
 
     def _link(self, requester: Requester, command: Command) -> WriteOutcome:
         return WriteOutcome(self.accounts.change_link(requester, command, self.users))
@@ -790,6 +812,8 @@ class BoardModel:
 
     def _value_refusal(self, change: SettingChange) -> Code | None:
         value: Any = change.value
+        if change.setting == "politica" and self._identities.forbids_policy(value):
+            return Code.FORBIDDEN
         if change.setting == "apagado_ate":
             last = len(self._posts[change.subject])
             return None if self._removed_through(change.subject) < value <= last else Code.NO_SUCH_POST
@@ -945,7 +969,13 @@ class BoardModel:
             case ListReports(), ReportList():
                 return self._reports.compare(reader, result)
             case ShowAbout(), _:
-                expected = About(get("nome") or "", get("politica") or "aberto", bool(administrators))
+                expected = About(
+                    get("nome") or "",
+                    get("politica") or "aberto",
+                    bool(administrators),
+                    self._identities.label,
+                    self._identities.is_required,
+                )
             case ListPeople(), People(people):
                 actual = [
                     (each.name, each.display_name, each.has_password, each.is_administrator, each.is_removed)

@@ -31,3 +31,7 @@ class CommandKind(IntEnum):
     JOIN_SPACE = 31
     REPORT = 40
     CLOSE_REPORT = 41
+    SSO_LOGIN = 60
+    TERMINAL_TOKEN = 61
+    SET_PROVIDER = 62
+    RELEASE_IDENTITY = 63

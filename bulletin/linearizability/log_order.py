@@ -14,6 +14,7 @@ from bulletin.core.board.commands import AuthMethod, Command, Findings, Operatio
 from bulletin.core.board.dedup import content_hash
 from bulletin.core.board.handlers.accounts import NewToken
 from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.handlers.sso import IdentityLogin
 from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import index_of
@@ -35,6 +36,7 @@ from bulletin.core.wire.replies import (
 from bulletin.core.wire.report_requests import Reported, ReportPost
 from bulletin.core.wire.requests import EditPost, History, PasswordLogin, React
 from bulletin.core.wire.space_replies import RolesChanged, SpaceChannelAdded, SpaceEntered
+from bulletin.core.wire.sso_requests import SsoLogin, SsoResult
 from bulletin.core.wire.thread_requests import FollowThread, ResolveThread
 from bulletin.linearizability import anomaly
 from bulletin.linearizability.account_model import auth_method_of
@@ -187,8 +189,12 @@ class _Replay:
             self._report(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
         self._last = position
         outcome = self.model.apply(command, position)
-        if command.kind == CommandKind.LOGIN and command.payload:
-            token = NewToken.unpack(command.payload).token
+        if command.kind in (CommandKind.LOGIN, CommandKind.SSO_LOGIN) and command.payload:
+            payload = command.payload
+            if command.kind == CommandKind.SSO_LOGIN:
+                payload = IdentityLogin.unpack(payload).new_token
+                self._logged_in.add(command.user)  # The server chose the user, and the model checks that.
+            token = NewToken.unpack(payload).token
             if token not in self._tokens or self._tokens[token][1].refused is not None:
                 self._tokens[token] = position, outcome, command.user
         else:
@@ -265,7 +271,7 @@ class _Replay:
     def check_write(self, call: WriteCall) -> None:
         """Compare a write's reply with the outcome of its operation in the model."""
         what = f"{type(call.request).__name__} {call.operation.id}"
-        if isinstance(call.request, PasswordLogin | LinkLogin):
+        if isinstance(call.request, PasswordLogin | LinkLogin | SsoLogin):
             self._check_login(call, call.request, what)
             return
         key = call.operation, content_of_request(call.request)
@@ -320,7 +326,7 @@ class _Replay:
             what = f"{type(request).__name__} {id_} at {position}"
             self._report(anomaly.Kind.WRONG_ANSWER, f"{what}: {wrong}")
 
-    def _check_login(self, call: WriteCall, request: PasswordLogin | LinkLogin, what: str) -> None:
+    def _check_login(self, call: WriteCall, request: Write, what: str) -> None:
         """Check that the token returned by a successful password login was recorded in the log.
 
         The login is looked up by its token, because each attempt has a different operation id.
@@ -328,8 +334,9 @@ class _Replay:
         self._logged_in.add(request.user)
         if not isinstance(call.answer, LoggedIn):
             return
+        expected = call.answer.user if isinstance(call.answer, SsoResult) else request.user
         position, outcome, user = self._tokens.get(token_id(call.answer.token), (0, WriteOutcome(), ""))
-        if user != request.user or outcome.refused is not None:
+        if user != expected or outcome.refused is not None:
             self._report(
                 anomaly.Kind.LOST_WRITE, f"{what} was acknowledged with a token that is not in the log"
             )

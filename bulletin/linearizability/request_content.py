@@ -13,6 +13,7 @@ from bulletin.core.board.handlers.posts import PostEdit, PostExtras
 from bulletin.core.board.handlers.reports import ReportedPost, Verdict
 from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
+from bulletin.core.board.handlers.sso import ProviderChange, TerminalToken
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.handlers.webhooks import WebhookChange
@@ -25,6 +26,7 @@ from bulletin.core.wire.report_requests import CloseReport, ReportPost
 from bulletin.core.wire.requests import CreateChannel, EditPost, Login, Publish, React, Send
 from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
+from bulletin.core.wire.sso_requests import IssueTerminalToken, ReleaseIdentity, SetProvider
 from bulletin.core.wire.thread_requests import (
     FollowThread,
     MarkThread,
@@ -158,6 +160,18 @@ def _content_of_space_request(request: Write) -> RequestContent:
             return CommandKind.SET_ROLES, user, space, "", RosterChange(list(roles.items())).pack()
         case JoinSpace(user, key):
             return CommandKind.JOIN_SPACE, user, "", "", UsedLink(token_id(key)).pack()
+    return _content_of_sso_request(request)
+
+
+def _content_of_sso_request(request: Write) -> RequestContent:
+    match request:
+        case IssueTerminalToken(user, key):
+            return CommandKind.TERMINAL_TOKEN, user, "", "", TerminalToken(token_id(key)).pack()
+        case ReleaseIdentity(user, which):
+            return CommandKind.RELEASE_IDENTITY, user, which, "", None
+        case SetProvider(user, issuer, client, label, scope, rule, claim, days, is_required):
+            fields = (issuer, client, label, scope, rule, claim, days) if issuer else ()
+            return CommandKind.SET_PROVIDER, user, "", "", ProviderChange(fields, is_required).pack()
     raise AssertionError(f"the model has no {type(request).__name__}")
 
 

@@ -12,6 +12,7 @@ from bulletin.simulation.board_tier.intruders import MaliciousAdministrator, Mal
 from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.board_tier.roles import SimulatedBroker, SimulatedReference, SimulatedServer
 from bulletin.simulation.board_tier.space_workload import SpaceClient
+from bulletin.simulation.board_tier.sso_client import SsoClient
 from bulletin.simulation.machine import Machine
 from bulletin.simulation.network import Network, Packet
 from bulletin.simulation.run import Run
@@ -79,6 +80,7 @@ class BoardCluster(Run):
         self.intruders: list[MaliciousVisitor] = [*make(MaliciousVisitor, 1, 1), *make(MaliciousMember, 1, 1)]
         self.intruders += make(MaliciousAdministrator, options.favours_conversations, 1)
         self.clients += self.intruders + make(SpaceClient, options.has_spaces, 2 * options.loops)
+        self.clients += make(SsoClient, options.has_sso, 2 * options.loops)
         self.groups: list[str] = []
         self.is_load_running = True
         self.calls: list[Call] = []

@@ -7,12 +7,13 @@ from typing import Final
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import POLICY, PRIVATE
 from bulletin.core.client.caller import Unreachable
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.membership import Membership
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.requests import ListChannels, Login
 from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.sso_requests import SetProvider
 from bulletin.simulation.board_tier.clients import CHANNELS
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer
@@ -96,13 +97,17 @@ def check_recovery(cluster: BoardCluster) -> None:
 def _lift_restrictions(cluster: BoardCluster) -> bool:
     """Open the board to the probe and the readers. Return False if a request found no leader."""
     changes = [
+        *[SetProvider("")] * cluster.options.has_sso,
         SetSetting("", POLICY, "", "", None),
         *(SetSetting("", PRIVATE, name, "", None) for name in CHANNELS),
     ]
     opened = [cluster.auditor.administer(cluster.servers[0], change) for change in changes]
     cluster.wait_until(lambda: all(call.outcome for call in opened), 6.0, "L5: an admin request got no reply")
+    # The open policy is forbidden if it overtakes the removal of the provider.
     return not any(
-        isinstance(call.outcome, Refusal) and call.outcome.code is Code.NO_LEADER for call in opened
+        isinstance(call.outcome, Refusal)
+        and (call.outcome.code is Code.NO_LEADER or call.outcome.reason is Reason.SSO_OPEN_POLICY)
+        for call in opened
     )
 
 

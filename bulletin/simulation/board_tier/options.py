@@ -46,6 +46,9 @@ Only these have the malicious administrator, beside whom no other administrator 
 SPACES_SHARE: Final = 0.6
 """The fraction of the remaining runs that have a client which runs spaces."""
 
+SSO_SHARE: Final = 0.5
+"""The fraction of the runs without any of these that have a client which uses single sign-on."""
+
 REQUIRED_EVENTS: Final = (
     "calls",
     "attacks",
@@ -62,6 +65,7 @@ REQUIRED_EVENTS: Final = (
     "space_joined",
     "reported",
     "report_closed",
+    "sso_replayed",
 )
 """Events that must occur in a campaign."""
 
@@ -81,6 +85,7 @@ class BoardOptions:
     :param favours_files: see :data:`FILES_SHARE`.
     :param favours_conversations: see :data:`CONVERSATIONS_SHARE`.
     :param has_spaces: see :data:`SPACES_SHARE`.
+    :param has_sso: see :data:`SSO_SHARE`.
     :param skip: the sequence numbers of injections to leave out.
     """
 
@@ -96,6 +101,7 @@ class BoardOptions:
     favours_files: bool = False
     favours_conversations: bool = False
     has_spaces: bool = False
+    has_sso: bool = False
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -118,7 +124,10 @@ class BoardOptions:
             options = attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)
         has_conversations = not options.favours_files and rng.random() < CONVERSATIONS_SHARE
         has_spaces = not (options.favours_files or has_conversations) and rng.random() < SPACES_SHARE
-        return attrs.evolve(options, favours_conversations=has_conversations, has_spaces=has_spaces)
+        has_sso = not (options.favours_files or has_conversations or has_spaces) and rng.random() < SSO_SHARE
+        return attrs.evolve(
+            options, favours_conversations=has_conversations, has_spaces=has_spaces, has_sso=has_sso
+        )
 
     def __str__(self) -> str:
         faults = " ".join(f"{kind}/{mean}s" for kind, mean in self.faults) or "none"

@@ -28,6 +28,7 @@ from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
 from bulletin.core.wire.replies import Result
 from bulletin.simulation.board_tier.clients import SimulatedClient
 from bulletin.simulation.board_tier.options import BoardOptions
+from bulletin.simulation.board_tier.sso_client import fetch_simulated_keys
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine, ServerMachine
@@ -180,6 +181,7 @@ class SimulatedServer(ServerMachine):
             settings,
             opened,
             rng=self._rng,
+            fetch_keys=fetch_simulated_keys,
             soon=self._soon,
             later=self._call_later,
             now=cluster.now,

@@ -1,0 +1,61 @@
+"""Tests of the ``sso`` command against an in-memory cluster."""
+
+from types import SimpleNamespace
+
+from twisted.internet.defer import execute
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli import foreground_job
+from bulletin.cli.admin import control_client, sso
+from bulletin.runtime.errors import CommandLineError
+from tests.cli.admin import test_users_and_settings as other
+from tests.support.id_tokens import CLIENT, ISSUER, TokenIssuer
+from tests.support.memory_cluster import MemoryCluster
+
+
+class SsoCommandTests(SynchronousTestCase):
+    admin, local_replies = other.AdminCommandTests.admin, other.AdminCommandTests.local_replies
+
+    def setUp(self):
+        self.cluster, self.provider = MemoryCluster(7, size=1), TokenIssuer(lambda: 0)
+        self.cluster.fetch_keys, self.is_secret_wrong = self.provider.fetch_keys, False
+        self.cluster.form()
+        self.patch(control_client, "_local_replies", self.local_replies)
+        self.patch(foreground_job, "can_prompt", lambda: False)
+        self.patch(sso, "deferToThread", execute)
+        self.patch(sso, "is_secret_rejected", lambda _url: self.is_secret_wrong)
+        self.admin("page", "https://board.invalid/class")
+        self.admin("policy", "accounts")
+        self.assertEqual(self.admin("sso", "setup", ISSUER, CLIENT, "--admit", "hd = a")[0], 0)
+
+    def shown(self, *names):
+        (record,) = self.admin("sso")[1]
+        return [record[name] for name in names]
+
+    def test_options_change_one_at_a_time(self):
+        self.admin("sso", "setup", "--name-claim", "uid")
+        self.assertEqual(self.shown("join_rule", "name_claim"), ["hd=a", "uid"])
+        self.admin("sso", "setup", "--admit", "-")
+        self.assertEqual(self.shown("join_rule", "redirect_uri"), ["", "https://board.invalid/class/"])
+        self.assertRaises(CommandLineError, self.admin, "sso", "setup", "--name-claim", "nickname")
+
+    def test_changes_that_can_lock_people_out_need_a_confirmation(self):
+        self.cluster.ask("login", user="ana", password="segredo")
+        self.assertEqual(self.admin("sso", "require"), (1, [{"unlinked": "ana"}]))
+        for words in (["setup", ISSUER, "new registration"], ["off"]):
+            self.assertEqual(self.admin("sso", *words)[0], 1)
+        self.assertEqual(self.shown("client_id", "required"), [CLIENT, False])
+
+    def test_broken_provider_can_be_made_optional_but_not_required(self):
+        self.assertEqual(self.admin("sso", "require")[0], 0)
+        self.assertEqual(self.successResultOf(sso.diagnose_provider(self.doctor())), [])
+        for is_down, code in ((False, "sso_secret"), (True, "sso_provider")):
+            self.is_secret_wrong, self.provider.is_down = not is_down, is_down
+            self.cluster.run(2)
+            self.assertEqual([self.admin("sso", word)[0] for word in ("optional", "require")], [0, 1])
+            self.assertEqual(
+                [each.code for each in self.successResultOf(sso.diagnose_provider(self.doctor()))], [code]
+            )
+
+    def doctor(self):
+        return SimpleNamespace(now=lambda: self.cluster.now)
