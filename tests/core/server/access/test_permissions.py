@@ -438,21 +438,26 @@ class PermissionTests(AccountsTestCase):
             ],
         }
         texts = {"setting": "titulo", "value": TITLE} | HERE, {"setting": "topico", "value": TOPIC} | HERE
-        changes = [*own_settings.get(caller, ()), *STATES[SPACE_STATES.get(state, state)]]
-        if state in SPACE_STATES:
-            self.move_into_space(owner)
-            changes = [fields | ROSTER if "channel" in fields else fields for fields in changes]
-        for fields in (*texts, *changes):
+        own = own_settings.get(caller, [])
+        changes = self.prepare_space(owner, own, state) if state in SPACE_STATES else STATES[state]
+        for fields in (*texts, *own, *changes):
             self.assertEqual(self.administer("set", **fields)["status"], "sucesso")
         return credentials
 
-    def move_into_space(self, owner):
+    def prepare_space(self, owner, own_settings, state):
+        """Return the changes that move the channel in. Its members are enrolled first, so posts stay unread."""
         self.token("pupil")
         self.done("channel", channel="anexo", private=True, **owner)
         self.done("create_space", channels=[{"title": title} for title in "abc"], **THERE, **owner)
         self.done("create_link", kind="join", key=JOIN_KEY, **THERE, **owner)
-        for name, value in (("privado", True), ("espaco", SPACE)):
-            self.done("set", setting=name, value=value, **HERE, **owner)
+        for fields in own_settings:
+            if "channel" in fields:
+                self.assertEqual(self.administer("set", **fields | ROSTER)["status"], "sucesso")
+        return [
+            *STATES["private"],
+            {"setting": "espaco", "value": SPACE} | HERE,
+            *(fields | ROSTER for fields in STATES[SPACE_STATES[state]]),
+        ]
 
     def own(self, field):
         """Return the caller's own post, the first cursor, the open report, or a spare legacy token's id."""

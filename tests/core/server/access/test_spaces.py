@@ -76,6 +76,16 @@ class ChannelTests(SpaceTestCase):
         self.assertEqual(self.done("channels", **self.dora)["spaces"], dict.fromkeys(CHANNELS, SPACE))
         self.assertNotIn("spaces", self.done("channels", **self.eva))
 
+    def test_a_held_level_refuses_spaces(self):
+        self.patch(self.cluster.leader.replica.board, "level", 19)
+        for service, fields in (
+            ("create_space", {}),
+            ("create_link", {"kind": "join", "key": KEY}),
+            ("revoke_link", {"link": token_id(KEY)}),
+            ("set", {"setting": "espaco", "channel": CHAT}),
+        ):
+            self.refused_for("atualizacao_pendente", service, self.bia, space=SPACE, **fields)
+
     def test_titles_are_unique_only_within_a_space(self):
         self.done("create_space", **self.bia, space="fis")
         self.change(self.ana, "titulo", "Dúvidas", channel="geral")
@@ -223,11 +233,11 @@ class RosterTests(SpaceTestCase):
         self.assertEqual(("@robo antes" in updates, "@robo depois" in updates), (False, True))
 
     def test_subscribers_hear_of_every_channel(self):
-        self.cluster.publications.clear()
+        self.cluster.leader.published.clear()
         self.roles(self.bia, members=["eva"])
         self.change(self.bia, "papel", None, channel=SPACE, which="eva")
         notices = [
-            each for each in starmap(read, self.cluster.publications) if isinstance(each, ChangeNotice)
+            each for each in starmap(read, self.cluster.leader.published) if isinstance(each, ChangeNotice)
         ]
         self.assertEqual([set(notice.settings) for notice in notices], [set(CHANNELS)] * 2)
 
