@@ -91,8 +91,7 @@ class Web(Role):
         self.streams = StreamRoutes(
             self.link, self._poll_link, lambda: self.now().monotonic, self._call_later
         )
-        workers = Workers(self.reactor, THREADS_MAX)
-        self._sso = SingleSignOn(self.link, sso_secret, workers.run, lambda: self.now().monotonic)
+        self._sso_secret = sso_secret
         self.events = self.streams.events
         self.readers = Readers(self.link, self.events, lambda: self.now().monotonic)
 
@@ -106,6 +105,8 @@ class Web(Role):
         cluster = ClusterStatus(self, self._reference, self.link.clock)
         page = load_page(PAGE_DIRECTORY, laboratory=self.laboratory_routes is not None)
         self.streams.build_event = encode_event("build", str(page.build))
+        workers = Workers(self.reactor, THREADS_MAX)
+        self._sso = SingleSignOn(self.link, self._sso_secret, workers.run, lambda: self.now().monotonic)
         root = RootResource(
             self._origin_check,
             self.link,
