@@ -29,7 +29,7 @@ from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
     cookie_token,
-    set_token_cookie,
+    delete_token_cookie,
     store_login,
 )
 from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
@@ -204,7 +204,7 @@ async def call_operation(
         except Refused as error:
             if from_cookie is None or error.refusal.code is not Code.NOT_AUTHORIZED:
                 raise
-            set_token_cookie(request, user, "")  # the token is stale; the user may no longer have a password
+            delete_token_cookie(request, user)  # the token is stale; the user may no longer have a password
             result = await ask(token=incoming.token)
     except (Refused, NoAnswer) as error:
         return refusal_response(request, error, header.id)

@@ -96,13 +96,10 @@ def _read_cookie(request: Request, name: str) -> str | None:
     return next((part.removeprefix(prefix) for part in cookies if part.startswith(prefix)), None)
 
 
-def set_token_cookie(request: Request, user: str, token: str) -> None:
-    """Store a user's token in an HttpOnly cookie, or delete the cookie if the token is empty."""
-    _set_cookie(request, _token_cookie_name(request, user), token, httpOnly=True)
-    if not token:
-        _set_cookie(
-            request, _token_cookie_name(request, user), "", path="/", httpOnly=True
-        )  # as set by earlier versions
+def delete_token_cookie(request: Request, user: str) -> None:
+    name = _token_cookie_name(request, user)
+    _set_cookie(request, name, "", httpOnly=True)
+    _set_cookie(request, name, "", path="/", httpOnly=True)  # as set by earlier versions
 
 
 def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:

@@ -13,7 +13,7 @@ from bulletin.core.wire.feed import NAME_PREFIX
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import TOKEN_PREFIX
 from bulletin.roles.web.api import call_operation, query_fields
-from bulletin.roles.web.cookies import bearer_token, set_token_cookie
+from bulletin.roles.web.cookies import bearer_token, delete_token_cookie
 from bulletin.roles.web.downloads import user_and_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response
 from bulletin.roles.web.events import EventHub, Listener
@@ -62,7 +62,7 @@ class StreamRoutes:
         user, token = _credentials(request)
         account = await self.feed.admit(token) if token else None
         if token and account is None and not bearer_token(request):
-            set_token_cookie(request, user, "")  # the token is stale; the user may no longer have a password
+            delete_token_cookie(request, user)  # the token is stale; the user may no longer have a password
             token = ""
         credential = token or NAME_PREFIX + user
         admitted = account if token else await self.feed.admit(credential)
