@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 from bulletin.cli.moderation import parse_duration
-from bulletin.cli.output import CommandContext
+from bulletin.cli.output import CommandContext, format_time
 from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.settings import PAUSE, QUIET_HOURS
 from bulletin.core.errors import N_
@@ -33,5 +33,5 @@ async def quiet(host: CommandContext, words: tuple[str, ...]) -> None:
     hours, until = settings.get(QUIET_HOURS) or None, settings.get(PAUSE) or 0
     show.say(N_("Quiet hours: {hours}") if hours else N_("You have no quiet hours."), hours=hours)
     if is_paused := until > host.now().wall:
-        show.say(N_("Notifications are paused until {time}."), time=show.format_timestamp(until))
+        show.say(N_("Notifications are paused until {time}."), time=format_time(until, show.zone))
     show.record(quiet_hours=hours, paused_until=until if is_paused else None)

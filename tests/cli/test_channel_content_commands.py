@@ -97,6 +97,7 @@ class CommandTests(CommandTestCase):
         self.assertEqual(self.values("level", "ana", "notify", "@Bia"), ["none"])
         for words, hours in (("22-7 europe/lisbon", "22:00-07:00 Europe/Lisbon"), ("off", None)):
             self.assertEqual(self.values("quiet_hours", "ana", "quiet", *words.split()), [hours])
+        self.assertNotEqual(self.values("paused_until", "ana", "quiet", "pause", "30m"), [None])
 
     def test_thread_shows_the_whole_chain_and_nothing_else(self):
         self.patch(finding, "PAGE_POSTS_MAX", 2)
