@@ -1,11 +1,13 @@
 """Run ``bulletin-admin`` against a real board."""
 
 import json
+import os
 import re
 import shlex
 import shutil
 import tempfile
 from pathlib import Path
+from unittest.mock import patch
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -91,6 +93,7 @@ class AdminTests(SynchronousTestCase):
         web.start()
         web.wait_ready()
         until(lambda: self.doctor("--http", page) == (0, set()), "all is well", TIMEOUT_SECONDS)
+        self.check_doctor_names_a_locked_account()
 
         lost = self.board.servers[0]
         lost.kill()
@@ -100,6 +103,15 @@ class AdminTests(SynchronousTestCase):
             "both are missed",
             TIMEOUT_SECONDS,
         )
+
+    def check_doctor_names_a_locked_account(self):
+        login = "bulletin-client", "--broker", self.board.broker_endpoint, "login", "zuleica", "--password"
+        for number in range(6):  # The first one sets the password.
+            with patch.dict(os.environ, BULLETIN_PASSWORD=f"password {number}"):
+                run(*login)
+        done = run("bulletin-admin", "--data", self.board.folder, "--json", "doctor")
+        self.assertIn("zuleica", done.stderr)
+        self.assertNotIn("zuleica", done.stdout)
 
     def voters(self):
         """Return the member ids of the voters, keyed by name."""

@@ -20,10 +20,13 @@ let wasShared = false; // A suspended tab must not save its drafts after another
 export const isShared = () => (wasShared ||= local.get(LAST_INPUT) !== null);
 
 /** Whether the next login is to be a shared one. */
-export const wantsShared = () => local.get(CHOICE) !== null;
+export const wantsShared = () => local.get(CHOICE) === 'yes';
+
+/** If so, somebody else may have left a session at the single sign-on provider in this browser. */
+export const wasEverShared = () => local.get(CHOICE) !== null;
 
 /** @param {boolean} wanted */
-export const chooseShared = (wanted) => (wanted ? local.set(CHOICE, 'yes') : local.remove(CHOICE));
+export const chooseShared = (wanted) => local.set(CHOICE, wanted ? 'yes' : 'no');
 
 export const lastInput = () => Number(local.get(LAST_INPUT));
 export const recordInput = () => local.set(LAST_INPUT, `${Date.now()}`);

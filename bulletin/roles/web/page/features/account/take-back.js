@@ -97,7 +97,7 @@ function checklist(user, list) {
   const boxes = grants.map(({ id }) => element('input', { type: 'checkbox', checked: true, value: id }));
   const rows = grants.map(({ kind, name, channel, created, expires }, index) => option(
     boxes[index],
-    say(kind, { name: `\u2068${name}\u2069`, channel: `\u2068${channel}\u2069` }),
+    say(kind, { name, channel }),
     say(expires ? 'expires' : 'created', { time: dateFormat.format((expires || created) * 1000) }),
   ));
   if (more) rows.push(element('p', {}, say('more')));

@@ -2,7 +2,7 @@
 // Sends the browser to the provider, and recognizes its return. `roles/web/sso.py` explains the steps.
 
 import { Refused, write } from '../../api/ask.js';
-import { wantsShared } from '../../basics/shared-computer.js';
+import { wasEverShared } from '../../basics/shared-computer.js';
 import { session } from '../../basics/storage.js';
 import { requireCookies } from '../account/account.js';
 import { takeLink } from '../entry/links.js';
@@ -26,7 +26,7 @@ const ATTEMPT = 'sso';
 export async function leaveForProvider(purpose, prompts = false) {
   requireCookies();
   // The provider's session may be that of the browser's previous user.
-  const prompt = prompts || wantsShared() || Boolean(purpose.key || purpose.links);
+  const prompt = prompts || wasEverShared() || Boolean(purpose.key || purpose.links);
   const { url, state, page } = await write('sso_start', { prompt });
   if (new URL(page).href !== new URL('.', location.href).href) {
     // The provider returns to the board's own address, which has other cookies.
