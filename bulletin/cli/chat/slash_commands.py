@@ -109,7 +109,7 @@ async def enter(session: Session, channel: str) -> None:
                 session.show.notice(N_("Topic of {channel}: {topic}"), channel=channel, topic=topic)
 
 
-@command("criar", "create", N_("create a channel and join it"), CHANNEL, enters_channel=True)
+@command("criar", "create", N_("create a channel and join it"), CHANNEL, enters_channel=True, listed=False)
 async def create(session: Session, channel: str) -> None:
     channel = normalize_name(
         channel.removeprefix("#")
