@@ -73,7 +73,7 @@ export class PostActions {
       seenBy:
         moderates &&
         !post.imported &&
-        post.seq >= (this.topic.settings.vistos_desde ?? Infinity) &&
+        post.seq >= (/** @type {ChannelSettings} */ (this.topic.settings).vistos_desde ?? Infinity) &&
         (async () => (await orOfferReload(import('./seen-by.js')))?.showSeenBy(post)),
       [isPinned ? 'unpin' : 'pin']:
         inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
