@@ -10,7 +10,7 @@ from bulletin.cli.take_back import review_grants
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import INVITE_ONLY, TOKEN
-from bulletin.core.errors import N_, Code, Refusal
+from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.i18n import UserError
 from bulletin.runtime import text_input
@@ -84,7 +84,9 @@ class LoginPrompt:
         except Refused as refused:
             if refused.refusal.code is not Code.NOT_AUTHORIZED or not self._prompter.is_interactive:
                 raise
-            if not await self._board.has_password():
+            if refused.refusal.reason is Reason.SSO_REQUIRED:
+                self._prompter.report_refusal(refused)  # An administrator can still use a password.
+            elif not await self._board.has_password():
                 self._prompter.report_progress(N_("This board requires a password. Choose one."))
             result = await self.log_in_with_password(invite=invite)
             if result is None:

@@ -55,6 +55,8 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
         refusal = attrs.evolve(refusal, code=Code.NOT_AUTHORIZED)
     if refusal.code is Code.NOT_AUTHORIZED and request.token:
         return attrs.evolve(refusal, reason=Reason.INVALID_TOKEN)
+    if refusal.code is Code.NOT_AUTHORIZED and settings.provider and settings.provider.required_since:
+        return attrs.evolve(refusal, reason=refusal.reason or Reason.SSO_REQUIRED)
     if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
         return refusal
     draft = operation.draft() if refusal.code is Code.FORBIDDEN else None

@@ -23,6 +23,7 @@ from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
+from bulletin.core.server.push.services import split_url
 from bulletin.core.wire.fields import Field
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.sso_requests import ProviderShown, ShowProvider, derive
@@ -123,7 +124,7 @@ class SingleSignOn:
 
     async def _provider(self) -> tuple[ProviderShown, "Discovery"]:
         provider = await self._link.ask(ShowProvider(ReadLevel.LINEARIZABLE), ProviderShown)
-        if not (provider.issuer and provider.redirect_uri):
+        if not (provider.issuer and split_url(provider.redirect_uri)):
             raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
         discovery, expires_at = self._discovered.get(provider.issuer, (None, 0.0))
         if discovery is None or expires_at <= self._now():

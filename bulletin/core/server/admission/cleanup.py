@@ -17,6 +17,7 @@ from bulletin.core.wire.people_requests import DeleteRecent
 from bulletin.core.wire.report_requests import CloseReport
 from bulletin.core.wire.requests import EditPost, Login, PasswordLogin
 from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.sso_requests import SsoLogin
 from bulletin.core.wire.traffic_requests import ListBusiest
 from bulletin.core.wire.webhook_requests import RevokeWebhook
 
@@ -43,6 +44,8 @@ def reserve_share(request: Request, settings: SettingsStore, time: float) -> flo
     match request.operation:
         case PasswordLogin(user):
             name, is_proven, channels = user, True, list(settings.by_subject(ROLE))
+        case SsoLogin():
+            return 0.25  # Its user is not known yet. Only a verified ID token leads to a write.
         case Login() | ExtendLogin() | EndLogins():
             channels = list(settings.by_subject(ROLE))
         case SetSetting(what=what, channel=channel) if what in _SETTINGS:

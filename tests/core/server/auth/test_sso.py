@@ -297,6 +297,7 @@ class RequiredTests(SsoTestCase):
         self.assert_reason(
             self.ask("reset_password", **self.reset_link("ana"), password="x"), Reason.SSO_REQUIRED
         )
+        self.assert_reason(self.ask("login", user="ana"), Reason.SSO_REQUIRED)
         self.token("root")
         self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
         self.assertEqual(self.operate("sso_unlinked")["unlinked"], [])

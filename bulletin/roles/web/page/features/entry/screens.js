@@ -151,7 +151,7 @@ export async function resetPassword({ key }, user, knownUser = user) {
   const help = knownUser === user ? say('resetHelp', { board: boardName() }) : say('resetOtherHelp', { name: user, known: knownUser });
   const fields = [labelled(say('yourName'), name), newPasswordField(say('newPassword'), password)];
   fields.push(sharedComputerChoice());
-  const [title, action] = [about.sso ? boardName() : say('resetTitle'), say('saveAndLogIn')];
+  const [title, action] = [say('resetTitle'), say('saveAndLogIn')];
   const done = showScreen({ id: 'reset', title, help, fields, action, mayCancel: true, submit });
   offerProviderLogin(/** @type {HTMLElement} */ (find('reset')), about, { user, key });
   return done;

@@ -2,6 +2,7 @@
 // Adds the provider's button to the login form, and to the form of a reset link.
 
 import { element } from '../../basics/dom.js';
+import { boardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
 import { leaveForProvider } from './attempt.js';
 import { say } from './sentences.js';
@@ -21,7 +22,10 @@ export function addProviderButton(form, { sso: provider, sso_required: isRequire
     element('button', { type: 'button', id, className: 'plain', onclick }, label);
   const button = element('button', { type: 'button', id: 'sso-login', onclick: leave(false) },
     say('logIn', { provider }));
+  const heading = /** @type {HTMLElement} */ (form.querySelector('h1'));
+  const passwordTitle = heading.textContent;
   const unfold = () => {
+    heading.textContent = passwordTitle;
     form.classList.remove('sso-only');
     /** @type {HTMLElement} */ (form.querySelector('input[required]:not([readonly])')).focus();
   };
@@ -34,5 +38,6 @@ export function addProviderButton(form, { sso: provider, sso_required: isRequire
     element('p', { className: 'or' }, say('or'))));
   if (!isRequired && !invite) return;
   form.classList.add('sso-only');
+  heading.textContent = boardName();
   button.focus();
 }
