@@ -1,4 +1,4 @@
-// Runs npm's oidc-provider on loopback, and prints its issuer. Arguments: the redirect address and the secret.
+// Runs npm's oidc-provider on loopback, and prints its issuer. Arguments: redirect address, secret.
 // Any login name and password work.
 
 import { generateKeyPairSync } from 'node:crypto';
@@ -29,7 +29,8 @@ const provider = new Provider(issuer, {
 });
 provider.use(async (context, next) => {
   await next();
-  if (typeof context.body === 'string') context.body = context.body.replace(/@import url\(.*?\);/g, ''); // web font
+  if (typeof context.body !== 'string') return;
+  context.body = context.body.replace(/@import url\(.*?\);/g, ''); // a font from the internet
 });
 server.on('request', provider.callback());
 console.log(`issuer ${issuer}`);

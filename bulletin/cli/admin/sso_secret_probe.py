@@ -8,7 +8,7 @@ TIMEOUT_SECONDS: Final = 3.0
 
 
 def is_secret_rejected(page_url: str) -> bool | None:
-    """Return whether the provider objects to the client instead of the code, or None if unknown. This blocks."""
+    """Return whether the provider rejects the client, not the code, or None if unknown. This blocks."""
     import urllib3  # noqa: PLC0415 - no other admin command needs it
 
     try:

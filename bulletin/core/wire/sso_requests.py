@@ -159,7 +159,7 @@ class SetProvider(Write):
 
 @value
 class ProviderChecked(Reply):
-    """The result of fetching a provider's keys: a problem in English, or none; or that it is still pending."""
+    """The result of fetching a provider's keys, unless pending: a problem in English, or none."""
 
     is_pending: Annotated[bool, Field("pending", FLAG)]
     problem: Annotated[str, Field("failure", string, "")] = ""
@@ -170,7 +170,7 @@ class ProviderChecked(Reply):
 )
 @value
 class CheckProvider(Write):
-    """A request that the leader fetch an issuer's keys. Repeat it while pending. Only for the control socket."""
+    """A request that the leader fetch an issuer's keys. Repeat it while pending. Control socket only."""
 
     user: Annotated[str, OPTIONAL_USER]
     issuer: Annotated[str, Field("issuer", validation.secret)]

@@ -23,7 +23,7 @@ class ProviderError(Exception):
 
 
 class Workers:
-    """Starts threads on demand. They are never joined, since that would wait for a dead provider's timeout."""
+    """Starts threads on demand. They are never joined, which could take a dead provider's timeout."""
 
     def __init__(self, reactor: Any, threads_max: int) -> None:
         self._reactor = reactor

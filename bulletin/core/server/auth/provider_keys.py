@@ -45,7 +45,7 @@ class Verifier(Protocol):
     """A provider's signing keys."""
 
     def verify(self, id_token: str, provider: Provider, nonce: str, time: float) -> Claims:
-        """Check the signature and the standard claims, and return all claims, or raise `InvalidIdTokenError`."""
+        """Verify the signature and the standard claims. Return all claims, or raise `InvalidIdTokenError`."""
 
 
 FetchKeys = Callable[[str, Callable[[Verifier | str], object]], object]

@@ -32,8 +32,8 @@ function showTerminalDialog(user, expiresAt) {
   };
   button.onclick = () =>
     write('terminal_token', request).then(showToken, (error) => (problem.textContent = reason(error)));
-  showOnce(panel('sso-terminal', say('terminal'),
-    element('section', {}, element('p', { className: 'muted' }, say('terminalHelp', { time })), button, problem)));
+  showOnce(panel('sso-terminal', say('terminal'), element('section', {},
+    element('p', { className: 'muted' }, say('terminalHelp', { time })), button, problem)));
 }
 
 /** @param {import('../account/account.js').Account} account */
@@ -51,7 +51,8 @@ export function followProvider(account) {
   find('unreachable')?.before(banner);
 
   const render = () => {
-    const { label: provider = '', linked, password_login: hasPassword = true } = board.settings.provedor ?? {};
+    const { label: provider = '', linked, password_login: hasPassword = true } =
+      board.settings.provedor ?? {};
     const { desde: issuedAt, ate: expiresAt } = login() ?? {};
     const endsSoon = expiresAt - Date.now() / 1000 < Math.min(NOTICE_SECONDS_MAX, (expiresAt - issuedAt) / 4);
     link.textContent = say('linkMenu', { provider });

@@ -24,8 +24,8 @@ import { say } from './sentences.js';
 /** @typedef {(fields: object) => Promise<Reply>} Send */
 /** @typedef {{help: string, action: string, fields: HTMLElement[], submit: () => Promise<Reply>}} Form */
 
-const input = (/** @type {string} */ id, /** @type {object} */ properties = {}) =>
-  element('input', { id, required: true, dir: 'auto', autocomplete: 'off', spellcheck: false, ...properties });
+const input = (/** @type {string} */ id, /** @type {object} */ more = {}) =>
+  element('input', { id, required: true, dir: 'auto', autocomplete: 'off', spellcheck: false, ...more });
 
 /**
  * @param {Send} send
@@ -34,11 +34,11 @@ const input = (/** @type {string} */ id, /** @type {object} */ properties = {}) 
  */
 function newAccountForm(send, { user = '', display_name: displayName = '', name_fixed: isFixed }) {
   const name = input('sso-name', { value: isFixed ? displayName : user, required: !isFixed });
-  const fixed = isFixed ? [labelled(say('userName'), input('sso-user', { value: user, readOnly: true }))] : [];
+  const fixed = labelled(say('userName'), input('sso-user', { value: user, readOnly: true }));
   return {
     help: say('newHelp'),
     action: say('create'),
-    fields: [labelled(say('yourName'), name), ...fixed],
+    fields: [labelled(say('yourName'), name), ...(isFixed ? [fixed] : [])],
     submit: () => send({ create: true, [isFixed ? 'display_name' : 'user']: name.value.trim().normalize() }),
   };
 }
@@ -77,7 +77,8 @@ function invitationForm(send, purpose) {
     if (offer.obstacle === 'uninvited') throw new Refused({ description: say('wrongInvitation') });
     return offer;
   };
-  return { help: say('uninvited'), action: say('proceed'), fields: [labelled(say('invitation'), code)], submit };
+  const fields = [labelled(say('invitation'), code)];
+  return { help: say('uninvited'), action: say('proceed'), fields, submit };
 }
 
 /**
@@ -133,7 +134,8 @@ export async function completeLogin() {
     await insist(endLogins); // later, it would end the new login
     const proof = { id_token: idToken, state: grant.state, ...loginFields() };
     /** @type {Send} */
-    const send = (fields) => insist(() => write('sso_finish', { ...proof, invite: purpose.invite, ...fields }));
+    const send = (fields) =>
+      insist(() => write('sso_finish', { ...proof, invite: purpose.invite, ...fields }));
     const reply = purpose.links ? {} : await send({ user: purpose.user, key: purpose.key });
     return (reply.token ? reply : await chooseAccount(send, reply, purpose, nameIn(idToken))).user ?? '';
   } catch (error) {

@@ -18,7 +18,8 @@ export function addProviderButton(form, { sso: provider, sso_required: isRequire
   const problem = element('p', { className: 'error', role: 'alert' });
   const leave = (/** @type {boolean} */ prompts) => () =>
     leaveForProvider(purpose, prompts).catch((error) => (problem.textContent = reason(error)));
-  const plainButton = (/** @type {string} */ id, /** @type {string} */ label, /** @type {Function} */ onclick) =>
+  /** @type {(id: string, label: string, onclick: () => unknown) => HTMLElement} */
+  const plainButton = (id, label, onclick) =>
     element('button', { type: 'button', id, className: 'plain', onclick }, label);
   const button = element('button', { type: 'button', id: 'sso-login', onclick: leave(false) },
     say('logIn', { provider }));
