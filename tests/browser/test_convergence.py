@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from random import Random
 
+from bulletin.core.board.handlers.arrivals import starting_position
 from bulletin.core.board.handlers.read_positions import stored_position
 from bulletin.core.server.feed import journal, query
 from tests.browser.unread_model import unread_model
@@ -22,6 +23,8 @@ ROUNDS = 12
 
 
 class ConvergenceTests(FeedTestCase):
+    has_space = False
+
     def setUp(self):
         super().setUp()
         self.colleagues = [self.ana, self.bia]
@@ -38,6 +41,11 @@ class ConvergenceTests(FeedTestCase):
     def test_when_replies_have_no_room_for_posts(self):
         self.patch(query, "READS_MAX", 1)
         self.converge(seed=3)
+
+    def test_while_a_space_changes(self):
+        self.done("create_space", **self.ana, space="turma", members=["bia"])
+        self.has_space = True
+        self.converge(seed=13)
 
     def converge(self, seed):
         self.ask("publish", **self.ana, channel="geral", message="The page keeps this thread open")
@@ -80,8 +88,11 @@ class ConvergenceTests(FeedTestCase):
         for state in states[:-1]:
             for key, value in state.items():
                 self.assertEqual({key: value}, {key: states[-1][key]})
-        self.assertEqual(states[-1]["unread"], unread_model(partial(self.done, **self.bia), "bia"))
         settings = self.cluster.leader.replica.board.settings
+        expected = unread_model(
+            partial(self.done, **self.bia), "bia", lambda name: starting_position(settings, name, "bia")[1]
+        )
+        self.assertEqual(states[-1]["unread"], expected)
         for name, position in self.intended:
             self.assertGreaterEqual(stored_position(settings, "bia", name) or (0, 0), position)
 
@@ -125,6 +136,14 @@ class ConvergenceTests(FeedTestCase):
 
         def setting(name, value, **fields):
             return "set", self.ana | {"setting": name, "value": value, "channel": channel} | fields
+
+        def space_changes():
+            return (
+                setting("espaco", flag and "turma", channel=rng.choice(("sala", "breve", "turma-conversa"))),
+                setting("papel", flag and "membro", which="bia", channel="turma"),
+                setting("titulo_espaco", flag and text, channel="turma"),
+                setting("arquivado", flag, channel="turma"),
+            )
 
         service, fields = rng.choice(
             (
@@ -177,6 +196,7 @@ class ConvergenceTests(FeedTestCase):
                 setting("anuncios", flag, channel="breve"),
                 setting("fios", flag),
                 setting("arquivado", flag, channel="breve"),
+                *(space_changes() if self.has_space else ()),
                 setting("removido", True, channel="breve"),
                 setting("privado", flag, channel=rng.choice(("sala", "breve"))),
                 setting("papel", flag and rng.choice(("membro", "moderador")), which="bia"),

@@ -1,8 +1,11 @@
-"""What is unread, decided post by post from the history and settings, for a user present from the start."""
+"""What is unread, decided post by post from the history and settings."""
 
 
-def unread_model(ask, user):
-    """Return the numbers of unread posts and of unread mentions, for each conversation that has any."""
+def unread_model(ask, user, start_of):
+    """Return the numbers of unread posts and of unread mentions, for each conversation that has any.
+
+    :param start_of: returns the position at which the user got access to a channel.
+    """
     settings, channels = ask("settings")["settings"], ask("channels")
     posts = ask("history", limit=500)["messages"]
     for name, last in zip(channels["channels"], channels["seqs"], strict=True):
@@ -14,6 +17,7 @@ def unread_model(ask, user):
         name, seq, is_mention = post.get("channel", post["user"]), post["seq"], post["id"] in mentions
         roots = [seq, post.get("thread", seq), *([0] if name in settings["fios"] and not is_mention else [])]
         positions = [
+            start_of(name),
             settings["lido"].get(name, 0),
             *(settings["lido_fios"].get(f"{name} {root}", 0) for root in roots),
         ]

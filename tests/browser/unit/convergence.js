@@ -97,7 +97,7 @@ class Page {
     const thread = ({ post: { seq, message, resolved = false }, replies, last, participants, answered }) => [seq, message, resolved, replies, last, participants, answered];
     return {
       ...Object.fromEntries(['channels', 'titles', 'archived', 'announcements', 'threaded',
-        'levels', 'people', 'removed', 'profiles']
+        'spaces', 'spaceTitles', 'levels', 'people', 'removed', 'profiles']
         .map((name) => [name, sorted(store[name])])),
       secret: sorted(store.secret).filter((channel) => store.channels.has(channel)),
       groups: sorted([...store.groups].map(([channel, members]) => [channel, sorted(members)])),

@@ -73,10 +73,11 @@ export class Roster {
       if (event.key === 'Enter') event.preventDefault(); // it would submit "Add"
     };
     this.expand.onclick = async () => {
-      const last = this.members.querySelector('.rows li:last-child .person');
+      const rows = this.members.querySelector('.rows').children;
+      const listed = rows.length;
       this.#isExpanded = true;
       await this.#loadAll();
-      last?.focus();
+      rows[listed]?.querySelector('.person').focus();
     };
   }
 
