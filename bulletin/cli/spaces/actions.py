@@ -22,7 +22,7 @@ from bulletin.runtime.escape import escape_controls
 from bulletin.system import SYSTEM
 
 
-def _command(client: CommandRunner, *words: str) -> str:
+def command(client: CommandRunner, *words: str) -> str:
     """Return a subcommand's command line, ready to be pasted into a shell."""
     return " ".join((client.options.runnable_command, *map(SYSTEM.quote, words)))
 
@@ -48,7 +48,7 @@ async def _resolve_space(client: CommandRunner, typed: str) -> str:
     if near := closest_match(typed, (each.title or each.name for each in spaces)):
         raise UserError(N_("You have no space {space}. Did you mean {near}?"), space=typed, near=near)
     message = N_("You have no space {space}. To list yours, run: {command}")
-    raise UserError(message, space=typed, command=_command(client, "list"))
+    raise UserError(message, space=typed, command=command(client, "list"))
 
 
 async def _list(client: CommandRunner, **options: bool) -> None:
@@ -100,7 +100,7 @@ async def _create(client: CommandRunner, name: str) -> None:
     await client.board.create_space(name, language=client.show.language.code)
     await _show(client, name)
     message = N_("To get a link that joins it, run: {command}")
-    client.show.notice(message, command=_command(client, "link", name))
+    client.show.notice(message, command=command(client, "link", name))
 
 
 async def _people(client: CommandRunner, words: Sequence[str]) -> list[Person]:
@@ -122,7 +122,7 @@ async def _set_roles(role: str | None, client: CommandRunner, space: str, *words
     show.record(space=space, changed=changed)
     if changed and role is None and board.user not in users and await board.links(space):
         message = N_("They could still use a link with another account. To replace the links, run: {command}")
-        show.notice(message, command=_command(client, "link", "--replace", space))
+        show.notice(message, command=command(client, "link", "--replace", space))
 
 
 async def _link(client: CommandRunner, space: str, *, days: int | None, replace: bool) -> None:
