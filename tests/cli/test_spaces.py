@@ -5,6 +5,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.spaces.enrolment_file import parse_enrolments
 from bulletin.core.board.access.identities import LinkedIdentity
@@ -87,6 +88,9 @@ class ChatTests(SessionTestCase):
             [board.texts(each, **teacher) for each in ("conversa", *chats)], [["todos"], [], ["turma"]]
         )
         self.assertIn(RECEIPTS_NOTICE.format(channel="7B/Avisos"), " ".join(self.lines))
+        board.do("set", **teacher, channel=chats[1], setting="anuncios", value=True)
+        self.pass_time(LOAD_SETTINGS_INTERVAL_SECONDS)
+        self.assertIn(RECEIPTS_NOTICE.format(channel="7B/Conversa"), " ".join(self.lines))
         self.assertEqual(self.errors, [])
 
 

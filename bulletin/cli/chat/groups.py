@@ -39,7 +39,9 @@ class Groups:
         """
         if not self._board.renderer.is_authenticated:
             return
-        heads = (await self._people.load_settings()).get("canais", {})
+        settings = await self._people.load_settings()
+        self._subscriptions.check_read_receipts(settings)
+        heads = settings.get("canais", {})
         with suppress(Refused, NoAnswer):
             for name in tuple(self._board.renderer.groups):
                 await self._subscriptions.follow_if_unread(name, heads.get(name, 0), is_news=is_news)

@@ -1,8 +1,9 @@
 """Follows channels and the inbox, and shows each post once across sessions and devices."""
 
+from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 import attrs
 from twisted.internet.defer import Deferred
@@ -15,7 +16,7 @@ from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.output import BOARD_RESET_NOTICE
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import RECEIPTS_FROM
+from bulletin.core.board.settings import ANNOUNCEMENTS, RECEIPTS_FROM
 from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
@@ -71,6 +72,7 @@ class Subscriptions:
         """
         self._gaps: dict[str | None, _Gap] = {}
         """The skipped posts, by channel. A read position is one number, so it can't advance past them."""
+        self._told_of_receipts: set[str] = set()
         self._awaited: dict[tuple[Stream, int], Deferred[None]] = {}
         self._reset_channels: set[str | None] = set()
         """The channels in which the latest loss of the board's history was noticed, to tell the user only once."""
@@ -106,9 +108,19 @@ class Subscriptions:
         elif channel and self._renderer.is_authenticated and channel not in self._renderer.groups:
             self._board.start(self._tell_of_read_receipts(channel))
 
+    def check_read_receipts(self, settings: Mapping[str, Any]) -> None:
+        """Tell of the followed channels that have gained read receipts, given the user's settings."""
+        candidates = set(settings.get(ANNOUNCEMENTS, ())).intersection(
+            settings.get("privados", ()), self.followed
+        )
+        for channel in sorted(candidates - self._told_of_receipts):
+            self._board.start(self._tell_of_read_receipts(channel))
+
     async def _tell_of_read_receipts(self, channel: str) -> None:
         with suppress(Refused):  # following the channel reports the same refusal
-            if (await self._board.retry(partial(self._board.settings, channel))).get(RECEIPTS_FROM):
+            settings = await self._board.retry(partial(self._board.settings, channel))
+            if settings.get(RECEIPTS_FROM) and channel not in self._told_of_receipts:
+                self._told_of_receipts.add(channel)
                 self._renderer.notice(RECEIPTS_NOTICE, channel=channel)
 
     def skip_resume(self, channel: str | None) -> None:
