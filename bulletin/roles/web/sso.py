@@ -142,7 +142,8 @@ class SingleSignOn:
             self.failures[error.reason] += 1
             if self._now() - self._logged_at.get(error.reason, -inf) >= LOG_INTERVAL_SECONDS:
                 self._logged_at[error.reason] = self._now()
-                _log.warn("Single sign-on failed. {cause}", cause=escape_controls(str(error)))
+                log = _log.info if error.reason is Reason.SSO_EXPIRED else _log.warn  # `doctor` causes that
+                log("Single sign-on failed. {cause}", cause=escape_controls(str(error)))
             raise Refusal(Code.FORBIDDEN, reason=error.reason) from None
         finally:
             self._calls -= 1

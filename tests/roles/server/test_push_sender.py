@@ -16,7 +16,7 @@ from twisted.internet.threads import deferToThread
 from twisted.trial.unittest import TestCase
 
 from bulletin.core.server.push.gateway import NO_ANSWER, PushRequest
-from bulletin.core.server.push.services import PushServices
+from bulletin.core.server.push.services import Origin, PushServices
 from bulletin.roles import push_relay
 from bulletin.roles.server.push_crypto import generate_key
 from bulletin.roles.server.push_sender import PushSender, deliver
@@ -158,6 +158,13 @@ class RelayTests(PushCase):
         device = self.service.new_device()
         self.assertEqual((await self.send_through_relay(self.service, device)).status, 201)
         self.assertEqual(device.notifications.get_nowait(), NOTIFICATION)
+
+    def test_only_the_named_origin_of_a_login_provider_is_allowed(self):
+        options = push_relay.Options({"BULLETIN_SSO_ORIGINS": "https://login.invalid"})
+        options.parseOptions([])
+        origins = [Origin("https", "login.invalid", port) for port in (443, 8443)]
+        self.assertEqual(list(map(push_relay.PushRelay(options).allows, origins)), [True, False])
+        self.assertFalse(self.relay.allows(origins[0]))
 
     async def test_other_destinations_are_refused(self):
         other = self.start_service(certificate=self.certificate)

@@ -61,7 +61,7 @@ export function followProvider(account) {
     find('password')?.classList.toggle('unusable', !hasPassword);
     banner.hidden = linked ? !endsSoon || isShared() : hasPassword;
     notice.textContent = say(linked ? 'endsSoon' : 'mustLink', { provider });
-    action.textContent = say(linked ? 'renew' : 'linkMenu', { provider });
+    action.textContent = say(linked ? 'renew' : 'linkNow');
   };
   render();
   account.onChange(render);

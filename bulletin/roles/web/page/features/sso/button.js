@@ -11,7 +11,7 @@ import { say } from './sentences.js';
  * @param {HTMLElement} form
  * @param {{sso: string, sso_required?: boolean}} about
  * @param {import('./attempt.js').Purpose} purpose
- * @param {string} [greeting] Shown while the password's fields are folded away.
+ * @param {string} [greeting] Replaces the sentence above the button.
  */
 export function addProviderButton(form, { sso: provider, sso_required: isRequired }, purpose, greeting) {
   const { user = '', key, invite } = purpose;
@@ -31,7 +31,8 @@ export function addProviderButton(form, { sso: provider, sso_required: isRequire
     /** @type {HTMLElement} */ (form.querySelector('input[required]:not([readonly])')).focus();
   };
   const occasion = key ? 'reset' : invite ? 'invited' : user ? 'ended' : 'greeting';
-  form.querySelector('.muted')?.after(element('div', { className: 'sso' },
+  // The login form's help is about its fields, whereas a reset's continues the title.
+  (key ? form.querySelector('.muted') : heading)?.after(element('div', { className: 'sso' },
     element('p', { className: 'muted' }, greeting ?? say(occasion, { name: user })),
     form.querySelector('.shared'), button, problem,
     key ? '' : plainButton('sso-other', say('otherAccount'), leave(true)),

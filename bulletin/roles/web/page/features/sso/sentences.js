@@ -40,6 +40,7 @@ export const say = sentenceTable({
   mustLink: 'This board now requires {provider}. Link your account before your login ends.',
   endsSoon: 'Your login ends soon. Renew it to keep getting notifications.',
   renew: 'Renew',
+  linkNow: 'Link',
   terminal: 'Token for the terminal',
   terminalHelp: 'It acts as you until this browser’s login ends, on {time} at the latest. '
     + 'It replaces this login’s earlier token.',
@@ -84,6 +85,7 @@ export const say = sentenceTable({
   mustLink: 'Este mural agora exige {provider}. Vincule a sua conta antes que o seu login termine.',
   endsSoon: 'Seu login termina em breve. Renove-o para continuar recebendo notificações.',
   renew: 'Renovar',
+  linkNow: 'Vincular',
   terminal: 'Token para o terminal',
   terminalHelp: 'Ele age como você até o fim do login deste navegador, no máximo até {time}. '
     + 'Ele substitui o token anterior deste login.',
