@@ -37,7 +37,7 @@ START: Final = "start"
 LINUX_COMMANDS: Final = (
     *(START, "backup", "restore", "rescue", "keys", "doctor", "servers", "add", "remove", "replace"),
     *("add-machine", "remove-machine", "rename", "page", "limits", "webhooks", "setup", "invite", "user"),
-    *("policy", "channel-policy", "log", "import", "upgrade"),
+    *("policy", "channel-policy", "log", "import", "upgrade", "sso"),
 )
 """``start`` and the administration commands. Other systems can't import their declarations to learn the names."""
 
