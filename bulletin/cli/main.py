@@ -168,7 +168,7 @@ class Options(ClientOptions):
                 command=invocation.command(invocation.CLIENT, "chat"),
             ),
         )
-        return "\n".join((*lines, "", *format_columns(commands), "", *wrap_paragraph(" ".join(others))))
+        return "\n".join((*lines, "", *format_columns(commands), *wrap_paragraph(" ".join(others))))
 
     def save_board(self, **fields: str) -> None:
         """Save the current board, and any further fields, for later commands."""
