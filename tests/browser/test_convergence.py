@@ -45,7 +45,7 @@ class ConvergenceTests(FeedTestCase):
     def test_while_a_space_changes(self):
         self.done("create_space", **self.ana, space="turma", members=["bia"])
         self.has_space = True
-        self.converge(seed=13)
+        self.converge(seed=1)
 
     def converge(self, seed):
         self.ask("publish", **self.ana, channel="geral", message="The page keeps this thread open")

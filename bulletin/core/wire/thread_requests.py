@@ -37,9 +37,15 @@ class ThreadSummary:
 
 @value
 class ThreadList(PublishedPage):
-    """The first posts of threads, newest first, and a summary for each."""
+    """The first posts of threads, newest first, and a summary for each.
+
+    :param moderators: the owners and moderators whose replies the summaries count as answers.
+    """
 
     threads: Annotated[tuple[ThreadSummary, ...], objects_field("fios threads", ThreadSummary)] = ()
+    moderators: Annotated[
+        tuple[str, ...], Field("moderadores moderators", list_of(validation.name), default=())
+    ] = ()
 
 
 @operation("listar fios", "threads", result=ThreadList, budget=budgets.THREAD_SUMMARIES)

@@ -62,7 +62,7 @@ test('many deleted replies without a summary cause one reload, which keeps the o
   const { list, after } = await openList(t, 80);
   await list.loadOlder();
   const deletions = [1, 2, 3].map((root) => ({ event: 'edit', post: reply(80 + root, root, { deleted: true }) }));
-  assert.deepEqual(await after(...deletions), ['settings', 'threads']);
+  assert.deepEqual(await after(...deletions), ['threads', 'settings']);
   assert.deepEqual([list.threads.length, list.hasOlder], [80, false]);
 });
 

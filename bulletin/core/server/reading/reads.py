@@ -252,7 +252,7 @@ class Reads:
         if isinstance(page, UnreadPage):
             return unread_reply(self._board, reading.request, self._readable(page, reading))
         if isinstance(page, ThreadPage):
-            return thread_list(self._board.settings, page, self._decorate(page, reading))
+            return thread_list(self._board.settings, reading.query, page, self._decorate(page, reading))
         return self._decorate(self._readable(page, reading), reading)
 
     def _readable(self, page: Page, reading: PendingRead) -> Page:

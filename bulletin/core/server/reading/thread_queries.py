@@ -7,11 +7,12 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.reading.history import HistoryPage, ThreadPage, ThreadReplies
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ThreadRoots
-from bulletin.core.board.settings import RESOLVED
+from bulletin.core.board.settings import MEMBER, RESOLVED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.reading.read_access import Askers, resolves
 from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.operations import Query
 from bulletin.core.wire.thread_requests import ListThreads, ThreadList, ThreadSummary
 
 PARTICIPANTS_LISTED_MAX: Final = 5
@@ -38,7 +39,7 @@ def one_thread(board: StateMachine, channel: str, root: int) -> SearchQuery:
     return SearchQuery("", channel, frozenset(), "", None, 1, selection=selection)
 
 
-def thread_list(settings: SettingsStore, found: ThreadPage, page: HistoryPage) -> ThreadList:
+def thread_list(settings: SettingsStore, query: Query, found: ThreadPage, page: HistoryPage) -> ThreadList:
     """Return the reply to `ListThreads`.
 
     :param page: the posts of ``found`` that fit into the reply, with their attachments and reactions.
@@ -47,7 +48,13 @@ def thread_list(settings: SettingsStore, found: ThreadPage, page: HistoryPage) -
         _summarize(settings, post.stream, post.seq, replies)
         for post, replies in zip(page.posts, found.replies, strict=False)
     )
-    return ThreadList(page.posts, page.more, threads=summaries)  # type: ignore[arg-type]  # a Post is encoded alike
+    roles = settings.roles_in(query.channel) if isinstance(query, ListThreads) else {}  # The feed needs none.
+    return ThreadList(
+        page.posts,  # type: ignore[arg-type]  # a Post is encoded alike
+        page.more,
+        threads=summaries,
+        moderators=tuple(sorted(user for user, role in roles.items() if role != MEMBER)),
+    )
 
 
 def _summarize(settings: SettingsStore, channel: str, root: int, replies: ThreadReplies) -> ThreadSummary:

@@ -152,7 +152,7 @@ export class ThreadList {
     let more = true;
     while (more && threads.length < count) {
       const before = this.#cursor(threads.at(-1)) ?? below;
-      /** @type {PostPage & {threads: Summary[]} | null} */
+      /** @type {PostPage & {threads: Summary[], moderators?: string[]} | null} */
       const page = await this.#ask('threads', {
         limit: Math.min(count - threads.length, PAGE_MAX),
         open: this.onlyOpen,
@@ -160,10 +160,19 @@ export class ThreadList {
         ...(before && { before }),
       });
       if (!page) return null;
+      const moderators = page.moderators?.sort() ?? (await this.#moderatorsFromSettings());
+      if (!before) this.#moderators = moderators;
+      else if (String(moderators) !== String(this.#moderators)) this.#expire();
       threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
       more = page.more && page.messages.length > 0;
     }
     return { threads, more };
+  }
+
+  /** Servers before 1.0 send no moderators with the threads. */
+  async #moderatorsFromSettings() {
+    const answer = await this.#ask('settings', { brief: true });
+    return answer ? moderatorsIn(answer.settings) : [];
   }
 
   async #load() {
@@ -172,9 +181,8 @@ export class ThreadList {
     this.#administrators = this.#currentAdministrators();
     this.#imported ||= new Map(Object.entries(this.board.settings.importados ?? {})).get(this.channel) ?? 0;
     const wanted = Math.max(this.#wanted, this.#threads.length);
-    const [answer, page] = await Promise.all([this.#ask('settings', { brief: true }), this.#read(wanted)]);
-    if (!answer || !page) return;
-    this.#moderators = moderatorsIn(answer.settings);
+    const page = await this.#read(wanted);
+    if (!page) return;
     this.#threads = page.threads;
     this.hasOlder = page.more;
     this.isLoaded = true;
