@@ -23,7 +23,7 @@ class FillerTests(SynchronousTestCase):
         self.addCleanup(server.close)
         settings = server.board.settings
         archived = frozenset(filter(settings.is_archived, settings.channels_of(STUDENT)))
-        self.assertEqual(len(archived), 5)
+        self.assertEqual(len(archived), 5 * 3)  # five spaces of three channels
         query = SearchQuery(filler.COMMON_WORD, None, archived, "", None, 100)
         found = server.wait(partial(server.store.search, query))
         self.assertEqual({post.stream for post in found.posts}, archived)
