@@ -70,7 +70,7 @@ CASES = [
     Case("blocked level_all", "oi", FROM_BLOCKED),
     Case("blocked ana_asks", "oi", FROM_BLOCKED),
     Case("blocked bia_asks follows", "oi", FROM_BLOCKED),
-    Case("blocked announcements", "@ana", NOTIFIES),
+    Case("blocked announcements", "@ana", 0),
     Case("paused", "@ana", FOR_USER),
     Case("paused", "@all", FOR_USER),
     Case("paused announcements", "oi", 0),

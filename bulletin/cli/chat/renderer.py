@@ -237,10 +237,9 @@ class Renderer(Printer):
             self._last_revision = post
         self._remember(post, new=new)
         viewer = self._viewer(post)
-        is_ignored = viewer.ignores(
-            post.user, is_announcement=post.stream in self.settings.get(ANNOUNCEMENTS, ())
-        )
-        if is_ignored and post.user != self.user and not full:
+        is_ignored = viewer.ignores(post.user, post.stream)
+        is_announcement = post.stream in self.settings.get(ANNOUNCEMENTS, ())
+        if is_ignored and post.user != self.user and not (full or is_announcement):
             folded = self.translate(N_("post from a blocked person"))
             self._print(
                 [
@@ -307,6 +306,7 @@ class Renderer(Printer):
         return Viewer(
             self.user,
             blocked=blocked | {post.user} if post.owner in blocked else blocked,
+            blocked_webhooks=frozenset(map(tuple, self.settings.get("ganchos_bloqueados", ()))),
             is_quiet=min(times) < (self.settings.get(PAUSE) or 0)
             or bool(hours and any(covers(hours, int(time // 60)) for time in times)),
         )
@@ -408,7 +408,7 @@ class Renderer(Printer):
         after = self.following.get(post_key(post.stream, post.thread))
         replied_to = self.user if (post.stream, post.reply) in self._own_posts else ""
         address = address_of(self.user, *self._mentions(post), replied_to)
-        return self._viewer(post).is_addressed(post.user, post.seq, address, after)
+        return self._viewer(post).is_addressed(post.user, post.stream, post.seq, address, after)
 
     def _mentions(self, post: Published) -> tuple[Container[str], bool]:
         """Return whom a post mentions by name, and whether it mentions everyone."""

@@ -66,32 +66,37 @@ class Viewer:
     :data:`UNFOLLOWED` or None; and ``replied_to`` is the `parent_author` of the post's parent, or empty.
 
     :param joined: the log position after which mentions of everyone include the user.
-    :param blocked: the blocked people, with their bots and webhooks.
-    :param is_quiet: whether quiet hours or a pause apply.
     :param arrivals: the ``seq`` after which they do, in the private channels that the user joined late.
+    :param blocked: the blocked people, with their bots.
+    :param blocked_webhooks: the channel and name of each of their webhooks.
+    :param is_quiet: whether quiet hours or a pause apply.
     """
 
     name: str
     joined: int = 0
     arrivals: Mapping[str, int] = attrs.field(factory=dict, eq=False, kw_only=True)
     blocked: frozenset[str] = frozenset()
+    blocked_webhooks: frozenset[tuple[str, str]] = frozenset()
     is_quiet: bool = False
 
-    def ignores(self, author: str, *, is_announcement: bool = False) -> bool:
-        """Return whether a post is neither unread nor notifies, because of its author.
-
-        A blocked person's announcement counts as an ordinary one, whomever it mentions.
-        """
-        return author == self.name or (author in self.blocked and not is_announcement)
+    def ignores(self, author: str, channel: str = "") -> bool:
+        """Return whether an author's posts neither address nor notify the user."""
+        return author == self.name or author in self.blocked or (channel, author) in self.blocked_webhooks
 
     def is_addressed(
-        self, author: str, seq: int, address: Address, follows_after: int | None, position: int | None = None
+        self,
+        author: str,
+        channel: str,
+        seq: int,
+        address: Address,
+        follows_after: int | None,
+        position: int | None = None,
     ) -> bool:
         """Return whether a channel post that is neither deleted nor imported is for the user.
 
         :param position: the post's log position, if known.
         """
-        if self.ignores(author):
+        if self.ignores(author, channel):
             return False
         if address is Address.NAME:
             return True
@@ -119,7 +124,7 @@ class Viewer:
             return False
         mentions_all = post.may_mention_all and post.seq > self.arrivals.get(post.stream, 0)
         address = address_of(self.name, post.mentions or (), mentions_all, replied_to)
-        return self.is_addressed(post.user, post.seq, address, follows_after, post.position)
+        return self.is_addressed(post.user, post.stream, post.seq, address, follows_after, post.position)
 
     def attention(
         self,
@@ -133,8 +138,9 @@ class Viewer:
         """Return the attention flags of a post that the user may read."""
         if post.deleted or post.imported or post.user == self.name:
             return 0
-        if self.ignores(post.user, is_announcement=is_announcement):
-            return FROM_BLOCKED
+        if self.ignores(post.user, post.stream):
+            # An announcement is shown and unread. It can't notify, since anybody may own such a channel.
+            return 0 if is_announcement else FROM_BLOCKED
         is_addressed = self.is_addressed_by(post, replied_to, follows_after)
         is_notified = self.is_notified(
             level, is_addressed=is_addressed, is_reply=bool(post.reply), follows_after=follows_after

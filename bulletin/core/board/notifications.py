@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Set as AbstractSet
 from functools import cache
 
-from bulletin.core.board.access.blocking import blocked_authors, possible_blockers
+from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks, possible_blockers
 from bulletin.core.board.access.permissions import is_private, may_read
 from bulletin.core.board.attention import ANYBODY, FOR_USER, NEW_THREADS, NOTIFIES, Viewer, addressees
 from bulletin.core.board.commands import AuthMethod
@@ -84,11 +84,13 @@ def viewer_of(board: StateMachine, user: str, *times: float, channels: Iterable[
     :param times: see `quiet_users`.
     """
     settings, inbox = board.settings, board.head(StreamKind.INBOX, user)
+    blocked = blocked_authors(settings, user)
     return Viewer(
         user,
         0 if inbox is None or is_legacy_user(settings, inbox) else inbox.position,
         arrivals={name: seq for name in channels if (seq := arrival_of(settings, name, user).seq)},
-        blocked=blocked_authors(settings, user),
+        blocked=blocked,
+        blocked_webhooks=blocked_webhooks(settings, user, blocked) if blocked else frozenset(),
         is_quiet=bool(times) and is_quiet(settings, user, *times),
     )
 

@@ -55,7 +55,8 @@ SETTINGS: Final = {
     "pausa": "pause",
     "espaco": "space", "titulo_espaco": "space_title", "convida": "may_invite",
     # read-only
-    "autores_bloqueados": "blocked_authors", "em_sossego": "is_quiet",
+    "autores_bloqueados": "blocked_authors", "ganchos_bloqueados": "blocked_webhooks",
+    "em_sossego": "is_quiet",
     "total_membros": "member_count", "vistos_desde": "read_receipts_from",
     "grupo": "group", "fixados": "pins", "modera": "moderates", "pode_publicar": "may_post",
     "pode_fixar": "may_pin", "pode_todos": "may_mention_all", "pode_ganchos": "may_manage_webhooks",

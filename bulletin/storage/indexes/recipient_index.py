@@ -17,7 +17,7 @@ from typing import Any, Final, NamedTuple
 
 import apsw
 
-from bulletin.core.board.attention import UNFOLLOWED, Address, Viewer, addressees
+from bulletin.core.board.attention import UNFOLLOWED, Address, addressees
 from bulletin.core.board.model import Post
 from bulletin.core.board.reading.selections import ForUser
 from bulletin.core.limits import CLOCK_MAX
@@ -38,9 +38,10 @@ _KEYS_PER_READ: Final = 100
 
 _ROOT: Final = "(SELECT root FROM replies WHERE replies.key = recipients.key)"
 _CANDIDATE: Final = f"key, {_ROOT}, clock, user, author, position, parent"
-_FOR_EVERYONE: Final = """
+_FOR_EVERYONE: Final = f"""
     user = '' AND author != :user AND position > :joined
-    AND author NOT IN (SELECT name.value FROM json_each(:blocked) AS name)"""
+    AND author NOT IN (SELECT name.value FROM json_each(:blocked) AS name)
+    AND (key >> {SEQ_BITS}) || ' ' || author NOT IN (SELECT hook.value FROM json_each(:webhooks) AS hook)"""
 _NEWEST_FOR_USER: Final = f"""
     SELECT {_CANDIDATE} FROM recipients WHERE user = :user AND clock < :before ORDER BY clock DESC"""
 # Within a channel, keys and clocks have the same order. The plus keeps SQLite off the index by clock, which
@@ -124,21 +125,23 @@ def newest(
     to_everyone: Any = connection.execute(_NEWEST_FOR_EVERYONE, bindings).fetchall()
     rows: Any = connection.execute(_NEWEST_FOR_USER, bindings)
     followed = [
-        _followed(connection, selection.viewer, post_key(number, root), post_key(number, after), before)
+        _followed(connection, selection, post_key(number, root), post_key(number, after), before)
         for number, root, after in selection.following
         if after != UNFOLLOWED and number in channels
     ]
     with closing(rows):
-        accepted = _accepted(selection.viewer, _following(selection), rows)
+        accepted = _accepted(selection, _following(selection), rows)
         addressed = ((clock, key) for key, _, clock in accepted if key >> SEQ_BITS in channels)
         return list(islice(_union([addressed, to_everyone, *followed]), limit))
 
 
 def _bindings(selection: ForUser) -> dict[str, Any]:
+    webhooks = selection.blocked_webhooks()
     return {
         "user": selection.user,
         "joined": selection.viewer.joined,
         "blocked": json.dumps(list(selection.viewer.blocked)),
+        "webhooks": json.dumps([f"{number} {name}" for number, names in webhooks.items() for name in names]),
     }
 
 
@@ -152,21 +155,25 @@ def _following(selection: ForUser) -> dict[int, int]:
 
 
 def _accepted(
-    viewer: Viewer, following: Mapping[int, int], candidates: Iterable[Any]
+    selection: ForUser, following: Mapping[int, int], candidates: Iterable[Any]
 ) -> Iterator[tuple[int, int, int]]:
     """Yield key, root and clock of the candidate rows that are for the user."""
     for key, root, clock, user, author, position, parent in candidates:
         address = Address.EVERYONE if user == _EVERYONE else Address.REPLY if parent else Address.NAME
-        if viewer.is_addressed(author, key & SEQ_MAX, address, following.get(root), position):
+        channel = selection.webhook_channels.get(key >> SEQ_BITS, "")
+        if selection.viewer.is_addressed(
+            author, channel, key & SEQ_MAX, address, following.get(root), position
+        ):
             yield key, root or key, clock
 
 
 def _followed(
-    connection: apsw.Connection, viewer: Viewer, root: int, after: int, before_clock: int
+    connection: apsw.Connection, selection: ForUser, root: int, after: int, before_clock: int
 ) -> Iterator[tuple[int, int]]:
     """Yield clock and key of a followed thread's replies for the user above the key ``after``."""
+    viewer, channel = selection.viewer, selection.webhook_channels.get(root >> SEQ_BITS, "")
     for clock, key, author in replies_of_others(connection, root, viewer.name, after, before_clock):
-        if viewer.is_addressed(author, key & SEQ_MAX, Address.NONE, after & SEQ_MAX):
+        if viewer.is_addressed(author, channel, key & SEQ_MAX, Address.NONE, after & SEQ_MAX):
             yield clock, key
 
 
@@ -193,7 +200,7 @@ def unread(
     ):
         bindings = bindings | {"arrival": _arrival(selection, number)}
         candidates = _above(connection, bindings, number, positions.get(number, 0))
-        accepted = _accepted(selection.viewer, following, candidates)
+        accepted = _accepted(selection, following, candidates)
         sources[number].append((key, root) for key, root, _ in accepted if key > read.get(root, 0))
     for number, root, after in selection.following:
         if after != UNFOLLOWED:
@@ -201,7 +208,7 @@ def unread(
             last_read = max(
                 post_key(number, min(max(after, positions.get(number, 0)), SEQ_MAX)), read.get(first, 0)
             )
-            replies = _followed(connection, selection.viewer, first, last_read, CLOCK_MAX + 1)
+            replies = _followed(connection, selection, first, last_read, CLOCK_MAX + 1)
             sources[number].append(zip((key for _, key in replies), repeat(first)))
     # A position that is named after a reply means that the user has seen that one.
     turns = deque(

@@ -12,7 +12,7 @@ import attrs
 from bulletin.core.board.handlers.threads import THREAD_LIST
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import PageQuery, UnreadPage, UnreadPosts
-from bulletin.core.board.reading.selections import UnreadChannel, UnreadState
+from bulletin.core.board.reading.selections import ForUser, UnreadChannel, UnreadState
 from bulletin.core.board.reading.seq_ranges import gaps, range_of, union
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.limits import CLOCK_MAX
@@ -82,8 +82,12 @@ def _channels(
         first[channel.stream] = min(max(seq, channel.floor, channel.listed), channel.last) + 1
     skipped: defaultdict[int, list[int]] = defaultdict(list)
     mentions: defaultdict[int, dict[int, int]] = defaultdict(dict)
+    blocked: defaultdict[int, list[int]] = defaultdict(list)
     if index is not None:
-        for key in _uncounted(index, state, first):
+        candidates = _candidate_ranges(state, first)
+        for key in _from_blocked(index, state.mentions, candidates):
+            blocked[key >> SEQ_BITS].append(key & SEQ_MAX)
+        for key in _uncounted(index, state, first, candidates):
             skipped[key >> SEQ_BITS].append(key & SEQ_MAX)
         selection = attrs.evolve(state.mentions, positions=frozenset(read.items()))
         behind = {channel.stream for channel in state.channels if read[channel.stream] < channel.last}
@@ -93,28 +97,40 @@ def _channels(
         number, deleted = channel.stream, channel.bulk_deleted
         # The index may not know of a bulk deletion yet.
         for_user = {seq: root for seq, root in mentions[number].items() if not range_of(deleted, seq)}
+        if not channel.is_for_announcements:
+            skipped[number] += blocked.pop(number, ())
         runs = gaps(union(deleted, skipped[number]), first[number], channel.last)
         ranges = union([(run[0], run[-1]) for run in runs], for_user)
-        yield UnreadPosts(channel.name, (channel.position or (0,))[0], read[number], ranges, for_user)
+        generation, silent = (channel.position or (0,))[0], frozenset(blocked.get(number, ()))
+        yield UnreadPosts(channel.name, generation, read[number], ranges, for_user, silent)
 
 
-def _uncounted(index: SearchIndex, state: UnreadState, first: dict[int, int]) -> list[int]:
+def _candidate_ranges(state: UnreadState, first: dict[int, int]) -> list[tuple[int, int]]:
     # The fewer unread posts a channel has, the more each one matters.
-    ranges = [
+    return [
         (post_key(channel.stream, run[0]), post_key(channel.stream, run[-1]))
         for channel in sorted(state.channels, key=lambda each: each.last - first[each.stream])
         for run in gaps(channel.bulk_deleted, first[channel.stream], channel.last)
     ]
+
+
+def _from_blocked(index: SearchIndex, selection: ForUser, ranges: list[tuple[int, int]]) -> Iterator[int]:
+    if selection.viewer.blocked:
+        yield from index.query(uncounted.by_authors, selection.viewer.blocked, ranges)
+    for number, names in selection.blocked_webhooks().items():
+        if in_channel := [pair for pair in ranges if pair[0] >> SEQ_BITS == number]:
+            yield from index.query(uncounted.by_authors, names, in_channel)
+
+
+def _uncounted(
+    index: SearchIndex, state: UnreadState, first: dict[int, int], ranges: list[tuple[int, int]]
+) -> list[int]:
     threads = [
         (post_key(number, root), post_key(number, first[number]), post_key(number, seq))
         for number, root, seq in state.mentions.thread_positions
         if root != THREAD_LIST and number in first and seq >= max(root, first[number])
     ]
-    blocked = state.mentions.viewer.blocked
-    announcements = {channel.stream for channel in state.channels if channel.backlog}
-    blockable = [pair for pair in ranges if pair[0] >> SEQ_BITS not in announcements]
     return [
-        *(index.query(uncounted.by_authors, blocked, blockable) if blocked else ()),
         *index.query(uncounted.own_or_deleted, state.mentions.user, ranges),
         *index.query(uncounted.replies_in, threads),
         *(root for root, _, _ in threads),

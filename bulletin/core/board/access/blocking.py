@@ -4,7 +4,7 @@ Commands that reach a user privately call `check_reachable`. Posts in channels a
 :mod:`bulletin.core.board.attention` ignores them. No gate is needed, since no earlier level stores a block.
 """
 
-from collections.abc import Set as AbstractSet
+from collections.abc import Iterable, Set as AbstractSet
 
 from bulletin.core.board.access.permissions import may_read
 from bulletin.core.board.commands import AuthMethod
@@ -22,21 +22,28 @@ def check_reachable(settings: SettingsStore, sender: str, recipient: str, field:
 
 
 def blocked_authors(settings: SettingsStore, user: str) -> frozenset[str]:
-    """Return the names under which the people whom a user has blocked can post."""
-    accounts = [name for person in settings.get_all(BLOCKED, user) for name in settings.with_bots(person)]
-    webhooks = [
-        name
+    """Return the people whom a user has blocked, and their bots."""
+    return frozenset(
+        name for person in settings.get_all(BLOCKED, user) for name in settings.with_bots(person)
+    )
+
+
+def blocked_webhooks(
+    settings: SettingsStore, user: str, accounts: Iterable[str]
+) -> frozenset[tuple[str, str]]:
+    """Return the channel and name of the blocked accounts' webhooks, in channels that the user may read."""
+    return frozenset(
+        (channel, name)
         for account in accounts
         for channel, name in settings.attention.webhooks[account]
         # A person may have registered the name of a revoked webhook.
         if not settings.has_password(name)
         and may_read(settings, user, AuthMethod.TOKEN, StreamKind.CHANNEL, channel)
-    ]
-    return frozenset(accounts + webhooks)
+    )
 
 
 def possible_blockers(settings: SettingsStore, author: str, among: AbstractSet[str]) -> set[str]:
-    """Return those of some users whose `blocked_authors` may include an author."""
+    """Return those of some users whose blocks may cover an author."""
     index = settings.attention
     return {
         blocker

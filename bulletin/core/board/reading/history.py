@@ -116,6 +116,7 @@ class UnreadPosts:
     """The unread posts of one conversation.
 
     :param mentions: maps those that are meant for the user to their threads' roots.
+    :param silent: those that can't notify, which are blocked authors' announcements.
     """
 
     name: str
@@ -123,6 +124,7 @@ class UnreadPosts:
     read: int
     ranges: Ranges
     mentions: Mapping[int, int]
+    silent: frozenset[int] = frozenset()
 
 
 @value

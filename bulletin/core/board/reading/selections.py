@@ -117,6 +117,7 @@ class ForUser:
     :param uncounted_after: pairs of a channel's number and a ``seq``. The user's own posts and the deleted ones
         above it are added to the counts, each with 0.
     :param arrivals: `Viewer.arrivals`, by the channel's number.
+    :param webhook_channels: the names of the channels in `Viewer.blocked_webhooks`, by number.
     """
 
     viewer: Viewer
@@ -126,10 +127,19 @@ class ForUser:
     uncounted_after: tuple[tuple[int, int], ...] = attrs.field(default=(), eq=False)
     with_roots: bool = False
     arrivals: Mapping[int, int] = attrs.field(factory=dict, eq=False)
+    webhook_channels: Mapping[int, str] = attrs.field(factory=dict, eq=False)
 
     @property
     def user(self) -> str:
         return self.viewer.name
+
+    def blocked_webhooks(self) -> dict[int, list[str]]:
+        """Return the names of the blocked webhooks, by their channel's number."""
+        numbers = {channel: number for number, channel in self.webhook_channels.items()}
+        names: dict[int, list[str]] = {}
+        for channel, name in self.viewer.blocked_webhooks:
+            names.setdefault(numbers[channel], []).append(name)
+        return names
 
 
 @value
@@ -158,6 +168,7 @@ class UnreadChannel:
     backlog: int
     listed: int
     bulk_deleted: Ranges
+    is_for_announcements: bool = False
 
 
 @value

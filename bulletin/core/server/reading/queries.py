@@ -5,7 +5,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.access.blocking import blocked_authors
+from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks
 from bulletin.core.board.access.permissions import (
     check_permission,
     has_admin_rights,
@@ -404,7 +404,8 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
     if request.user == user or not settings.has_password(user):
         shown |= declared_settings(board, Reader.SELF, subjects)
         shown |= {setting: thread_values(settings, setting, user) for setting in (FOLLOWING, THREAD_READ)}
-        shown["autores_bloqueados"] = sorted(blocked_authors(settings, user))
+        shown["autores_bloqueados"] = blocked = sorted(blocked_authors(settings, user))
+        shown["ganchos_bloqueados"] = sorted(map(list, blocked_webhooks(settings, user, blocked)))
         shown["em_sossego"] = is_quiet(settings, user, request.time)
         shown[PUSH] = bool(settings.get_all(PUSH, user))
         shown[TOKEN] = {

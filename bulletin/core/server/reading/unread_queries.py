@@ -73,14 +73,19 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
         return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
     viewer = viewer_of(board, user, channels=settings.channels_of(user))
-    arrivals = {board.streams.by_name[name].number: seq for name, seq in viewer.arrivals.items()}
+    streams = board.streams.by_name
+    for_user = ForUser(
+        viewer,
+        following=_thread_values(board, FOLLOWING, user),
+        arrivals={streams[name].number: seq for name, seq in viewer.arrivals.items()},
+        webhook_channels={streams[name].number: name for name, _ in viewer.blocked_webhooks},
+    )
     readable = board.settings.readable_by(request.user)
-    following = _thread_values(board, FOLLOWING, user)
     if isinstance(query, ListMentions):
-        selection = ForUser(viewer, following=following, arrivals=arrivals, with_roots=query.with_roots)
+        selection = attrs.evolve(for_user, with_roots=query.with_roots)
         return SearchQuery("", None, readable, "", query.before, query.limit, selection=selection)
     if query.final:
-        state = _unread_state(board, request, query, ForUser(viewer, following=following, arrivals=arrivals))
+        state = _unread_state(board, request, query, for_user)
         return SearchQuery("", None, readable, "", None, COUNTED_MAX, selection=state)
     positions = frozenset(
         (head.number, seq)
@@ -89,8 +94,11 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
     )
     muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
     ranges = _uncounted_ranges(board, user, readable - muted) if query.uncounted else ()
-    selection = ForUser(
-        viewer, positions, following, _thread_values(board, THREAD_READ, user), ranges, arrivals=arrivals
+    selection = attrs.evolve(
+        for_user,
+        positions=positions,
+        thread_positions=_thread_values(board, THREAD_READ, user),
+        uncounted_after=ranges,
     )
     return SearchQuery("", None, readable - muted, "", None, COUNTED_MAX, selection=selection)
 
@@ -129,6 +137,7 @@ def _unread_state(
             newcomer_backlog(settings, head.name),
             threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, head.name) else 0,
             settings.bulk_deleted(head.name),
+            settings.is_for_announcements(head.name),
         )
         for head in board.readable_channels(request.user)
         if head.seq
@@ -219,7 +228,8 @@ def _last_alert(board: StateMachine, viewer: Viewer, found: UnreadPosts, now: fl
         return 0
     level = notification_level(board, viewer.name, found.name)
     if viewer.is_notified(level, is_addressed=False):
-        return found.ranges[-1][1]
+        newest = (seq for first, last in reversed(found.ranges) for seq in range(last, first - 1, -1))
+        return next((seq for seq in newest if seq not in found.silent), 0)
     return max(found.mentions, default=0) if viewer.is_notified(level, is_addressed=True) else 0
 
 

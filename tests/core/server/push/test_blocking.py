@@ -61,13 +61,42 @@ class BlockingTests(PushCase):
         self.post("de caio", group, **self.caio)
         self.assertEqual((self.bodies(), self.unread()), (["de caio"], 1))
 
+    def test_announcement_is_unread_but_does_not_notify(self):
+        self.block()
+        self.done("channel", channel="avisos", **self.bia)
+        self.done("set", setting="anuncios", channel="avisos", value=True, **self.bia)
+        self.done("set", setting="papel", channel="avisos", which="caio", value="moderador", **self.bia)
+        self.post("de caio", "avisos", **self.caio)
+        self.post("@ana", "avisos")
+        (state,) = self.done("unread", final=True, **self.ana)["conversations"]
+        self.assertEqual((self.bodies(), state["count"], state["alert"]), (["de caio"], 2, 1))
+
+    def test_webhook_does_not_hide_its_namesakes_elsewhere(self):
+        self.done("channel", channel="aula", **self.caio)
+        self.done("create_webhook", channel="aula", name="notas", key=KEY, **self.caio)
+        self.done("login", user="dani")
+        self.block()
+        for name in ("notas", "dani"):
+            hook = self.done("create_webhook", channel="geral", name=name, key=KEY + name, **self.bia)
+            self.done("hook", channel="geral", user=name, token=KEY + name, message="@all de bia")
+            self.done("revoke_webhook", channel="geral", webhook=hook["webhook"], **self.bia)
+        self.done("hook", channel="aula", user="notas", token=KEY, message="@all")
+        self.done("message", user="dani", dst="ana", message="oi")
+        self.assertEqual((sorted(self.bodies()), self.unread()), (["@all", "oi"], 2))
+        self.assertEqual(
+            [post["channel"] for post in self.done("mentions", **self.ana)["messages"]], ["aula"]
+        )
+        shown = self.done("settings", **self.ana)["settings"]
+        self.assertEqual(shown["ganchos_bloqueados"], [["geral", "dani"], ["geral", "notas"]])
+
     def test_only_its_owner_reads_the_list(self):
         self.administer("set", setting="administrador", which="caio", value=True)
         self.done("channel", channel="sala", private=True, **self.bia)
         self.done("create_webhook", channel="sala", name="secreto", key=KEY, **self.bia)
         cursor = self.done("changes", **self.bia)["cursor"]
         self.block()
-        self.assertEqual(self.done("settings", **self.ana)["settings"]["autores_bloqueados"], ["bia"])
+        shown = self.done("settings", **self.ana)["settings"]
+        self.assertEqual((shown["autores_bloqueados"], shown["ganchos_bloqueados"]), (["bia"], []))
         for login in ({}, self.bia, self.caio):
             self.assertNotIn("bloqueado", json.dumps(self.ask("settings", **login | {"user": "ana"})))
         self.assertNotIn("bloqueado", json.dumps(self.done("settings", log=True, **self.caio)))

@@ -26,8 +26,9 @@ interface AccountSettings {
   fios?: string[];
   avisos?: Record<string, import('../model/levels.js').Level>;
   bloqueado?: Record<string, true>;
-  /** The blocked people, with their bots and webhooks. */
+  /** The blocked people, with their bots. */
   autores_bloqueados?: string[];
+  ganchos_bloqueados?: [channel: string, name: string][];
   conversa_silenciada?: Record<string, true>;
   /** Quiet hours, such as `22:00-07:00 America/Sao_Paulo`. */
   sossego?: string;

@@ -115,7 +115,9 @@ export class Store {
   /** @param {AccountSettings} settings */
   setSettings(settings) {
     const kinds = this.#kinds();
-    const blocksDiffer = `${this.settings.autores_bloqueados}` !== `${settings.autores_bloqueados}`;
+    const [before, after] = [this.settings, settings]
+      .map((each) => `${each.autores_bloqueados} ${each.ganchos_bloqueados}`);
+    const blocksDiffer = before !== after;
     this.settings = settings;
     this.#hasSettings = true;
     this.secret = new Set([...this.secret, ...(settings.privados ?? [])]); // the reply omits lost ones
@@ -228,7 +230,8 @@ export class Store {
   apply(event, missed = false) {
     if (!this.directory.apply(event)) return;
     if ('post' in event && isFromBlocked(event) && !this.isBlocked(event.post)) {
-      (this.settings.autores_bloqueados ??= []).push(event.post.src ?? event.post.user); // a new bot or webhook
+      const { src, user, channel = '' } = event.post;
+      (this.settings.ganchos_bloqueados ??= []).push([channel, src ?? user]); // a new bot or webhook
     }
     const hasGap = Boolean(this.#update(event));
     this.#sinceCount?.push(event);
@@ -454,8 +457,9 @@ export class Store {
   };
 
   /** @param {Post} post Announcements arrive despite a block. */
-  isBlocked = ({ src, user, channel = '' }) =>
-    Boolean(this.settings.autores_bloqueados?.includes(src ?? user)) && !this.announcements.has(channel);
+  isBlocked = ({ src, user, channel = '' }) => !this.announcements.has(channel) && Boolean(
+    this.settings.autores_bloqueados?.includes(src ?? user) ||
+    this.settings.ganchos_bloqueados?.some(([place, name]) => place === channel && name === (src ?? user)));
 
   isMuted = (/** @type {string} */ channel) => this.level(channel) === MUTED;
 }

@@ -11,7 +11,7 @@ export const say = sentenceTable({
   blockTitle: 'Block this person',
   isBlocked: 'This person is blocked',
   blockHelp: 'They and their bots can’t write to you privately or add you to a group. ' +
-    'Their posts are folded and don’t notify you, except announcements. ' +
+    'Their posts don’t notify you, and all but announcements are folded. ' +
     'They aren’t told, but may guess.',
   block: 'Block',
   unblock: 'Unblock',
@@ -42,7 +42,7 @@ export const say = sentenceTable({
   blockTitle: 'Bloquear esta pessoa',
   isBlocked: 'Esta pessoa está bloqueada',
   blockHelp: 'Ela e seus bots não podem escrever para você em privado nem incluir você em grupos. ' +
-    'As mensagens dela ficam recolhidas e não notificam, exceto os anúncios. ' +
+    'As mensagens dela não notificam e, exceto os anúncios, ficam recolhidas. ' +
     'Ela não é avisada, mas pode perceber.',
   block: 'Bloquear',
   unblock: 'Desbloquear',
