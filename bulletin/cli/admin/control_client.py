@@ -168,9 +168,12 @@ async def request_probe(admin: Admin, server: Path) -> Mapping[str, Any]:
     return await _inspect(admin, server, "POST /probe") or {}
 
 
-async def request_leftovers(admin: Admin, server: Path, recorded: Sequence[str]) -> Mapping[str, Any] | None:
+async def request_leftovers(
+    admin: Admin, server: Path, recorded: Sequence[str], age: float
+) -> Mapping[str, Any] | None:
     """Return a server's reply to ``POST /leftovers``, or None if there is none."""
-    return await _inspect(admin, server, "POST /leftovers", json.dumps(recorded).encode())
+    body = {"recorded": recorded, "age": age}
+    return await _inspect(admin, server, "POST /leftovers", json.dumps(body).encode())
 
 
 async def _inspect(admin: Admin, server: Path, request: str, body: bytes = b"") -> Mapping[str, Any] | None:

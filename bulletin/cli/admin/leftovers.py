@@ -20,22 +20,29 @@ REMINDER_SECONDS: Final = 30 * 24 * 3600.0
 
 _TEMPLATES: Final = {
     PrefixState.UNUSED: N_(
-        "A restore or a rescue has left data in {prefix}. Unless you want to start that copy of the board "
-        "again, delete it, with your credentials: {command}"
+        "Another copy of this board has data in {prefix}. To delete it, run with your credentials: {command}"
     ),
     PrefixState.UNKNOWN: N_(
-        "Before its recovery, the board used {prefix}, which it cannot check now. If this is a rehearsal, "
-        "the original still needs it. Otherwise delete it, with your credentials: {command}"
+        "Before its recovery, the board used {prefix}, which it cannot check now. To delete it, run on the "
+        "original machine, with your credentials: {command}"
+    ),
+    PrefixState.SAME_NAME: N_(
+        "Before its recovery, the board used {prefix}. Make sure that this is not the current etcd under "
+        "another address, then delete it as the manual describes under 'After a recovery'."
     ),
     PrefixState.NESTED: N_(
         "A restore or a rescue has left data in {prefix}, but another board's keys begin with that prefix too. "
         "Delete only its key 'board' and the keys below its 'log/', with 'etcdctl del'."
     ),
     PrefixState.IN_USE: N_(
-        "Another copy of this board has just used {prefix}. If that copy has stopped, run 'doctor' again in "
-        "three minutes to see how to delete it."
+        "Another copy of this board has used {prefix} just now, or since the recovery. Once that copy is "
+        "retired, delete the prefix as the manual describes under 'After a recovery'."
     ),
 }
+_REHEARSAL_WARNING: Final = N_(
+    "If this board is a rehearsal, delete none of the following: the original needs it, even if it is down."
+)
+_VERSIONS_NOTE: Final = N_("A versioned bucket keeps deleted objects; see 'Versioned buckets' in the manual.")
 
 
 async def say_leftovers(admin: Admin, server: Path) -> None:
@@ -50,15 +57,21 @@ async def say_leftovers(admin: Admin, server: Path) -> None:
         return
     # A backup doesn't know the boards that were restored from it earlier.
     recorded += filter(None, map(recorded_etcd_prefix, find_moved_aside(admin.options["data"])))
-    found = await request_leftovers(admin, server, recorded)
+    age = admin.now().wall - recovered
+    found = await request_leftovers(admin, server, recorded, age)
     if found is None and recorded:
         say(
             N_("Could not check {what}."),
             what=admin.show.translate(N_("the prefixes that the recovery has left in etcd and S3")),
         )
-    for url, state in (found or {}).items():
-        if state != PrefixState.UNKNOWN or admin.now().wall - recovered < REMINDER_SECONDS:
-            say(_TEMPLATES[state], prefix=url.partition("?")[0], command=_delete_command(url))
+    expired = () if age < REMINDER_SECONDS else (PrefixState.UNKNOWN, PrefixState.SAME_NAME)
+    named = {url: state for url, state in (found or {}).items() if state not in expired}
+    if named:
+        say(_REHEARSAL_WARNING)
+    for url, state in named.items():
+        say(_TEMPLATES[state], prefix=url.partition("?")[0], command=_delete_command(url))
+    if any(url.startswith("s3:") for url in named):
+        say(_VERSIONS_NOTE)
 
 
 def _delete_command(url: str) -> str:

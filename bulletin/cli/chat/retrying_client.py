@@ -99,7 +99,7 @@ class RetryingClient(Board):
                     raise
                 if refusal.code is not Code.DISK_FULL:
                     self.record_outcome(refusal)
-                elif not reported_disk_full:  # reads still work, so this is not an outage
+                elif not reported_disk_full:  # the board is reachable, and the refusal says what is full
                     reported_disk_full = True
                     reason = self.renderer.explain(Refused(as_definite(refusal), ""))
                     self.renderer.notice(

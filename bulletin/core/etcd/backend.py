@@ -98,6 +98,11 @@ class EtcdBackend:
         """Whether etcd has exceeded its quota, and so refuses writes and read barriers."""
         return self._scheduler.is_full
 
+    def holds_log_of(self, cluster: bytes) -> bool:
+        """Return whether etcd has confirmed that the prefix belongs to this cluster."""
+        start = self._registry.log_start
+        return start is not None and BootstrapDocument.decode(start.document).cluster == cluster
+
     def tick(self, local_member: Member, now: Instant, *, empty: bool, may_create: bool) -> None:
         """Run due timers, and start the background tasks if they are not running yet.
 

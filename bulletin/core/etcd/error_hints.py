@@ -71,3 +71,9 @@ def hint_for(error: str, prefix: str) -> str:
     """
     hint = next((hint for substring, hint in _HINTS if substring in error), _DEFAULT_HINT)
     return hint.format(prefix=prefix)
+
+
+def configuration_hint(error: str) -> str | None:
+    """Return the hint for an error, or None if the member is simply down."""
+    hint = hint_for(error, "NAME")
+    return None if hint in {_DEFAULT_HINT, _PORT_HINT} else hint

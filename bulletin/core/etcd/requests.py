@@ -106,7 +106,7 @@ class RequestScheduler:
         self.last_error_member = member_number
         """The number of the etcd member that :attr:`last_error` is about."""
         self.is_full = False
-        """Whether etcd has exceeded its quota. The registry clears this once a write succeeds."""
+        """Whether etcd has exceeded its quota. A successful write or a failover clears this."""
 
     def run(self, task: Task | None, response: Json | RequestFailed | None = None) -> None:
         """Resume a coroutine with etcd's response, and run it until its next ``await``.
@@ -193,6 +193,7 @@ class RequestScheduler:
     def fail_over(self, reason: str) -> None:
         """Abandon the current etcd member: all requests to it fail, and later ones go to the next member."""
         self.last_error, self.last_error_member = reason, self._member_number
+        self.is_full = False  # it may be repaired unseen, and brokers don't retry that refusal elsewhere
         self._member_number += 1
         self._backoff_until = self.now + BACKOFF_FRACTION * self.timeout
         failed, self._in_flight, self._outbox = self._in_flight, {}, []

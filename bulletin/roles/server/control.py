@@ -187,7 +187,7 @@ class _ControlResource(Resource):
             case b"POST", b"/probe":
                 respond_when_done(probe(server))
             case b"POST", b"/leftovers":
-                respond_when_done(find_leftovers(server, json.load(request.content)))
+                respond_when_done(find_leftovers(server, **json.load(request.content)))
             case b"POST", b"/barrier":
                 server.await_tables(lambda is_current: respond(_json({"current": is_current})))
             case _:

@@ -4,7 +4,7 @@ from base64 import b64decode
 from collections.abc import Sequence
 from typing import Any, Final
 
-from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.defer import Deferred, DeferredList, gatherResults
 
 from bulletin.core.etcd.keys import RANGE_PATH, TXN_PATH, EtcdKeys, Json, highest_number_in
 from bulletin.core.etcd.requests import EtcdRequest, RequestFailed
@@ -12,7 +12,7 @@ from bulletin.roles.server.etcd_client import EtcdClient
 from bulletin.roles.server.options import EtcdAddress
 
 TIMEOUT_SECONDS: Final = 3.0
-"""The time for one request, including its failovers."""
+"""The time that a member has for one request, including the connection and the login."""
 
 _SPACE_METRICS: Final = ("etcd_mvcc_db_total_size_in_bytes", "etcd_server_quota_backend_bytes")
 
@@ -68,30 +68,40 @@ class EtcdAdmin:
 
     async def reserve_number(self, above: int) -> Json:
         """Reserve a server number. A retry may skip one, but never gives one out twice."""
+        # Copies sent to several members would compete for the number.
+        member, _ = await self._race(TXN_PATH, self._keys.barrier())
         while True:
-            response = await self.request(TXN_PATH, self._keys.reserve_number(above + 1))
+            response = await self.request(TXN_PATH, self._keys.reserve_number(above + 1), [member])
             if response.get("succeeded"):
                 return {"number": above + 1}
             above = highest_number_in(response, 0)
 
     async def request(self, path: str, body: Json, members: Sequence[int] = ()) -> Json:
-        """Return the first successful response of these members, or by default of any.
+        """Send an idempotent request to these members, by default to all, and return the first success.
 
         :raises RequestFailed: with the last member's error.
         """
-        members = members or range(len(self.address.members))
-        for member in members:
-            response = await self._send(EtcdRequest(member, path, body), TIMEOUT_SECONDS / len(members))
-            if not isinstance(response, str) and "error" not in response:
-                return response
-        raise RequestFailed(response if isinstance(response, str) else response.get("message"))
+        _, response = await self._race(path, body, members)
+        return response
 
-    async def _send(self, request: EtcdRequest, seconds: float) -> Json | str:
+    async def _race(self, path: str, body: Json, members: Sequence[int] = ()) -> tuple[int, Json]:
+        members = members or range(len(self.address.members))
+        attempts = [Deferred.fromCoroutine(self._send(EtcdRequest(each, path, body))) for each in members]
+        outcome: Any = await DeferredList(attempts, fireOnOneCallback=True, consumeErrors=True)
+        if isinstance(outcome, list):  # all have failed
+            _, failure = outcome[-1]
+            failure.raiseException()
+        response, position = outcome
+        return members[position], response
+
+    async def _send(self, request: EtcdRequest) -> Json:
         answered: Deferred[Json | str] = Deferred()
-        answered.addTimeout(seconds, self._reactor, lambda *_: "no answer")
+        answered.addTimeout(TIMEOUT_SECONDS, self._reactor, lambda *_: "no answer")
         client = EtcdClient(self._reactor, self.address)
         client.answered = lambda _, response: None if answered.called else answered.callback(response)
         client.send(request)
         response = await answered
         self._reactor.callLater(0, client.close)  # once the connection is back in its pool
+        if isinstance(response, str) or "error" in response:
+            raise RequestFailed(response if isinstance(response, str) else response.get("message"))
         return response

@@ -5,6 +5,7 @@ from base64 import b64decode
 from collections.abc import Sequence
 from contextlib import suppress
 from enum import StrEnum
+from itertools import islice
 from typing import TYPE_CHECKING, Final
 
 import attrs
@@ -29,23 +30,29 @@ if TYPE_CHECKING:
 CLAIM_AGE_MAX_SECONDS: Final = RENEWAL_SECONDS + START_DELAY_SECONDS
 """A board that runs, even through a restart, has renewed its claim to S3 within this time."""
 
+SAMPLE_OBJECTS: Final = 1000
+"""A folder's last use is judged by one page of its listing."""
+
 
 class PrefixState(StrEnum):
     """What is known about the prefix of a related board."""
 
     UNUSED = "unused"
     IN_USE = "in use"
-    """For example by the original, if this board is a rehearsal."""
+    """Used now or since the recovery, for example by the original, if this board is a rehearsal."""
     NESTED = "nested"
     """Unused, but deleting all of ``NAME/`` would also destroy a board such as ``NAME/2``."""
     UNKNOWN = "unknown"
     """This server has no access to it."""
+    SAME_NAME = "same name"
+    """The name in use, at another address, which may be an alias of the same etcd."""
 
 
-async def find_leftovers(server: "ServerRole", recorded: Sequence[str]) -> dict[str, PrefixState]:
+async def find_leftovers(server: "ServerRole", recorded: Sequence[str], age: float) -> dict[str, PrefixState]:
     """Return the response body of ``POST /leftovers``: the state of each prefix, by its URL.
 
     :param recorded: the URLs of the prefixes that the board's predecessors used.
+    :param age: the seconds since the latest recovery.
     """
     if server.core is None or (document := server.core.bootstrap.document) is None:
         return {}
@@ -57,7 +64,7 @@ async def find_leftovers(server: "ServerRole", recorded: Sequence[str]) -> dict[
             else:
                 logs.append(LOG.parse(url))
     in_etcd = await _search_etcd(server.etcd, logs, document.cluster)
-    return in_etcd | await deferToThread(_search_bucket, server.bucket, folders, document.cluster)
+    return in_etcd | await deferToThread(_search_bucket, server.bucket, folders, document.cluster, age)
 
 
 async def _search_etcd(
@@ -66,12 +73,13 @@ async def _search_etcd(
     if etcd is None:
         return {each.location: PrefixState.UNKNOWN for each in recorded}
     # Another address may lead to the same etcd, so a prefix of the keys in use is never offered for deletion.
-    own = etcd.address.name
-    found = {
-        each.location: PrefixState.NESTED if own.startswith(f"{each.name}/") else PrefixState.UNKNOWN
-        for each in recorded
-        if each.name != own
-    }
+    own, found = etcd.address, {}
+    for each in recorded:
+        if each.name != own.name:
+            is_outer = own.name.startswith(f"{each.name}/")
+            found[each.location] = PrefixState.NESTED if is_outer else PrefixState.UNKNOWN
+        elif {*each.members}.isdisjoint(own.members):
+            found[each.location] = PrefixState.SAME_NAME
     default = EtcdAddress("", ())  # earlier versions recorded no name
     for name in sorted({each.name for each in (*recorded, default)}):
         try:
@@ -101,15 +109,16 @@ async def _has_nested_board(etcd: "EtcdAdmin", name: str) -> bool:
 
 
 def _search_bucket(
-    bucket: Bucket | None, recorded: Sequence[S3Address], cluster: bytes
+    bucket: Bucket | None, recorded: Sequence[S3Address], cluster: bytes, age: float
 ) -> dict[str, PrefixState]:
     found, searched = {}, None
     if bucket is not None:
         with suppress(BlobsUnavailable):  # the recorded prefixes stay unknown
             for name in bucket.folders():
                 is_related = re.fullmatch("[0-9a-f]{32}", name) and are_related(bytes.fromhex(name), cluster)
-                if is_related and any(bucket.objects(f"{name}/")):  # some stores list empty folders
-                    is_used = any(age < CLAIM_AGE_MAX_SECONDS for _, age in bucket.objects(f"{name}/claim"))
+                # The claim sorts first. Some stores list empty folders.
+                if is_related and (sample := [*islice(bucket.objects(f"{name}/"), SAMPLE_OBJECTS)]):
+                    is_used = min(seconds for _, seconds in sample) < max(age, CLAIM_AGE_MAX_SECONDS)
                     url = str(attrs.evolve(bucket.address, folder=f"{bucket.address.folder}{name}/"))
                     found[url] = PrefixState.IN_USE if is_used else PrefixState.UNUSED
             searched = bucket.address.location, bucket.address.endpoint

@@ -5,7 +5,7 @@ import socket
 from contextlib import suppress
 from pathlib import Path
 from typing import ClassVar, Final
-from urllib.parse import parse_qsl, unquote
+from urllib.parse import parse_qsl, unquote, urlencode
 
 import attrs
 
@@ -77,6 +77,12 @@ class EtcdAddress:
     def location(self) -> str:
         """The address without credentials and files."""
         return f"{'etcds' if self.encrypted else 'etcd'}://{','.join(self.members)}/{self.name}"
+
+    @property
+    def absolute_url(self) -> str:
+        """The URL with absolute paths, which works from any directory."""
+        files = urlencode({key: path.absolute() for key, path in self.files.items()}, safe="/")
+        return f"{self.url.partition('?')[0]}?{files}" if files else self.url
 
 
 def _parse_etcd_address(text: str) -> EtcdAddress:

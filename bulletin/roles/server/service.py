@@ -126,6 +126,7 @@ class ServerRole(Role):
         self.core: core.ServerCore | None = None
         self.links: ServerSockets | None = None
         self.etcd: EtcdAdmin | None = None
+        self._unrecorded_etcd: EtcdBackend | None = None
         self._etcd_client: EtcdClient | None = None
         self._disk_full_reason: str | None = None
         """The error message while a full disk prevents startup, otherwise None."""
@@ -212,13 +213,9 @@ class ServerRole(Role):
             from bulletin.roles.server.etcd_admin import EtcdAdmin  # noqa: PLC0415 - as below
             from bulletin.roles.server.etcd_client import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
 
-            try:
-                record_etcd_prefix(options["data"], address.location)
-            except OSError as error:  # a server must also start on a full disk
-                _warn(f"Cannot record --log in the data directory ({error.strerror}). Check the disk.")
             self.etcd = EtcdAdmin(self.reactor, address)
             self._etcd_client = EtcdClient(self.reactor, address)
-            etcd = EtcdBackend(
+            self._unrecorded_etcd = etcd = EtcdBackend(
                 address.name, address.members, self._rng, self._etcd_client.send, admin_command
             )
         settings = ServerSettings(
@@ -378,10 +375,22 @@ class ServerRole(Role):
         assert self.core is not None
         self.core.tick()
         self._configured_settings.tick(self.core)
+        self._record_etcd_prefix(self.core)
         if self._drained is not None and self.core.is_drained(self.now()):
             drained, self._drained = self._drained, None
             # The last replies are sent in this reactor turn and the next.
             self.reactor.callLater(2 * TICK_SECONDS, drained.callback, None)
+
+    def _record_etcd_prefix(self, server: "core.ServerCore") -> None:
+        """Record ``--log`` once it is known to be this board's, since a successor offers to delete it."""
+        etcd, replica = self._unrecorded_etcd, server.replica
+        if etcd is None or replica is None or not etcd.holds_log_of(replica.cluster):
+            return
+        self._unrecorded_etcd = None
+        try:
+            record_etcd_prefix(self.options["data"], self.options["log"].location)
+        except OSError as error:  # a server must also run on a full disk
+            _warn(f"Cannot record --log in the data directory ({error.strerror}). Check the disk.")
 
     def _measure_disk(self) -> None:
         assert self.core is not None

@@ -48,6 +48,7 @@ from bulletin.runtime.reservations import is_port_free, reserve_port
 from bulletin.runtime.web_options import CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.disk.directory_lock import DirectoryLock, lock_file
+from bulletin.storage.offline.siblings import find_voter_count
 from bulletin.storage.recovery.replacement import is_replacement_unfinished
 from bulletin.storage.recovery.restore import is_restore_unfinished
 from bulletin.system.paths import exists
@@ -303,15 +304,27 @@ class Options(ProgramOptions):
     def _complete_shared_options(self) -> dict[str, str]:
         """On a board that spans machines, fill in the remembered options. Return all shared ones as text."""
         given = self._given | {"advertise": self["advertise"]}  # for add-machine
+        if self["log"] is not None:
+            given["log"] = self["log"].absolute_url
         if self.roster is None:
             return {name: text for name, text in given.items() if text}
         stored = load_shared_options(self["data"])
+        if self["log"] is not None and "log" not in stored:
+            self._check_move_to_etcd(self.roster)
         remembered = {name: text for name, text in stored.items() if name in SHARED_OPTIONS}
         self["remembered"] = sorted(remembered.keys() - self._given.keys())
         for option in self.table:
             if option.name in self["remembered"]:
                 self[option.name] = option.parse(remembered[option.name])
         return {name: text for name, text in (remembered | given).items() if text}
+
+    def _check_move_to_etcd(self, roster: Roster) -> None:
+        """Refuse a ``--log`` that the servers would refuse, before it is remembered."""
+        if (find_voter_count(self["data"] / name for name in roster.own.server_names) or 0) > 1:
+            raise UsageError(
+                "this board has several voters, so it cannot move to etcd directly. Leave out --log, or "
+                "restore a backup on one machine and start that with --log"
+            )
 
     def _store_shared_options(self, shared: dict[str, str]) -> None:
         """Store the shared options if they have changed. A board on one machine keeps them for ``add-machine``."""

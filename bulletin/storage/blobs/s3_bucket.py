@@ -27,8 +27,6 @@ TIMEOUT_SECONDS: Final = 3.0
 
 PATIENT_TIMEOUT_SECONDS: Final = 10.0
 
-ATTEMPTS_MAX: Final = 5
-
 BACKOFF_SECONDS: Final = 0.05
 PATIENT_BACKOFF_SECONDS: Final = 0.25
 """The longest pause before the first retry. It doubles with each further one."""
@@ -67,6 +65,7 @@ _HINTS: Final = {
     "XMinioAdminBucketQuotaExceeded": _QUOTA_HINT,
     "XMinioStorageFull": _QUOTA_HINT,
     "AccessDenied": N_("The credentials must allow listing, reading, writing and deleting objects."),
+    "SlowDown": N_("The store is throttling requests. Try again later, or raise its rate limit."),
     "RequestTimeTooSkewed": N_("Set this machine's clock."),
 }
 _DEFAULT_HINT: Final = N_("Check that the store is running and reachable, and that --files is correct.")
@@ -260,14 +259,16 @@ class Bucket:
     def _retry(self, request: Callable[..., R], **arguments: Any) -> R:
         """Make an idempotent request, and retry transient errors with exponential backoff and jitter."""
         deadline = self._monotonic() + self._retry_window
-        for attempt in range(ATTEMPTS_MAX - 1):
+        backoff = self._backoff
+        while True:
             try:
                 return request(**arguments)
             except Exception as error:
-                if not _is_transient(error) or self._monotonic() >= deadline:
+                remaining = deadline - self._monotonic()
+                if not _is_transient(error) or remaining <= 0:
                     raise
-            time.sleep(self._backoff * 2**attempt * random.uniform(0.5, 1.0))  # noqa: S311 - only jitter
-        return request(**arguments)
+            time.sleep(min(remaining, backoff * random.uniform(0.5, 1.0)))  # noqa: S311 - only jitter
+            backoff *= 2
 
     def _object(self, key: str) -> dict[str, str]:
         return {"Bucket": self.address.bucket, "Key": self.address.folder + key}

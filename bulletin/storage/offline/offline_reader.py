@@ -178,6 +178,12 @@ def read_origin(directory: Path) -> bytes:
         return read_provenance(connection, _require_document(directory, connection).cluster).origin
 
 
+def read_voter_count(directory: Path) -> int:
+    with closing(_open_tables(directory)) as connection:
+        document = _require_document(directory, connection)
+        return len(Membership.from_stored(document, read_applied_state(connection).membership).voters)
+
+
 def read_recovery(directory: Path) -> tuple[float, list[str]]:
     """Return when a server's board was last recovered, or 0, and the prefixes that its predecessors used."""
     with (

@@ -3,11 +3,14 @@
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from pathlib import Path
+from typing import TypeVar
 
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
-from bulletin.storage.offline.offline_reader import read_board_id, read_origin
+from bulletin.storage.offline.offline_reader import read_board_id, read_origin, read_voter_count
+
+T = TypeVar("T")
 
 
 def find_board_id(servers: Iterable[Path]) -> bytes | None:
@@ -20,7 +23,12 @@ def find_origin(servers: Iterable[Path]) -> bytes | None:
     return _read_first(servers, read_origin)
 
 
-def _read_first(servers: Iterable[Path], read: Callable[[Path], bytes]) -> bytes | None:
+def find_voter_count(servers: Iterable[Path]) -> int | None:
+    """Like `find_board_id`, but return the number of the board's voters."""
+    return _read_first(servers, read_voter_count)
+
+
+def _read_first(servers: Iterable[Path], read: Callable[[Path], T]) -> T | None:
     for server in servers:
         # An empty server has none, and a damaged one reports that when it starts.
         with (

@@ -615,6 +615,19 @@ class WrongEtcdTests(LogCase):
             cluster.start()
             cluster.run(4.0)
 
+    def test_server_that_missed_the_repair_of_a_full_etcd_fails_no_reads(self) -> None:
+        cluster = self.cluster()
+        self.publish(cluster, 1, "x")
+        cluster.etcd.write_error = "etcdserver: mvcc: database space exceeded"
+        for server in cluster.servers:
+            server.kill()
+        cluster.run(6.0)
+        cluster.start()
+        cluster.until(lambda: all(server.replica.is_etcd_full for server in cluster.servers))
+        cluster.cut_off_from_etcd, cluster.etcd.write_error = {cluster.servers[0].name}, ""
+        cluster.run(10.0)
+        self.assertEqual({cluster.ask("history", canal="geral").get("erro") for _ in range(6)}, {None})
+
     def put(self, cluster: MemoryCluster, name: str, content: bytes) -> None:
         put = {"key": b64encode(name.encode()).decode(), "value": b64encode(content).decode()}
         cluster.etcd.ask(TXN_PATH, {"success": [{"request_put": put}]})

@@ -5,28 +5,58 @@ from types import SimpleNamespace
 
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred, gatherResults
-from twisted.internet.task import deferLater
+from twisted.internet.task import Clock, deferLater
 from twisted.trial.unittest import TestCase
 
 from bulletin.core.etcd.keys import TXN_PATH, EtcdKeys, LogStart
+from bulletin.core.etcd.requests import RequestFailed
 from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.roles.server import etcd_admin
 from bulletin.roles.server.etcd_admin import EtcdAdmin
 from bulletin.roles.server.leftovers import CLAIM_AGE_MAX_SECONDS, PrefixState, find_leftovers
 from bulletin.roles.server.options import LOG
 from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.storage.offline.provenance import successor_id
 from bulletin.torture.etcd import EtcdCluster
+from tests.support.fake_etcd import MemoryEtcd
 from tests.support.fake_s3 import FakeS3
 from tests.support.optional import ETCD, skip_reason
-
-skip = skip_reason(ETCD)
 
 MEMBER = Member(bytes(16), "server1", "", 1)
 OLD, STRANGER = b"o" * 16, b"s" * 16
 OWN, SIBLING = successor_id(OLD), successor_id(OLD)
 
 
+class DistantEtcdTests(TestCase):
+    def reserve(self, latencies):
+        clock = Clock()
+        etcd = MemoryEtcd(clock.seconds)
+
+        def connect(*_):
+            def send(request):
+                clock.callLater(
+                    latencies[request.member_number],
+                    lambda: client.answered(request, etcd.ask(request.path, request.body)),
+                )
+
+            client = SimpleNamespace(send=send, close=lambda: None)
+            return client
+
+        self.patch(etcd_admin, "EtcdClient", connect)
+        reserved = Deferred.fromCoroutine(EtcdAdmin(clock, LOG.parse("etcd://a,b,c,d,e")).reserve_number(3))
+        clock.pump([0.5] * 8)
+        return reserved
+
+    def test_slow_members_answer_while_others_hang(self):
+        self.assertEqual(self.successResultOf(self.reserve([99, 99, 2, 2, 2])), {"number": 4})
+
+    def test_request_fails_in_time_if_all_members_hang(self):
+        self.failureResultOf(self.reserve([99] * 5), RequestFailed)
+
+
 class EtcdAdminTests(TestCase):
+    skip = skip_reason(ETCD)
+
     def setUp(self):
         cluster = EtcdCluster(Path(self.mktemp()).absolute(), members=1)
         (member,) = cluster.members
@@ -65,7 +95,7 @@ class EtcdAdminTests(TestCase):
             *elsewhere,
         ]
         self.assertEqual(
-            await find_leftovers(SimpleNamespace(core=core, etcd=self.etcd, bucket=bucket), recorded),
+            await find_leftovers(SimpleNamespace(core=core, etcd=self.etcd, bucket=bucket), recorded, 0),
             {
                 f"{self.url}/old": PrefixState.UNUSED,
                 f"{self.url}/outer": PrefixState.NESTED,

@@ -2,7 +2,6 @@
 
 import os
 import time
-from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -108,17 +107,19 @@ class S3BlobsTests(SynchronousTestCase):
             self.assertEqual((request(), self.s3.next_errors), (expected, []))
         self.assertIsNone(bucket.current_failure())
 
-    def test_retries_end_at_a_permanent_error_the_last_attempt_or_the_deadline(self):
-        self.patch(s3_bucket, "BACKOFF_SECONDS", 0.0)
-        for error, seconds, attempts in (
-            ((403, "AccessDenied"), 0, 1),
-            ((400, "RequestTimeout"), 0, s3_bucket.ATTEMPTS_MAX),
-            ((503, "SlowDown"), s3_bucket.RETRY_WINDOW_SECONDS, 1),
+    def test_retries_end_at_a_permanent_error_or_the_deadline(self):
+        pauses = []
+        self.patch(s3_bucket, "time", SimpleNamespace(sleep=pauses.append))
+        for error, is_patient, seconds in (
+            ((403, "AccessDenied"), True, 0),
+            ((400, "RequestTimeout"), False, s3_bucket.RETRY_WINDOW_SECONDS),
+            ((503, "SlowDown"), True, s3_bucket.PATIENT_RETRY_WINDOW_SECONDS),
         ):
-            bucket = Bucket(self.s3.address, monotonic=count(0.0, seconds).__next__)
-            self.s3.next_errors = [error] * 10
+            pauses.clear()
+            bucket = Bucket(self.s3.address, monotonic=lambda: sum(pauses), is_patient=is_patient)
+            self.s3.next_errors = [error] * 12
             self.assertRaises(BlobsUnavailable, bucket.put, "key", b"x")
-            self.assertEqual(len(self.s3.next_errors), 10 - attempts)
+            self.assertAlmostEqual(sum(pauses), seconds)
 
     def test_write_takes_one_round_trip(self):
         self.assertEqual((len(self.s3.objects), self.s3.continues), (len(BLOBS), 0))

@@ -5,7 +5,7 @@ from typing import Any, Final
 
 from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.core.errors import N_
-from bulletin.core.etcd.error_hints import NO_SPACE
+from bulletin.core.etcd.error_hints import NO_SPACE, configuration_hint
 from bulletin.core.limits import MIB
 
 QUOTA_WARNING_FRACTION: Final = 0.8
@@ -20,8 +20,9 @@ def check_etcd(probe: Mapping[str, Any]) -> Iterator[Verdict]:
             yield from _check_space(member, probe.get("etcd_space", {}).get(member))
         elif NO_SPACE in reason:
             template = N_(
-                "etcd is full, so only local reads work. Run 'etcdctl compact REVISION', 'etcdctl defrag "
-                "--cluster' and 'etcdctl alarm disarm', as the manual describes under 'etcd failures'."
+                "etcd is full, so only local reads work. Run 'etcdctl --command-timeout=5m' with 'compact "
+                "--physical REVISION', 'defrag --cluster' and 'alarm disarm', as the manual describes under "
+                "'etcd failures'."
             )
             yield Finding("etcd_full", "etcd", template)
         else:
@@ -29,7 +30,9 @@ def check_etcd(probe: Mapping[str, Any]) -> Iterator[Verdict]:
                 "The etcd member {server} serves no requests ({reason}). Start it, or read its log. If it was "
                 "removed, take it out of --log."
             )
-            yield Finding("etcd", member, template, {"reason": reason})
+            hint = configuration_hint(reason)
+            detail = f"{reason.rstrip('.')}. {hint.rstrip('.')}" if hint else reason
+            yield Finding("etcd", member, template, {"reason": detail})
 
 
 def _check_space(member: str, space: tuple[int, int] | None) -> Iterator[Verdict]:
