@@ -6,6 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.storage.prefixes import recorded_etcd_prefix
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
@@ -70,5 +71,6 @@ class EtcdTests(SynchronousTestCase):
         second = operator.restored.add_server()
         second.start()
         second.wait_ready()
+        until(lambda: recorded_etcd_prefix(operator.restored.data(second)), "the prefix's record", 10.0)
         operator.restored.servers[0].kill()
         self.assertEqual(operator.texts(operator.restored), operator.texts(operator.board))

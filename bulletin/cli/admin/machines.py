@@ -246,6 +246,8 @@ async def remove_machine(admin: Admin, address: str) -> None:
             "as the manual describes under 'Running on several machines'."
         )
     )
+    if cluster.uses_etcd:
+        admin.show.say(N_("That also applies to its password and certificate for etcd."))
     admin.show.record(removed=leaving.address, voters=[each.name for each in cluster.servers if each.votes])
 
 

@@ -4,7 +4,7 @@ import shutil
 import socket
 import subprocess
 import sys
-from contextlib import closing
+from contextlib import chdir, closing
 from pathlib import Path
 from subprocess import PIPE
 
@@ -17,7 +17,7 @@ from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.roles.machine.invitations import Rejected, Rejection, Secret, invite
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import load_roster, save_roster, update_roster
-from bulletin.roles.supervisor import join, logs
+from bulletin.roles.supervisor import join, logs, options as board_options
 from bulletin.roles.supervisor.layout import (
     LAYOUT_FILE,
     load_layout,
@@ -111,6 +111,22 @@ class OptionsTests(SynchronousTestCase):
         options = self.parse()
         self.assertEqual((options["open"], options["hostnames"], options["retain-seconds"]), (True, None, 9))
         self.assertEqual(options["remembered"], ["open", "retain-seconds"])
+
+    def test_log_is_refused_and_not_remembered_if_the_board_has_several_voters(self):
+        self.grow()
+        disk = SqliteHarness.unsynced(self, self.directory / "server1")
+        disk.peer_ids = (b"2" * 16, b"3" * 16)
+        disk.begin()
+        disk.stop()
+        self.assertIn("--log", self.usage_error("--log", "etcd://127.0.0.1:1"))
+        self.assertIsNone(self.parse()["log"])
+
+    def test_remembered_certificates_are_found_from_another_directory(self):
+        self.patch(board_options, "check_certificates", lambda _: None)
+        with chdir(self.directory.parent):
+            self.grow("--log", "etcds://ana:p%40@127.0.0.1:1/x?ca=a%40+b.crt")
+        log = self.parse()["log"]
+        self.assertEqual((log.password, log.files), ("p@", {"ca": self.directory.parent / "a@ b.crt"}))
 
     def test_empty_variable_forgets_a_remembered_option(self):
         self.grow("--open", "--hostnames=a.example")

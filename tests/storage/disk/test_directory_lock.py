@@ -24,6 +24,14 @@ sys.stdin.read()
 """
 
 
+class BriefLockTests(SynchronousTestCase):
+    def test_waiting_for_a_lock_that_stays_taken_times_out(self):
+        self.patch(directory_lock, "BRIEF_LOCK_TIMEOUT_SECONDS", 0.02)
+        path = Path(self.mktemp())
+        self.addCleanup(os.close, directory_lock.lock_file(path, is_brief=True))
+        self.assertRaises(StoreBusy, directory_lock.lock_file, path, is_brief=True)
+
+
 class DirectoryLockTests(SynchronousTestCase):
     def setUp(self):
         self.directory = Path(self.mktemp()) / "deep"
