@@ -47,15 +47,15 @@ async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
         case ["mute", typed, duration]:
             seconds, found = parse_duration(duration), await _find(host, typed)
             channel = found.channel if found.to_moderators else ""
-            await board.set(MUTED, seconds, channel=channel, which=found.author)
+            await board.set(MUTED, seconds, channel=channel, which=found.accused)
             show.say(
                 N_("{user} is muted in {channel}. The report stays open.")
                 if channel
                 else N_("{user} is muted on the whole board. The report stays open."),
-                user=found.author,
+                user=found.accused,
                 channel=channel,
             )
-            show.record(type="muted", user=found.author, channel=channel, seconds=seconds)
+            show.record(type="muted", user=found.accused, channel=channel, seconds=seconds)
         case ["download", typed]:
             await _download(host, await _find(host, typed))
         case _:
@@ -89,6 +89,8 @@ def _describe(show: Printer, found: Report) -> Iterator[str]:
         place=f"{shown_name(found.channel)} #{found.seq}" if found.channel else show.translate(conversation),
         time=format_time(found.posted_at),
     )
+    if found.accused != found.author:
+        yield "  " + show.translate(N_("Responsible: {user}"), user=shown_name(found.accused))
     caption, _ = split_attachment_lines(found.message, found.files)
     yield from (f"  > {escape_controls(line)}" for line in caption.splitlines())
     yield from ("  " + show.translate(N_("Attachment: {name}"), name=file.name) for file in found.files)

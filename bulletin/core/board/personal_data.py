@@ -25,6 +25,13 @@ def values_naming(
         found = ((subject, user) for user in users for subject, values in subjects if user in values)
     elif setting == REACTION:  # too many to scan
         found = (each for user in users for each in settings.reactions_by(user))
+    elif place is Place.KEY_SUFFIX:
+        found = (
+            (subject, which)
+            for subject, values in subjects
+            for which in values
+            if not users.isdisjoint(which.partition(" ")[2].split("\n"))
+        )
     else:
         found = (
             (subject, which)

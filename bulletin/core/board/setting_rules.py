@@ -117,7 +117,7 @@ class Place(Enum):
     SUBJECT = auto()
     KEY = auto()
     KEY_SUFFIX = auto()
-    """The key, after its first space."""
+    """The key, after its first space. It may list several users, one a line."""
     VALUE = auto()
 
 

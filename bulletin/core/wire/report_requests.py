@@ -75,6 +75,7 @@ class CheckReport(Query):
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, OPTIONAL_CHANNEL]
     author: Annotated[str, Field("autor author", validation.name)]
+    by_webhook: Annotated[bool, Field("por_gancho by_webhook", is_true, default=False)] = False
 
 
 @value
@@ -83,6 +84,7 @@ class Report:
 
     :param channel: empty for a private or group conversation, for which ``seq`` is 0.
     :param case: the same for all reports of one version of a post, which are closed together.
+    :param accused: whom to mute: a bot's owner, a webhook's creator if known, or else the author.
     """
 
     id: Annotated[int, Field("id", Integer(1, CLOCK_MAX))]
@@ -95,6 +97,7 @@ class Report:
     seq: Annotated[int, Field("seq", Integer(0, CLOCK_MAX))]
     in_group: Annotated[bool, Field("em_grupo in_group", FLAG)]
     author: Annotated[str, Field("autor author", validation.name)]
+    accused: Annotated[str, Field("acusado accused", validation.name)]
     by_webhook: Annotated[bool, Field("por_gancho by_webhook", FLAG)]
     posted_at: Annotated[float, Field("publicado_em posted_at", TIMESTAMP.check)]
     message: Annotated[str, Field("message", string, "", always=True)]
@@ -124,7 +127,7 @@ class ListReports(Query):
 @operation("fechar denuncia", "close_report", result=Noted, budget=budgets.WRITE, first_level=20)
 @value
 class CloseReport(Write):
-    """A request to dismiss a report or, with ``delete``, to delete its post."""
+    """A request to dismiss a report or, with ``delete``, delete its post."""
 
     user: Annotated[str, OPTIONAL_USER]
     report: Annotated[int, number_field("denuncia report", 1, CLOCK_MAX, required=True)]

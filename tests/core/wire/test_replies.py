@@ -133,7 +133,9 @@ EXAMPLES = {
     Updates: Updates((), "ab-12", more=True, was_reset=True),
     Reported: Reported(to_moderators=False),
     ReportAudience: ReportAudience(True, ("ana",), more=True),
-    ReportList: ReportList((Report(9, 8, 2.0, "ana", "", False, "", 0, True, "bia", False, 1.0, "oi"),)),
+    ReportList: ReportList(
+        (Report(9, 8, 2.0, "ana", "", False, "", 0, True, "robo", "bia", False, 1.0, "oi"),)
+    ),
     BotList: BotList((Bot("robo", "ana", is_revoked=True),)),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from bulletin.core.board.content.reports import StoredReport
-from bulletin.core.board.settings import ADMINISTRATOR, MODERATOR, OWNER, WEBHOOK_CREATOR
+from bulletin.core.board.settings import ADMINISTRATOR, MODERATOR, OWNER
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 
@@ -25,9 +25,10 @@ class Reviewers:
         return queue if moderators and not is_staff else ""
 
     def of(self, queue: str, accused: str) -> frozenset[str]:
-        """Return who reviews a queue's reports about an account."""
+        """Return who reviews a queue's reports with this `StoredReport.accused`."""
         staff = self._staff(self.current_queue(queue, accused))
-        return staff - {accused} if accused in staff else staff
+        accounts = accused.split("\n")
+        return staff if staff.isdisjoint(accounts) else staff.difference(accounts)
 
     def visible_to(self, user: str, reports: Iterable[StoredReport]) -> list[StoredReport]:
         """Return those of the reports that an authenticated user reviews."""
@@ -45,17 +46,22 @@ class Reviewers:
         return self._staff_by_queue[queue]
 
 
-def route_report(board: BoardState, stream: str, author: str) -> tuple[str, str]:
-    """Return the queue and the accused account for a new report of this author's post."""
+def route_report(board: BoardState, stream: str, author: str, *, by_webhook: bool) -> tuple[str, str]:
+    """Return the queue and the `StoredReport.accused` for a new report of this author's post."""
     settings = board.settings
-    if not board.has_user(author):  # a webhook, which speaks for the channel's owners
-        creators = [each.creator for each in settings.webhooks(stream).values() if each.name == author]
-        recorded = settings.get_all(WEBHOOK_CREATOR, stream).values()  # these outlast a revocation
-        creators = creators or [creator for name, creator in recorded if name == author]
-        return "", settings.account_of(min(creators, default=author))
+    if by_webhook or not board.has_user(author):  # A webhook speaks for the channel's owners.
+        index = settings.attention
+        creators = {
+            settings.account_of(creator)
+            for creator in index.webhook_creators[author]
+            if creator and (stream, author) in index.webhooks[creator]
+        }
+        return "", "\n".join(sorted(creators)) or author
     accused = settings.account_of(author)
     is_channel = board.has_channel(stream) and not settings.is_group(stream)
-    return Reviewers(settings).current_queue(stream if is_channel else "", accused), accused
+    # Administrators can't clear the moderators' queues, so they take the overflow.
+    queue = stream if is_channel and settings.reports.has_room(stream) else ""
+    return Reviewers(settings).current_queue(queue, accused), accused
 
 
 def reports_for(settings: SettingsStore, user: str) -> list[StoredReport]:

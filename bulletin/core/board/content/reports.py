@@ -8,7 +8,10 @@ from collections import Counter
 from typing import Any, Final, NamedTuple
 
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.limits import KIB
+from bulletin.core.limits import KIB, MIB
+
+REPORTS_BYTES_MAX: Final = 32 * MIB
+"""The size limit of the administrators' queue, and of all other queues together. They are kept in memory."""
 
 _OVERHEAD_BYTES: Final = 4 * KIB
 """Counted for each report besides its copy, so that the size limit also bounds their number."""
@@ -18,8 +21,10 @@ class StoredReport(NamedTuple):
     """An open report, with the copy of its post. The first three fields are the address of the others.
 
     :param id: the log position of the command that created it.
-    :param accused: the account behind the post: its author, a bot's owner, or a webhook's creator.
+    :param accused: the account behind the post: its author, a bot's owner, or a webhook's creator. A post doesn't
+        say which of a channel's webhooks of one name wrote it, so all their creators are listed, one a line.
     :param holder: the account towards whose limit it counts; empty for all names without a password.
+    :param is_deleted: whether the post has been deleted since.
     """
 
     queue: str
@@ -35,6 +40,7 @@ class StoredReport(NamedTuple):
     text: str
     posted_at: float
     by_webhook: bool
+    is_deleted: bool = False
 
     @property
     def key(self) -> str:
@@ -68,7 +74,11 @@ class ReportIndex:
         self.by_post: Final[dict[tuple[str, int], set[int]]] = {}
         self.counts: Final[Counter[tuple[str, bool]]] = Counter()
         """The number of reports by `StoredReport.quota_key`."""
-        self.size = 0
+        self._sizes: Final[Counter[bool]] = Counter()
+        """By whether the reports are with moderators."""
+
+    def has_room(self, queue: str) -> bool:
+        return self._sizes[bool(queue)] < REPORTS_BYTES_MAX
 
     def put(self, row: SettingRow) -> None:
         id_, accused = split_report_key(row.which)
@@ -76,13 +86,13 @@ class ReportIndex:
             _discard(self.by_queue, old.queue, id_)
             _discard(self.by_post, (old.stream, old.seq), id_)
             self.counts[old.quota_key] -= 1
-            self.size -= old.size
+            self._sizes[bool(old.queue)] -= old.size
         if row.value is not None:
             new = self.by_id[id_] = StoredReport(row.subject, id_, accused, *row.value)
             self.by_queue.setdefault(new.queue, set()).add(id_)
             self.by_post.setdefault((new.stream, new.seq), set()).add(id_)
             self.counts[new.quota_key] += 1
-            self.size += new.size
+            self._sizes[bool(new.queue)] += new.size
 
     def in_queue(self, queue: str) -> list[StoredReport]:
         return [self.by_id[id_] for id_ in sorted(self.by_queue.get(queue, ()))]

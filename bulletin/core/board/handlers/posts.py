@@ -18,7 +18,7 @@ from bulletin.core.board.handlers.threads import follow_on_reply
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
 from bulletin.core.board.rows import EditRow
-from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, USER_SHARE
+from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, REPORT, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.mentions import has_everyone_word
@@ -258,3 +258,6 @@ def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> 
     for id_ in board.settings.files.between(stream, after, last):
         drop_attachment(board, id_)
     board.settings.remove_with_posts(stream, range(after + 1, last + 1))
+    # Only a purge removes several posts, and `purged_seq` records that.
+    for report in board.settings.reports.of_post(stream, last):
+        board.settings.set(REPORT, report.queue, report.key, report._replace(is_deleted=True).pack())

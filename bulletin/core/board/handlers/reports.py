@@ -19,14 +19,10 @@ from bulletin.core.board.settings import DELETED, REPORT
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import MIB
 from bulletin.core.value_class import value
 
 OPEN_REPORTS_MAX: Final = 20
 """An account can have this many open reports with moderators, and as many with administrators."""
-
-REPORTS_BYTES_MAX: Final = 64 * MIB
-"""The size limit of all open reports, which are kept in memory."""
 
 
 @value
@@ -43,10 +39,11 @@ def _may_report(_settings: SettingsStore, actor: Actor, command: Command, post: 
 
 def _new_report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> StoredReport:
     author, holder = actor.findings.author, board.settings.account_of(actor.owner)
-    queue, accused = route_report(board, command.target, author)
+    text, posted_at, by_webhook = actor.findings.copy
+    queue, accused = route_report(board, command.target, author, by_webhook=by_webhook)
     return StoredReport(
         queue, actor.position, accused, actor.user, author, actor.time, command.message,
-        command.target, post.seq, holder, *actor.findings.copy,
+        command.target, post.seq, holder, text, posted_at, by_webhook,
     )  # fmt: skip
 
 
@@ -64,7 +61,7 @@ def _check_report(board: BoardState, actor: Actor, command: Command, post: Repor
     allowed = OPEN_REPORTS_MAX * (1 if report.holder else SHARES_WITHOUT_PASSWORD)
     if index.counts[report.quota_key] >= allowed:
         raise Refusal(Code.FULL, "seq", Reason.TOO_MANY_REPORTS)
-    if index.size >= REPORTS_BYTES_MAX:
+    if not index.has_room(report.queue):
         raise Refusal(Code.FULL, "seq", Reason.REPORTS_FULL)
 
 
@@ -107,7 +104,7 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     for each in visible:
         if each.text == report.text:
             settings.set(REPORT, each.queue, each.key, None)
-    if verdict.deletes and report.seq > settings.purged_seq(report.stream):
+    if verdict.deletes and not report.is_deleted and report.seq > settings.purged_seq(report.stream):
         _delete_post(board, actor, report)
     release_held_files(board, [(report.stream, report.seq)])
     return Effect(erases=True)

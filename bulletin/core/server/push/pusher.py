@@ -166,7 +166,7 @@ class Pusher:
             if not is_quiet(settings, user, report.time)
         }
         self._reports, self._reports_due_at = [], inf
-        audience = Audience(None, self._not_quiet(users), now.monotonic)
+        audience = Audience(post=None, users=self._not_quiet(users), checked_at=now.monotonic)
         for user in sorted(audience.users):
             for device in self.dispatcher.devices_of(user):
                 self.dispatcher.enqueue(user, device, audience)
@@ -210,15 +210,15 @@ class Pusher:
 
     async def _refresh(self, audience: Audience) -> None:
         post = audience.post
-        if post is None:
+        if post is None:  # the notice of new reports
             settings = self.dispatcher.board.settings
             audience.users = {user for user in self._not_quiet(audience.users) if reports_for(settings, user)}
-        elif (found := await self._read((post.kind, post.stream), post.seq, post.seq)) and not found[
-            0
-        ].deleted:
-            audience.post, audience.users = found[0], (await self._audience_of(found[0])).users
         else:
-            audience.users = set()
+            found = await self._read((post.kind, post.stream), post.seq, post.seq)
+            if found and not found[0].deleted:
+                audience.post, audience.users = found[0], (await self._audience_of(found[0])).users
+            else:
+                audience.users = set()
         audience.checked_at = self._requests.now().monotonic
 
     async def _audience_of(self, post: Post) -> Audience:

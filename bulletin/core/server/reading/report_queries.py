@@ -24,7 +24,7 @@ REPORT_PAGE_BYTES_MAX: Final = 200 * KIB
 def _check_report(board: StateMachine, request: Request, query: CheckReport) -> ReportAudience:
     if query.channel:
         check_channel(board, request, query.channel)
-    queue, accused = route_report(board, query.channel, query.author)
+    queue, accused = route_report(board, query.channel, query.author, by_webhook=query.by_webhook)
     names = sorted(Reviewers(board.settings).of(queue, accused))
     return ReportAudience(bool(queue), tuple(names[:NAMED_REVIEWERS_MAX]), len(names) > NAMED_REVIEWERS_MAX)
 
@@ -55,6 +55,7 @@ def _describe(board: StateMachine, reviewers: Reviewers, report: StoredReport, c
         seq=seq if channel else 0,
         in_group=settings.is_group(stream),
         author=report.author,
+        accused=report.author if "\n" in report.accused else report.accused,
         by_webhook=report.by_webhook,
         posted_at=report.posted_at,
         message=report.text,

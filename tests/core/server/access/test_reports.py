@@ -3,6 +3,7 @@
 import json
 
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.content import reports as stored_reports
 from bulletin.core.board.handlers import reports
 from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
@@ -101,6 +102,35 @@ class ReportTests(AttachmentTestCase):
         self.by("head", "revoke_webhook", webhook=token_id(KEY), **ROOM)
         self.by("victim", "report", seq=1, **ROOM)
         self.assertEqual(self.reviewers(), {"deputy"})
+
+    def test_webhook_named_like_a_user_accuses_its_creator(self):
+        self.done("login", user="guest")
+        self.by("teacher", "create_webhook", name="guest", key=KEY, **ROOM)
+        self.done("hook", user="guest", token=KEY, message=TEXT, **ROOM)
+        preview = self.by("victim", "check_report", author="guest", by_webhook=True, **ROOM)
+        self.by("victim", "report", seq=1, **ROOM)
+        self.assertEqual([set(preview["reviewers"]), self.reviewers()], [ADMINISTRATORS] * 2)
+        self.assertEqual(self.listed("head")[0]["accused"], "teacher")
+
+    def test_no_creator_of_a_shared_webhook_name_reviews_it(self):
+        self.administer("set", setting="administrador", which="friend", value=True)
+        for user in ("deputy", "head", "teacher"):
+            self.by(user, "create_webhook", name="ci", key=KEY + user, **ROOM)
+        self.done("hook", user="ci", token=KEY + "head", message=TEXT, **ROOM)
+        cursor = self.by("head", "changes")["cursor"]
+        self.by("victim", "report", seq=1, **ROOM)
+        told = {user for user in self.login if self.by(user, "changes", cursor=cursor)["deliveries"]}
+        self.assertEqual([self.reviewers(), told], [{"friend"}] * 2)
+        self.assertEqual(self.listed("friend")[0]["accused"], "ci")
+        while self.administer("erase_user", which="teacher").get("more"):
+            pass
+        self.assertEqual(self.listed("friend"), [])
+
+    def test_post_that_its_author_deleted_is_not_deleted_again(self):
+        self.by("author", "delete", **self.report())
+        cursor = self.by("author", "changes")["cursor"]
+        self.close("tutor", delete=True)
+        self.assertEqual(self.by("author", "changes", cursor=cursor)["deliveries"], [])
 
     def test_reports_share_a_push_and_a_pause_drops_it(self):
         self.done("push_key")
@@ -208,9 +238,15 @@ class ReportTests(AttachmentTestCase):
         self.assertEqual(self.refusal("author", "report", **self.write()), "propria_mensagem")
         self.administer("set", setting="administrador", which="deputy")
         self.assertEqual(self.refusal("victim", "report", **self.write("head")), "sem_revisor")
-        self.patch(reports, "REPORTS_BYTES_MAX", 1)
+
+    def test_administrators_take_the_overflow_until_their_own_queue_is_full(self):
+        self.patch(stored_reports, "REPORTS_BYTES_MAX", 1)
+        self.report()
+        self.assertFalse(self.by("victim", "check_report", author="author", **ROOM)["to_moderators"])
         self.report()
         self.assertEqual(self.refusal("friend", "report", **self.write()), "denuncias_lotadas")
+        self.close("head")
+        self.report(channel="")
 
     def test_quota_covers_bots_and_leaves_the_way_to_administrators_open(self):
         self.by("victim", "add_bot", name="robo", key=KEY)

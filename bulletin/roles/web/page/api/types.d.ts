@@ -36,6 +36,8 @@ interface Post {
   deleted?: boolean;
   em_massa?: boolean;
   bot?: boolean;
+  /** A bot's owner. A webhook has none. */
+  dono?: string;
   /** It was written in another service, at `timestamp`. */
   imported?: boolean;
   timestamp: number;

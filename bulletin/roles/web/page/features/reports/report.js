@@ -19,7 +19,8 @@ const REASON_LENGTH_MAX = 333;
  */
 export async function askToReport(board, post) {
   const place = { user: board.user, channel: post.channel ?? '' };
-  const audience = await read('check_report', { ...place, author: post.src ?? post.user });
+  const origin = { author: post.src ?? post.user, by_webhook: Boolean(post.bot && !post.dono) };
+  const audience = await read('check_report', { ...place, ...origin });
   if (!audience.reviewers.length) {
     return question({ title: sayCommon('report'), help: say('noReviewer'), button: 'OK', send: () => {} });
   }

@@ -17,7 +17,7 @@ import { say } from './sentences.js';
 /**
  * @typedef {Pick<Post, 'message' | 'arquivos'> & {
  *   id: number, case: number, reporter: string, reason: string, to_moderators: boolean, channel: string,
- *   in_group: boolean, author: string, by_webhook: boolean, posted_at: number,
+ *   in_group: boolean, author: string, accused: string, by_webhook: boolean, posted_at: number,
  * }} Report
  */
 
@@ -87,7 +87,7 @@ export class ReviewDialog {
   #card(reports) {
     const { board } = this;
     const [report] = reports;
-    const { author, channel } = report;
+    const { author, accused, channel } = report;
     const place = channel ? board.shown(`#${channel}`) : say(report.in_group ? 'group' : 'private');
     const time = new Date(report.posted_at * 1000)
       .toLocaleString(language, { dateStyle: 'medium', timeStyle: 'short' });
@@ -102,6 +102,7 @@ export class ReviewDialog {
     return element('article', {},
       element('b', { dir: 'auto' }, report.by_webhook ? `${readable(author)} (webhook)` : fullName(author)),
       element('p', { className: 'muted' }, element('bdi', {}, place), ` · ${time}`),
+      ...(accused === author ? [] : [element('p', {}, say('responsible', { name: fullName(accused) }))]),
       // Unformatted, so that markup can't hide a link's target.
       element('blockquote', { dir: 'auto', tabIndex: 0 }, captionOf(report), ...files),
       ...reports.map((each) => element('p', {}, say('reportedBy', { name: fullName(each.reporter) }),
@@ -132,12 +133,12 @@ export class ReviewDialog {
   #mute(report, outcome) {
     const { board } = this;
     const channel = report.to_moderators ? report.channel : '';
-    const names = { name: fullName(report.author), channel: board.shown(`#${channel}`) };
+    const names = { name: fullName(report.accused), channel: board.shown(`#${channel}`) };
     const duration = element('select', { 'aria-label': sayCommon('howLong') }, ...Object.entries(MUTE_SECONDS)
       .map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
     const send = async () => {
       const value = Number(duration.value);
-      await write('set', { user: board.user, channel, setting: 'silenciado', which: report.author, value });
+      await write('set', { user: board.user, channel, setting: 'silenciado', which: report.accused, value });
       outcome.textContent = say('muted', names);
     };
     const title = say(channel ? 'muteInChannel' : 'muteOnBoard', names);
