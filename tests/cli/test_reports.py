@@ -43,6 +43,18 @@ class CommandTests(CommandTestCase):
         self.assertTrue(board.do("history", user="ana")["messages"][0]["deleted"])
         self.run_command("reports", "dismiss", id_, status=1)
 
+    def test_mute_applies_to_the_owner_of_a_reported_bot(self):
+        board, token = board_with_message()
+        self.sockets.board = board
+        caio, key = {"user": "caio", "token": board.account("caio")}, "bib_" + "k" * 32
+        board.do("add_bot", name="robo", key=key, **caio)
+        board.do("message", user="robo", token=key, dst="ana", message="ofensa")
+        self.run_command("report", "ana", "2")
+        self.environment = {"BULLETIN_USER": "head", "BULLETIN_TOKEN": token}
+        self.assertIn("caio", self.run_command("reports")[1])
+        self.run_command("reports", "mute", str(board.do("reports", token=token)["reports"][0]["id"]), "2h")
+        self.assertEqual(board.ask("message", dst="ana", message="oi", **caio)["erro"], "silenciado")
+
 
 class ChatTests(SessionTestCase):
     def test_only_a_message_of_the_named_partner_is_reported(self):
