@@ -134,7 +134,7 @@ class CampusFiller(DatabaseFiller):
                 self._send(SetSetting(user, settings.READ_POSITION, "", channel, read))
         if semester < self._population.semesters:
             for course, members in courses.items():
-                self._send(SetSetting(members[0], settings.ARCHIVED, course, "", True))
+                self._send(SetSetting(members[0], settings.ARCHIVED, course, "", True, whole_space=True))
         self._flush()
         self._time = started + 180 * _DAY
 

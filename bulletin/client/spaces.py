@@ -20,6 +20,8 @@ from bulletin.core.board.settings import (
 from bulletin.core.wire import space_replies as replies, space_requests as requests
 from bulletin.core.wire.english import wire_value
 from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.replies import Noted
+from bulletin.core.wire.setting_requests import SetSetting
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 _FIELD_OF_ROLE: Final = {OWNER: "owners", MODERATOR: "moderators", MEMBER: "members", None: "remove"}
@@ -128,7 +130,7 @@ class SpaceOperations(CommunityOperations):
 
     async def archive_space(self, space: str, archived: bool = True) -> None:
         """Make a space's channels read-only and suspend its links, or undo that."""
-        await self.set(ARCHIVED, archived or None, channel=space)
+        await self.ask(SetSetting(self.user, ARCHIVED, space, "", archived or None, whole_space=True), Noted)
 
     async def create_join_link(
         self, space: str, days: int | None = None, *, replace: bool = False

@@ -318,6 +318,17 @@ class Reason(Enum):
         "Este canal guarda os membros do espaço{espaco}. Apague ou tire os outros canais primeiro.",
         "This channel holds the roster of the space{espaco}. Delete or move the other channels first.",
     )
+    ARCHIVES_WHOLE_SPACE = (
+        "espaco_inteiro",
+        (
+            "Este canal só é arquivado ou reaberto com todo o espaço{espaco}. Use os ajustes do espaço, ou o "
+            "comando 'space'."
+        ),
+        (
+            "This channel is archived or reopened only with the whole space{espaco}. Use the space's settings, "
+            "or the 'space' command."
+        ),
+    )
     SPACE_ARCHIVED = (
         "espaco_arquivado",
         "O espaço{espaco} está arquivado. Um dono precisa desarquivá-lo primeiro.",

@@ -160,6 +160,9 @@ UPLOAD_FREE_BYTES_MIN: Final = 512 * MIB
 LAN_SUFFIXES: Final = ("local", "lan", "home", "home.arpa", "internal", "localdomain", "fritz.box")
 """Domain suffixes that routers give to local machines. No outside site can have such a name."""
 
+CHANNEL_MEMBERS_MAX: Final = 5000
+"""Maximum number of roles in a channel or a space."""
+
 SPACE_CHANNELS_MAX: Final = 50
 SPACE_LINKS_MAX: Final = 20
 """Maximum number of channels, and of unexpired join links, in one space."""

@@ -385,11 +385,12 @@ class Accounts:
         if change.setting == "silenciado" and change.which in self.administrators:
             return False
         is_managed = "dono" in self.of("papel", channel).values() or self.get("anuncios", channel)
-        if change.setting == "topico" and not is_managed:
+        if change.setting == "topico" and not (is_managed or self.get("espaco", channel)):
             return not self.get("privado", channel)
         rank = self._rank(requester, channel)
         if change.setting == "silenciado" and rank == MODERATOR:
-            return self._rank(Requester(change.which, AuthMethod.TOKEN), channel) < OWNER
+            protected = MODERATOR if self.get("espaco", channel) else OWNER
+            return self._rank(Requester(change.which, AuthMethod.TOKEN), channel) < protected
         if change.setting == "papel":
             return self.can_assign(requester, change) or (leaves and requester.is_authenticated)
         return rank >= RANKS_NEEDED[change.setting]

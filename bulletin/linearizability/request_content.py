@@ -114,7 +114,14 @@ def _content_of_setting_request(request: Write) -> RequestContent:
                 user,
                 "",
                 "",
-                SettingChange(what, subject, "" if names_user else which, value, keeps_webhooks),
+                SettingChange(
+                    what,
+                    subject,
+                    "" if names_user else which,
+                    value,
+                    keeps_webhooks,
+                    whole_space=request.whole_space,
+                ),
             )
     return _content_of_conversation_request(request)
 
@@ -145,15 +152,15 @@ def _content_of_conversation_request(request: Write) -> RequestContent:
 
 
 def _content_of_space_request(request: Write) -> RequestContent:
-    """Cover what the simulated clients send: ordinary members, and titles that are one lowercase word."""
+    """Cover what the simulated clients send: ordinary members, and no default titles."""
     match request:
         case CreateSpace(user, space, channels, members=members):
-            names = [space, *(f"{space}-{each.title}" for each in channels[1:])]
+            names = [space, *(f"{space}-canal" for _ in channels[1:])]
             listed = [(name, each.title, each.kind) for name, each in zip(names, channels, strict=True)]
             new = NewSpace(listed, [(member, "membro") for member in members])
             return CommandKind.CREATE_SPACE, user, space, "", new.pack()
         case AddSpaceChannel(user, space, title, kind):
-            channel = NewSpaceChannel(f"{space}-{title}", title, kind)
+            channel = NewSpaceChannel(f"{space}-canal", title, kind)
             return CommandKind.ADD_SPACE_CHANNEL, user, space, "", channel.pack()
         case SetRoles(user, space, members=members, remove=removed):
             roles = dict.fromkeys(removed) | dict.fromkeys(members, "membro")

@@ -136,10 +136,12 @@ class Spaces:
             return Accepted() if values.pop(("link_espaco", space, change.id), None) else Code.INVALID_LINK
         if self.accounts.get("arquivado", space):
             return Code.FORBIDDEN
-        if any(key[::2] == ("link_espaco", change.id) for key in values):
+        issuers = {key[1] for key in values if key[::2] == ("link_emitido", change.id)}
+        if issuers - {space} or ("link_espaco", space, change.id) in values:
             return Code.INVALID_LINK
         if change.replaces:
             self._clear(space, "link_espaco")
+        values["link_emitido", space, change.id] = True
         values["link_espaco", space, change.id] = requester.user  # A run is too short for it to expire.
         return Accepted()
 
@@ -170,7 +172,8 @@ class Spaces:
             "papel": channel != space,
             "privado": not change.value,
             "removido": change.value and is_shared,
-            "arquivado": not change.value and channel != space and get("arquivado", space),
+            "arquivado": (is_shared and not change.whole_space)
+            or (not change.value and channel != space and get("arquivado", space)),
         }
         return Code.FORBIDDEN if space and forbidden.get(change.setting) else None
 
@@ -191,13 +194,17 @@ class Spaces:
         accounts, channel = self.accounts, change.subject
         space = accounts.get("espaco", channel)
         if change.setting == "espaco" and change.value != space:
+            mutes = accounts.of("silenciado", channel)
             roster = {
                 (setting, channel, user): value
                 for setting in ("papel", "silenciado")
                 for user, value in accounts.of(setting, channel).items()
             }
             self._clear(channel, "papel", "silenciado", "link_espaco", "barrado")
-            accounts.values |= roster if change.value in (None, channel) else {}
+            if change.value in (None, channel):
+                accounts.values |= roster
+            else:
+                self._extend_mutes(str(change.value), mutes, time)
         elif space and change.setting == "silenciado":
             change = attrs.evolve(change, subject=space)
         elif space and change.setting == "papel" and (change.value or change.which != requester.user):
@@ -208,6 +215,14 @@ class Spaces:
                 Requester(creator, AuthMethod.TOKEN), key[1]
             ):
                 del accounts.values[key]
+
+    def _extend_mutes(self, space: str, mutes: dict[str, float], time: float) -> None:
+        get = self.accounts.get
+        for user, until in mutes.items():
+            if until > time and get("papel", space, user):
+                self.accounts.values["silenciado", space, user] = max(
+                    until, get("silenciado", space, user) or 0
+                )
 
     def _clear(self, channel: str, *settings: str) -> None:
         for key in [key for key in self.accounts.values if key[0] in settings and key[1] == channel]:

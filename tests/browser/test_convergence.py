@@ -142,7 +142,7 @@ class ConvergenceTests(FeedTestCase):
                 setting("espaco", flag and "turma", channel=rng.choice(("sala", "breve", "turma-conversa"))),
                 setting("papel", flag and "membro", which="bia", channel="turma"),
                 setting("titulo_espaco", flag and text, channel="turma"),
-                setting("arquivado", flag, channel="turma"),
+                setting("arquivado", flag, channel="turma", whole_space=True),
             )
 
         service, fields = rng.choice(

@@ -19,9 +19,9 @@ from bulletin.cli.spaces.enrolment_file import Enrolment, read_enrolments
 from bulletin.cli.spaces.sync_plan import Accounts, SpacePlan, group_by_space
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
-from bulletin.core.board.handlers.setting_changes import CHANNEL_MEMBERS_MAX
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
 from bulletin.core.errors import N_, Code
+from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import People, Person

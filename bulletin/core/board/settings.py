@@ -383,6 +383,11 @@ JOIN_LINK: Final = declare("link_espaco", Scope.CHANNEL, Key.OTHER, INTERNAL,
     personal=[Personal(0, export=("", "expires"))])
 """A `JoinLink` for the :func:`token_id` of each link's key."""
 
+ISSUED_LINK: Final = declare("link_emitido", Scope.CHANNEL, Key.OTHER, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    personal=[])
+"""The id of every join link that the space has had, so that no other space can revive a printed link."""
+
 BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20)
 """Somebody else removed the user from the space, so its links don't admit them."""

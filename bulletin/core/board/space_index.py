@@ -4,9 +4,9 @@ from collections.abc import Iterable
 from typing import Any, Final
 
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.board.settings import ARCHIVED, JOIN_LINK, SPACE
+from bulletin.core.board.settings import ARCHIVED, ISSUED_LINK, JOIN_LINK, SPACE
 
-SPACE_SETTINGS: Final = frozenset({SPACE, ARCHIVED, JOIN_LINK})
+SPACE_SETTINGS: Final = frozenset({SPACE, ARCHIVED, ISSUED_LINK, JOIN_LINK})
 
 
 class SpaceIndex:
@@ -17,6 +17,7 @@ class SpaceIndex:
         self.channels_by_space: Final[dict[str, set[str]]] = {}
         """Both include the first channel, whose name is the space's."""
         self.space_by_link: Final[dict[str, str]] = {}
+        """Includes the links that have expired or were revoked."""
         self.links_by_creator: Final[dict[str, set[str]]] = {}
         self.archived: Final[set[str]] = set()
         """All archived channels of the board, including those that are archived only with their space."""
@@ -27,11 +28,14 @@ class SpaceIndex:
         channel, new = row.subject, row.value
         if row.setting == JOIN_LINK:
             if old:
-                del self.space_by_link[row.which]
                 _discard(self.links_by_creator, old[0], row.which)
             if new:
-                self.space_by_link[row.which] = channel
                 self.links_by_creator.setdefault(new[0], set()).add(row.which)
+        elif row.setting == ISSUED_LINK:
+            if new:
+                self.space_by_link[row.which] = channel
+            elif old:
+                del self.space_by_link[row.which]
         elif row.setting == SPACE:
             if old:
                 del self.space_by_channel[channel]

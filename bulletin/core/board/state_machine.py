@@ -38,6 +38,7 @@ from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findi
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers import (  # noqa: F401 - importing a module declares its commands
     accounts,
+    arrivals,
     bot_membership,
     bots,
     bulk_deletion,
@@ -186,6 +187,7 @@ class StateMachine(BoardState):
             if self.settings.added_or_removed:
                 read_receipts.follow_kind_changes(self, actor)
                 bot_membership.enforce_after_command(self, actor)
+                arrivals.drop_departed(self.settings)
                 count_items(self.settings, actor)
         answer = with_inferred_reason(answer, payload) if answer.code and not answer.reason else answer
         duplicate, rows = attempt.original is not None, tuple(self.rows)

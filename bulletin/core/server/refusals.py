@@ -24,6 +24,7 @@ _NAMING_A_SPACE: Final = (
     Reason.SPACE_IS_PRIVATE,
     Reason.SPACE_IN_USE,
     Reason.SPACE_ARCHIVED,
+    Reason.ARCHIVES_WHOLE_SPACE,
 )
 
 

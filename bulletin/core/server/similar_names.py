@@ -38,7 +38,7 @@ from bulletin.core.wire.people_requests import CreateLink, LinkLogin, SetUp
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import CreateChannel, Login, PasswordLogin, Publish, React, Send
 from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace
+from bulletin.core.wire.space_requests import GENERIC_SLUG, AddSpaceChannel, CreateSpace
 from bulletin.core.wire.thread_requests import MarkThread
 from bulletin.core.wire.webhook_requests import CreateWebhook
 
@@ -223,7 +223,9 @@ def _check_space_channels(board: StateMachine, request: CreateSpace | AddSpaceCh
     for channel in request.new_channels():
         if refusal := _check_title_among(titles, channel.title, field):
             return refusal
-        if channel.name not in board.streams.by_name and _confusable_name(board, channel.name):
+        # No other title would avoid a lookalike of the generic name.
+        is_chosen = not channel.name.endswith(f"-{GENERIC_SLUG}")
+        if is_chosen and channel.name not in board.streams.by_name and _confusable_name(board, channel.name):
             return Refusal(Code.NAME_IN_USE, field, Reason.TITLE_IN_USE)
         titles.add(channel.title, channel.name)
     return None

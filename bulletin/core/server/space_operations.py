@@ -4,10 +4,11 @@ from collections.abc import Iterable
 from heapq import nsmallest
 from unicodedata import combining, normalize
 
-from bulletin.core.board.access.permissions import role_of
+from bulletin.core.board.access.permissions import has_admin_rights, role_of
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.handlers.setting_changes import CHANNEL_MEMBERS_MAX
-from bulletin.core.board.handlers.space_settings import check_move, check_space
+from bulletin.core.board.capacity import channel_usage
+from bulletin.core.board.gates import REVISION_OF_LEVEL
+from bulletin.core.board.handlers.space_settings import carried_mutes, check_move, check_space
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     BARRED,
@@ -22,6 +23,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.server.features import RequestContext, handles
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
@@ -85,7 +87,9 @@ def _list_spaces(board: StateMachine, request: Request, query: ListSpaces) -> Sp
     remaining = (name for name in candidates if name > after and settings.is_space(name))
     names = nsmallest(SPACES_PER_PAGE + 1, remaining)
     page = tuple(_describe(board, name, user) for name in names[:SPACES_PER_PAGE])
-    return SpaceList(page, len(names) > len(page))
+    usage = channel_usage(board.streams, settings, REVISION_OF_LEVEL[board.level])
+    room = max(0, usage.limit - usage.used) if has_admin_rights(settings, user, request.auth_method) else None
+    return SpaceList(page, len(names) > len(page), room)
 
 
 def _describe(board: StateMachine, space: str, user: str) -> Space:
@@ -143,4 +147,5 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
     if query.space != settings.space_of(channel):
         check_move(board, Actor(request.user, request.auth_method, request.time, 0), channel, query.space)
     before, after = settings.roles_in(channel).keys(), settings.roles_in(query.space).keys()
-    return MovePreview(_alphabetical(settings, after - before), _alphabetical(settings, before - after))
+    muted = carried_mutes(settings, channel, query.space, request.time)
+    return MovePreview(*(_alphabetical(settings, users) for users in (after - before, before - after, muted)))

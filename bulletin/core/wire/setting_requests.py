@@ -8,6 +8,7 @@ from bulletin.core.board.handlers import setting_changes
 from bulletin.core.board.quiet_hours import normalize_quiet_hours
 from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import (
+    ARCHIVED,
     BANNED,
     BOARD_NAME,
     DISPLAY_NAME,
@@ -16,6 +17,7 @@ from bulletin.core.board.settings import (
     READ_GENERATION,
     READ_POSITION,
     RULES,
+    SPACE,
     TOPIC,
 )
 from bulletin.core.errors import Code, Reason, Refusal
@@ -63,6 +65,7 @@ _VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
 
 _GENERATION: Final = number_field("geracao generation", 0, 2**40)
 _KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=False)
+_WHOLE_SPACE: Final = Field("espaco_inteiro whole_space", is_true, default=False)
 
 
 def _read_set(fields: Fields) -> "SetSetting":
@@ -95,9 +98,9 @@ def _read_set(fields: Fields) -> "SetSetting":
     keeps_webhooks = what == BANNED and _KEEP_WEBHOOKS.read(fields)
     only_higher = what == READ_POSITION and raw is not None and ONLY_HIGHER.read(fields)
     generation = _GENERATION.read(fields) if what == READ_POSITION else None
-    return SetSetting(
-        OPTIONAL_USER.read(fields), what, channel, which, raw, keeps_webhooks, only_higher, generation
-    )
+    whole_space = what == ARCHIVED and _WHOLE_SPACE.read(fields)
+    user = OPTIONAL_USER.read(fields)
+    return SetSetting(user, what, channel, which, raw, keeps_webhooks, only_higher, generation, whole_space)
 
 
 @operation("ajustar", "set", result=Noted, budget=budgets.WRITE, read=_read_set)
@@ -110,6 +113,7 @@ class SetSetting(Write):
     :param keeps_webhooks: whether the removal of a user leaves the webhooks that they created.
     :param only_higher: whether a read position stays if the new one is lower.
     :param generation: of a read position. The higher pair of generation and value stays.
+    :param whole_space: confirms that archiving a space's first channel is meant for all its channels.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -120,8 +124,11 @@ class SetSetting(Write):
     keeps_webhooks: Annotated[bool, _KEEP_WEBHOOKS] = False
     only_higher: Annotated[bool, ONLY_HIGHER] = False
     generation: Annotated[int | None, _GENERATION] = None
+    whole_space: Annotated[bool, _WHOLE_SPACE] = False
 
     def first_level(self) -> int:
+        if self.whole_space:
+            return RULES[SPACE].first_level
         return RULES[self.what if self.generation is None else READ_GENERATION].first_level
 
     def commit_delay(self) -> float:
@@ -145,6 +152,7 @@ class SetSetting(Write):
             keeps_webhooks=self.keeps_webhooks,
             only_higher=self.only_higher,
             generation=self.generation,
+            whole_space=self.whole_space,
         )
 
 

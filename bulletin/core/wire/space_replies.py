@@ -65,10 +65,14 @@ class Space:
 
 @value
 class SpaceList(Reply):
-    """One page of spaces, in order of name."""
+    """One page of spaces, in order of name.
+
+    :param channel_room: for administrators, how many more active channels the board can have.
+    """
 
     spaces: Annotated[tuple[Space, ...], objects_field("spaces", Space)]
     more: Annotated[bool, Field("more", FLAG)] = False
+    channel_room: Annotated[int | None, Field("channel_room", _COUNT, None)] = None
 
 
 @value
@@ -95,7 +99,8 @@ class SpaceMembers(Reply):
 
 @value
 class MovePreview(Reply):
-    """The users who would gain and lose access to a channel."""
+    """The users who would gain and lose access to a channel, and those whose mute would extend to the space."""
 
     gain: Annotated[tuple[str, ...], Field("ganham gain", _NAMES)]
     lose: Annotated[tuple[str, ...], Field("perdem lose", _NAMES)]
+    muted: Annotated[tuple[str, ...], Field("silenciados muted", _NAMES, ())] = ()

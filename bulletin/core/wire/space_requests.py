@@ -1,8 +1,6 @@
 """The requests about spaces. Moving, renaming and archiving use ``set``, and links the link operations."""
 
-import re
 from typing import Annotated, Final
-from unicodedata import category, normalize
 
 import attrs
 
@@ -34,8 +32,6 @@ SPACES_PER_PAGE: Final = 200
 
 _SUFFIX_BYTES: Final = 8
 """Reserved in a generated name for the number that the state machine adds if the name is taken."""
-_SLUG_BYTES_MAX: Final = 20
-_LATIN_ACCENTS: Final = re.compile("(?<=[a-z])[\u0300-\u036f]+")
 
 _SPACE: Final = Field("espaco space", validation.writable_name)
 _TITLE: Final = Field("titulo title", RULES[TITLE].values.check)
@@ -49,6 +45,14 @@ _DEFAULT_TITLES: Final = {
     "pt": ("Avisos", "Dúvidas", "Conversa"),
     "en": ("Announcements", "Questions", "Chat"),
 }
+_SLUG_OF_TITLE: Final = {
+    "Dúvidas": "duvidas",
+    "Conversa": "conversa",
+    "Questions": "questions",
+    "Chat": "chat",
+}
+GENERIC_SLUG: Final = "canal"
+"""Replaces every title but the default ones in a generated name, since outsiders can list names."""
 
 
 def _truncated(text: str, bytes_max: int) -> str:
@@ -57,9 +61,7 @@ def _truncated(text: str, bytes_max: int) -> str:
 
 def generated_name(space: str, title: str) -> str:
     """Return the name of a space's channel, such as ``calc-duvidas``."""
-    plain = normalize("NFC", _LATIN_ACCENTS.sub("", normalize("NFD", validation.visible_form(title).lower())))
-    words = "".join(each if category(each)[0] in "LMN" else " " for each in plain).split()
-    slug = _truncated("-".join(words), _SLUG_BYTES_MAX) or "canal"
+    slug = _SLUG_OF_TITLE.get(title, GENERIC_SLUG)
     return f"{_truncated(space, NAME_BYTES_MAX - _SUFFIX_BYTES - len(slug.encode()) - 1)}-{slug}"
 
 

@@ -51,7 +51,8 @@ class SpaceClient(SimulatedClient):
         rng, manages = self.rng, self.rng.random() < 0.4
         user = TEACHER if manages and rng.random() < 0.7 else rng.choice(GROUP_USERS)
         space = rng.choice(SPACES)
-        channel, key = space + rng.choice(("", "-b", "-b", "-c")), f"{space:_<22}{rng.randrange(2)}"
+        channel = space + rng.choice(("", "-canal", "-canal", "-canal-2"))
+        key = f"{rng.choice((*SPACES, *[space] * 8)):_<22}{rng.randrange(2)}"  # at times the other space's
         if user not in self._tokens or rng.random() < 0.03:
             name = f"aluno{rng.randrange(5)}" if user in self._tokens else user
             self.ask(PasswordLogin(name, f"senha de {name}", invite=key), None, self._schedule_request)
@@ -68,7 +69,7 @@ class SpaceClient(SimulatedClient):
         if space not in self._spaces or rng.random() < 0.05:
             channels = SpaceChannel("a", "announcements"), SpaceChannel("b")
             return CreateSpace(user, space, channels, members=(one,) * rng.randrange(2))
-        role = rng.choice((OWNER, MODERATOR, MEMBER, None))
+        role, archived = rng.choice((OWNER, MODERATOR, MEMBER, None)), rng.choice((True, None, None))
         return rng.choice(
             (
                 *[SetRoles(user, space, members=(one,), remove=(other,))] * 2,
@@ -79,7 +80,12 @@ class SpaceClient(SimulatedClient):
                 SetSetting(user, MUTED, channel, one, rng.choice((0.5, None))),
                 *[SetSetting(user, SPACE, channel, "", rng.choice((*SPACES, space, channel, None)))] * 2,
                 SetSetting(user, TITLE, channel, "", rng.choice("abcd")),
-                SetSetting(user, ARCHIVED, rng.choice((space, channel)), "", rng.choice((True, None, None))),
+                rng.choice(
+                    (
+                        SetSetting(user, ARCHIVED, space, "", archived, whole_space=True),
+                        SetSetting(user, ARCHIVED, channel, "", archived),
+                    )
+                ),
                 SetSetting(user, *rng.choice(((PRIVATE, channel, "", None), (REMOVED, channel, "", True)))),
             )
         )

@@ -10,11 +10,11 @@ from bulletin.cli.admin.control_client import fetch_local_states, fetch_people, 
 from bulletin.cli.admin.importer.names import lookalike_forms
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
-from bulletin.core.board.handlers.setting_changes import CHANNEL_MEMBERS_MAX
 from bulletin.core.board.settings import USER_QUOTA, VALUES_PER_SETTING_MAX
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.errors import N_
+from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.wire.import_requests import ImportProgress, ListImports
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import Person

@@ -46,9 +46,9 @@ def join_links(settings: SettingsStore, space: str) -> list[JoinLink]:
 
 
 def find_join_link(settings: SettingsStore, id_: str, time: float) -> JoinLink | None:
-    """Return a link, or None if it is unknown or expired, or its space is archived."""
+    """Return a link, or None if it is unknown, revoked or expired, or its space is archived."""
     space = settings.spaces.space_by_link.get(id_)
-    if space is None or settings.is_archived(space):
+    if space is None or settings.is_archived(space) or not settings.get(JOIN_LINK, space, id_):
         return None
     if id_ == settings.get(INVITE) or settings.get(LINK, "", id_):
         return None  # Clients choose keys, and a space must not capture the board's invitation.

@@ -171,7 +171,9 @@ def has_owner(settings: SettingsStore, channel: str) -> bool:
 
 
 def is_claimed(settings: SettingsStore, channel: str) -> bool:
-    """Return whether a channel has an owner, or had one until an erasure."""
+    """Return whether a channel is in a space, has an owner, or had one until an erasure."""
+    if settings.space_of(channel):
+        return True
     return has_owner(settings, channel) or channel in settings.by_subject(OWNER_ERASED)
 
 

@@ -187,7 +187,7 @@ def _join_link_of(
         return None
     if not is_admitted and (refusal := new_account_refusal(board, link, actor.user)):
         raise refusal
-    check_admission(board.settings, actor, link)
+    check_admission(board, actor, link)
     return link
 
 

@@ -10,7 +10,7 @@ from bulletin.core.board.access.permissions import is_private
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.read_positions import Position
-from bulletin.core.board.settings import ARRIVAL, READ_GENERATION
+from bulletin.core.board.settings import ARRIVAL, READ_GENERATION, ROLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 
@@ -31,6 +31,18 @@ def record_arrivals(board: BoardState, actor: Actor, channel: str, users: Iterab
     if seq and actor.revision >= Gate.ARRIVALS and is_private(settings, channel):
         for user in sorted(users):
             settings.set(ARRIVAL, channel, user, [seq, settings.get(READ_GENERATION, user, channel) or 0])
+
+
+def drop_departed(settings: SettingsStore) -> None:
+    """Delete the arrivals of those who lost access in the current command, whatever removed their role."""
+    removed = {
+        (row.subject, row.which) for row in settings.added_or_removed if row.setting == ROLE and not row.value
+    }
+    for roster, user in sorted(removed):
+        if is_private(settings, roster) and not settings.role_in(roster, user):
+            for channel in settings.sharing_roster(roster):
+                if settings.get(ARRIVAL, channel, user):
+                    settings.set(ARRIVAL, channel, user, None)
 
 
 def arrival_of(settings: SettingsStore, channel: str, user: str) -> Arrival:

@@ -16,9 +16,10 @@ from bulletin.core.board.handlers.space_settings import (
     check_not_archived,
     check_not_muted,
     check_room_for_items,
+    check_room_for_roles,
 )
 from bulletin.core.board.handlers.spaces import EXISTING_SPACE
-from bulletin.core.board.settings import BARRED, BOT, INVITE_ONLY, JOIN_LINK, LINK, MEMBER, ROLE
+from bulletin.core.board.settings import BARRED, BOT, INVITE_ONLY, ISSUED_LINK, JOIN_LINK, LINK, MEMBER, ROLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -55,15 +56,18 @@ def _change_link(board: BoardState, actor: Actor, command: Command, change: Join
 
 def _create_link(settings: SettingsStore, actor: Actor, space: str, change: JoinLinkChange) -> None:
     check_not_archived(settings, space)
-    if change.id in settings.spaces.space_by_link:
+    if settings.spaces.space_by_link.get(change.id, space) != space or settings.get(
+        JOIN_LINK, space, change.id
+    ):
         raise Refusal(Code.INVALID_LINK, "chave")
     links = join_links(settings, space)
     obsolete = [link for link in links if change.replaces or link.expires_at <= actor.time]
     if len(links) - len(obsolete) >= SPACE_LINKS_MAX:
         raise Refusal(Code.FULL, "chave", Reason.TOO_MANY_SPACE_LINKS)
-    check_room_for_items(settings, actor, "chave", 1 - len(obsolete))
+    check_room_for_items(settings, actor, "chave", 2 - len(obsolete))  # the link and its `ISSUED_LINK`
     for link in obsolete:
         link.revoke(settings)
+    settings.set(ISSUED_LINK, space, change.id, True)
     creator = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
     JoinLink(space, change.id, creator, actor.time + change.days * _SECONDS_PER_DAY).store(settings)
 
@@ -85,11 +89,12 @@ def new_account_refusal(board: BoardState, link: JoinLink, user: str) -> Refusal
     return None
 
 
-def check_admission(settings: SettingsStore, actor: Actor, link: JoinLink) -> None:
+def check_admission(board: BoardState, actor: Actor, link: JoinLink) -> None:
+    settings = board.settings
     if settings.get(BARRED, link.space, actor.user):
         raise Refusal(Code.FORBIDDEN, "chave", Reason.REMOVED_FROM_SPACE)
     check_list_length(ROLE, len(settings.roles_in(link.space)), actor.revision)
-    check_room_for_items(settings, actor, "chave", 1)
+    check_room_for_roles(board, actor, link.space, {actor.user: MEMBER}, "chave")
 
 
 def admit(board: BoardState, actor: Actor, link: JoinLink) -> None:
@@ -123,7 +128,7 @@ def _join(board: BoardState, actor: Actor, _command: Command, used: UsedLink) ->
         raise Refusal(Code.INVALID_LINK, "chave")
     is_member = settings.role_in(link.space, actor.user) is not None
     if not is_member:
-        check_admission(settings, actor, link)
+        check_admission(board, actor, link)
         admit(board, actor, link)
     return Effect(existing=is_member, seq=board.streams.by_name[link.space].number)
 

@@ -86,6 +86,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.value_class import value as value_class
 
 CLAIM_TOKENS_MAX: Final = 16
@@ -93,8 +94,6 @@ CLAIM_TOKENS_MAX: Final = 16
 
 CONVERSATIONS_PER_USER_MAX: Final = 10_000
 """The limit of a user's read positions, and of their notification levels. It is far above one account's share of channels."""
-
-CHANNEL_MEMBERS_MAX: Final = 5000
 
 _REPLACED_KIND: Final = {ANNOUNCEMENTS: THREADED, THREADED: ANNOUNCEMENTS}
 
@@ -109,6 +108,7 @@ class SettingChange(Payload):
     :param generation: the generation of a read position, or None if the client knows none.
     :param limits: for a removal of expired posts, the :func:`retention_limits` under which they expired.
         It is None before `Gate.CONDITIONAL_EXPIRY`, and the removal is then unconditional.
+    :param whole_space: confirms that archiving a space's first channel is meant for all its channels.
     """
 
     setting: str
@@ -119,6 +119,7 @@ class SettingChange(Payload):
     only_higher: bool = False
     generation: int | None = None
     limits: list[int | None] | None = attrs.field(default=None, hash=False)  # a list is unhashable
+    whole_space: bool = False
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
@@ -173,7 +174,9 @@ def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change
         return may_assign_role(settings, actor, subject, change.which, change.value)
     role = role_of(settings, user, auth, subject)
     if writer is Writer.MODERATOR and role == MODERATOR:
-        return change.setting != MUTED or role_of(settings, change.which, AuthMethod.TOKEN, subject) != OWNER
+        protected = (OWNER, MODERATOR) if settings.space_of(subject) else (OWNER,)
+        target_role = role_of(settings, change.which, AuthMethod.TOKEN, subject)
+        return change.setting != MUTED or target_role not in protected
     return role == OWNER
 
 
@@ -191,7 +194,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
     if actor.revision >= Gate.READ_GENERATIONS and change.setting == READ_POSITION:
         _change_read_position(board, actor, change)
         return
-    change = _resolve_in_space(board.settings, actor, change)
+    change = _resolve_in_space(board, actor, change)
     stored = board.settings.get(change.setting, change.subject, change.which) or 0
     if change.only_higher and stored > change.value:  # type: ignore[operator]
         return
@@ -224,14 +227,16 @@ def _check_blocks(settings: SettingsStore, actor: Actor, change: SettingChange) 
         check_reachable(settings, actor.user, change.which, "qual")
 
 
-def _resolve_in_space(settings: SettingsStore, actor: Actor, change: SettingChange) -> SettingChange:
+def _resolve_in_space(board: BoardState, actor: Actor, change: SettingChange) -> SettingChange:
     """Apply the rules of the channel's space, if any. Mutes and the space's title are stored for the space."""
-    space = settings.space_of(change.subject)
+    settings, space = board.settings, board.settings.space_of(change.subject)
     if change.setting == SPACE_TITLE:
         check_space(settings, space, "canal")
     if not space:
         return change
-    check_change_in_space(settings, actor, change.setting, change.subject, change.which, change.value)
+    if change.setting == ARCHIVED and settings.is_roster_shared(change.subject) and not change.whole_space:
+        raise Refusal(Code.FORBIDDEN, "canal", Reason.ARCHIVES_WHOLE_SPACE)
+    check_change_in_space(board, actor, change.setting, change.subject, change.which, change.value)
     return attrs.evolve(change, subject=space) if change.setting in (MUTED, SPACE_TITLE) else change
 
 
@@ -488,8 +493,8 @@ def _is_per_conversation(setting: str, revision: int) -> bool:
     return revision >= Gate.MORE_READ_POSITIONS and setting in (READ_POSITION, NOTIFY)
 
 
-def check_list_length(setting: str, length: int, revision: int) -> None:
-    """Refuse another value of a setting for a subject that has ``length`` of them, if that is its limit."""
+def check_list_length(setting: str, length: int, revision: int, added: int = 1) -> None:
+    """Refuse to add values of a setting to a subject that has ``length`` of them, beyond its limit."""
     if _is_per_conversation(setting, revision):
         limit, reason = CONVERSATIONS_PER_USER_MAX, Reason.TOO_MANY_CONVERSATIONS
     elif setting not in (ROLE, BANNED):
@@ -500,7 +505,7 @@ def check_list_length(setting: str, length: int, revision: int) -> None:
         limit, reason = CHANNEL_MEMBERS_MAX, Reason.TOO_MANY_MEMBERS
     else:
         return  # Removals are bounded by the number of users.
-    if length >= limit:
+    if length + added > limit:
         raise Refusal(Code.FULL, "ajuste", reason)
 
 

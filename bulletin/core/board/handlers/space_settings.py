@@ -1,5 +1,6 @@
 """What ``set`` does differently in a space, and how it moves a channel in or out."""
 
+from collections.abc import Mapping
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
@@ -53,6 +54,16 @@ def check_room_for_items(settings: SettingsStore, actor: Actor, field: str, coun
         check_item_share(settings, actor, field)
 
 
+def check_room_for_roles(
+    board: BoardState, actor: Actor, space: str, roles: Mapping[str, object], field: str
+) -> None:
+    """Check the room for a role and its arrivals for each newcomer, and for barring each non-member."""
+    settings = board.settings
+    arrivals = sum(board.last_seq(each) > 0 for each in settings.spaces.channels_by_space.get(space, ()))
+    new_roles = (role for user, role in roles.items() if not settings.role_in(space, user))
+    check_room_for_items(settings, actor, field, sum(1 + arrivals if role else 1 for role in new_roles))
+
+
 def check_room_for_channel(settings: SettingsStore, space: str, field: str) -> None:
     if len(settings.sharing_roster(space)) >= SPACE_CHANNELS_MAX:
         raise Refusal(Code.FULL, field, Reason.TOO_MANY_SPACE_CHANNELS)
@@ -69,14 +80,14 @@ def is_title_taken(board: BoardState, title: str, channel: str, space: str) -> b
 
 
 def check_change_in_space(
-    settings: SettingsStore, actor: Actor, setting: str, channel: str, which: str, value: object
+    board: BoardState, actor: Actor, setting: str, channel: str, which: str, value: object
 ) -> None:
     """Refuse a change of a space's channel that would separate it from the space's roster."""
-    space = settings.space_of(channel)
+    settings, space = board.settings, board.settings.space_of(channel)
     if setting == ROLE and channel != space:
         raise Refusal(Code.FORBIDDEN, "canal", Reason.ROLE_OF_SPACE)
-    if setting == ROLE and not (value or settings.role_in(space, which)):
-        check_room_for_items(settings, actor, "qual", 1)  # for barring a non-member
+    if setting == ROLE:
+        check_room_for_roles(board, actor, space, {which: value}, "qual")
     if setting == PRIVATE and not value:
         raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IS_PRIVATE)
     if setting == REMOVED and settings.is_roster_shared(channel):
@@ -102,8 +113,24 @@ def check_move(board: BoardState, actor: Actor, channel: str, space: str) -> Non
         check_not_muted(settings, actor, space)
         check_not_archived(settings, space, "valor")
         check_room_for_channel(settings, space, "valor")
+        if board.last_seq(channel):  # each newcomer gets an arrival
+            check_room_for_items(settings, actor, "valor", len(_newcomers(settings, channel, space)))
     if space != channel and is_title_taken(board, settings.get(TITLE, channel) or channel, channel, space):
         raise Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE)
+
+
+def _newcomers(settings: SettingsStore, channel: str, space: str) -> set[str]:
+    return settings.roles_in(space).keys() - settings.roles_in(channel).keys()
+
+
+def carried_mutes(settings: SettingsStore, channel: str, space: str, time: float) -> dict[str, float]:
+    """Return the end of each mute that a space takes over from a channel that moves in."""
+    return {
+        name: until
+        for name, until in sorted(settings.get_all(MUTED, settings.roster_of(channel)).items())
+        if until > max(time, settings.get(MUTED, space, name) or 0)
+        and (settings.role_in(space, name) or settings.is_webhook_name(name))
+    }
 
 
 def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> None:
@@ -122,8 +149,9 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
     if space == channel:
         settings.set(SPACE_CREATOR, channel, "", actor.user)
     elif space:
-        newcomers = settings.roles_in(space).keys() - settings.roles_in(channel).keys()
-        record_access(board, actor, channel, newcomers)
+        record_access(board, actor, channel, _newcomers(settings, channel, space))
+        for name, until in carried_mutes(settings, channel, space, actor.time).items():
+            settings.set(MUTED, space, name, until)
         _clear(settings, channel, *_ROSTER_SETTINGS)
     settings.set(SPACE, channel, "", space or None)
     audit(settings, actor, SPACE, channel, "", space or None)

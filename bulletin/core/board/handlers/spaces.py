@@ -23,7 +23,7 @@ from bulletin.core.board.handlers.space_settings import (
     check_not_archived,
     check_not_muted,
     check_room_for_channel,
-    check_room_for_items,
+    check_room_for_roles,
     check_space,
     is_title_taken,
 )
@@ -190,8 +190,8 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
         for user in (user for user, role in roles.items() if role and user not in current):
             check_reachable(settings, actor.user, user, "membros")
     growth = sum((role is not None) - (user in current) for user, role in roles.items())
-    check_list_length(ROLE, len(current) + growth - 1, actor.revision)
-    check_room_for_items(settings, actor, "membros", sum(user not in current for user in roles))
+    check_list_length(ROLE, len(current), actor.revision, added=growth)
+    check_room_for_roles(board, actor, space, roles, "membros")
 
 
 def _may_change_roster(settings: SettingsStore, actor: Actor, command: Command, change: RosterChange) -> bool:

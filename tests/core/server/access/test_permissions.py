@@ -317,7 +317,7 @@ SPACE_TABLE = (
     Row("space_members", THERE, in_space(MEMBERS | ADMINISTRATOR)),
     Row("check_move", THERE | {"channel": "anexo"}, in_space(OWNERS, NOBODY)),
     setting("espaco", SPACE, in_space(OWNERS, NOBODY), channel="anexo"),
-    setting("espaco", None, in_space(OWNERS, NOBODY), channel="turma-b"),
+    setting("espaco", None, in_space(OWNERS, NOBODY), channel="turma-canal"),
     setting("titulo_espaco", "Turma 7", in_space(OWNERS), **ROSTER),
     setting("convida", True, in_space(ADMINISTRATOR), which="owner"),
     Row("create_space", {"space": "nova"}, in_space(ACCOUNTS - {"muted_everywhere"})),
@@ -334,7 +334,7 @@ SPACE_TABLE = (
     Row("check_link", {"key": JOIN_KEY}, in_space(READERS, NOBODY)),
     Row("join_space", {"key": JOIN_KEY}, in_space(ACCOUNTS - {"former_member"}, NOBODY)),
     Row("revoke_link", THERE | {"link": token_id(JOIN_KEY)}, in_space(MODERATORS)),
-    setting("arquivado", None, in_space(OWNERS), **ROSTER),
+    setting("arquivado", None, in_space(OWNERS), whole_space=True, **ROSTER),
 )
 """These follow `TABLE` in the `SPACE_STATES`."""
 
@@ -456,7 +456,7 @@ class PermissionTests(AccountsTestCase):
         return [
             *STATES["private"],
             {"setting": "espaco", "value": SPACE} | HERE,
-            *(fields | ROSTER for fields in STATES[SPACE_STATES[state]]),
+            *(fields | ROSTER | {"whole_space": True} for fields in STATES[SPACE_STATES[state]]),
         ]
 
     def own(self, field):

@@ -2,6 +2,7 @@
 
 from itertools import starmap
 
+from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.commands import token_id
 from bulletin.core.limits import NAME_BYTES_MAX, SPACE_CHANNELS_MAX, SPACE_LINKS_MAX
 from bulletin.core.wire.publications import ChangeNotice, read
@@ -83,6 +84,7 @@ class ChannelTests(SpaceTestCase):
             ("create_link", {"kind": "join", "key": KEY}),
             ("revoke_link", {"link": token_id(KEY)}),
             ("set", {"setting": "espaco", "channel": CHAT}),
+            ("set", {"setting": "arquivado", "channel": "geral", "whole_space": True}),
         ):
             self.refused_for("atualizacao_pendente", service, self.bia, space=SPACE, **fields)
 
@@ -109,11 +111,11 @@ class ChannelTests(SpaceTestCase):
             self.assertIn(answer.get("erro"), ("nome_em_uso", "nome_parecido"), name)
         self.assertEqual(self.readable(self.eva), [])
 
-    def test_generated_names_are_free_and_valid_and_a_retry_gets_the_same(self):
-        self.done("channel", **self.eva, channel="calc-lab")
+    def test_generated_names_are_free_valid_and_hide_the_title_and_a_retry_gets_the_same(self):
+        self.done("channel", **self.eva, channel="calc-canal")
         for _ in range(2):
             added = self.done("add_space_channel", **self.bia, space=SPACE, title="Lab", id="1")
-            self.assertEqual(added["channel"], "calc-lab-2")
+            self.assertEqual(added["channel"], "calc-canal-2")
         titles = [{"title": title} for title in ("a", "🎉", "🎈", "質問" * 10)]
         first, retry = (
             self.done("create_space", **self.bia, space="é" * 32, channels=titles, id="2")["channels"]
@@ -123,9 +125,12 @@ class ChannelTests(SpaceTestCase):
         self.assertLessEqual(max(len(name.encode()) for name in first), NAME_BYTES_MAX)
 
     def test_a_space_beyond_a_limit_leaves_nothing_behind(self):
-        for limit, value in (("limite_canais", 6), ("cota_canais", 5)):
+        for limit, value, reason in (
+            ("limite_canais", 6, "canais_demais"),
+            ("cota_canais", 5, "cota_canais"),
+        ):
             self.change(self.ana, limit, value)
-            self.assertIn("erro", self.ask("create_space", **self.bia, space="fis"))
+            self.refused_for(reason, "create_space", self.bia, space="fis")
             self.change(self.ana, limit, None)
         self.assertEqual(self.readable(self.bia), CHANNELS)
         channels = [{"title": f"grupo {number}"} for number in range(SPACE_CHANNELS_MAX)]
@@ -140,6 +145,7 @@ class ChannelTests(SpaceTestCase):
             ("espaco_privado", self.bia, {"setting": "privado", "channel": SPACE}),
             ("espaco_em_uso", self.bia, {"setting": "removido", "value": True, "channel": SPACE}),
             ("espaco_em_uso", self.bia, {"setting": "espaco", "channel": SPACE}),
+            ("espaco_inteiro", self.bia, {"setting": "arquivado", "value": True, "channel": SPACE}),
         ):
             answer = self.refused_for(reason, "set", who, **{"channel": CHAT} | fields)
             self.assertEqual(answer["espaco"], SPACE)
@@ -180,6 +186,17 @@ class ChannelTests(SpaceTestCase):
         self.assertEqual((self.readable(self.dora), self.readable(self.eva)), (["lab"], []))
         self.refused("silenciado", "publish", **self.dora, channel="lab", message="oi")
 
+    def test_moving_in_keeps_the_longer_mute(self):
+        self.done("channel", **self.bia, channel="lab", private=True)
+        self.change(self.bia, "silenciado", 600, channel=SPACE, which="caio")
+        longer = self.shown(SPACE)["silenciado"]["caio"]
+        for user in ("caio", "dora", "eva"):
+            self.change(self.bia, "silenciado", 60, channel="lab", which=user)
+        self.assertEqual(self.done("check_move", **self.bia, channel="lab", space=SPACE)["muted"], ["dora"])
+        self.change(self.bia, "espaco", SPACE, channel="lab")
+        self.refused("silenciado", "publish", **self.dora, channel="lab", message="oi")
+        self.assertEqual(self.shown("lab")["silenciado"]["caio"], longer)
+
     def test_moving_between_spaces_tells_the_former_members(self):
         self.done("channel", **self.bia, channel="lab", private=True)
         self.change(self.bia, "espaco", "lab", channel="lab")
@@ -191,7 +208,7 @@ class ChannelTests(SpaceTestCase):
         self.link(self.bia)
         self.say(self.dora, "integral", QUESTIONS)
         for channel in (CHAT, SPACE):
-            self.change(self.bia, "arquivado", True, channel=channel)
+            self.change(self.bia, "arquivado", True, channel=channel, whole_space=channel == SPACE)
         self.restart()
         self.assertEqual(self.done("channels", **self.dora)["archived"], CHANNELS)
         self.refused_for("arquivado", "publish", self.dora, channel=QUESTIONS, message="oi")
@@ -199,9 +216,11 @@ class ChannelTests(SpaceTestCase):
         self.refused("link_invalido", "join_space", **self.eva, key=KEY)
         self.assertEqual(self.listed("search", self.dora, text="integral"), ["integral"])
         self.change(self.ana, "limite_canais", 2)
-        self.assertIn("erro", self.ask("set", **self.bia, setting="arquivado", channel=SPACE))
+        self.refused_for(
+            "canais_demais", "set", self.bia, setting="arquivado", channel=SPACE, whole_space=True
+        )
         self.change(self.ana, "limite_canais", 3)
-        self.change(self.bia, "arquivado", None, channel=SPACE)
+        self.change(self.bia, "arquivado", None, channel=SPACE, whole_space=True)
         self.done("join_space", **self.eva, key=KEY)
         self.assertEqual(self.done("channels", **self.eva)["archived"], [CHAT])
 
@@ -247,6 +266,43 @@ class RosterTests(SpaceTestCase):
         self.assertIn("dora", self.shown(QUESTIONS)["silenciado"])
         self.change(self.caio, "silenciado", None, channel=QUESTIONS, which="dora")
         self.say(self.dora, "oi", CHAT)
+
+    def test_moderators_cannot_mute_each_other(self):
+        self.roles(self.bia, moderators=["eva"])
+        self.refused(
+            "sem_permissao", "set", **self.caio, setting="silenciado", channel=CHAT, which="eva", value=60
+        )
+
+    def test_a_space_without_an_owner_is_still_moderated(self):
+        self.roles(self.ana, members=["bia"])
+        self.say(self.dora, "@todos oi", CHAT)
+        self.say(self.caio, "@todos prova", CHAT)
+        self.assertEqual(self.listed("mentions", self.bia), ["@todos prova"])
+        self.change(self.caio, "topico", "Limites", channel=CHAT)
+
+    def test_arrivals_need_room_and_end_with_the_membership(self):
+        self.link(self.bia)
+        self.done("channel", **self.bia, channel="lab", private=True)
+        for channel in (*CHANNELS, "lab"):
+            self.say(self.bia, "oi", channel)
+        settings = self.cluster.leader.replica.board.settings
+        self.change(self.ana, "limite_itens", item_usage(settings).used + 3)
+        self.assertTrue(item_usage(settings).has_room())
+        for service, who, fields in (
+            ("set_roles", self.bia, {"space": SPACE, "members": ["eva"]}),
+            ("set", self.bia, {"setting": "papel", "channel": SPACE, "which": "eva", "value": "membro"}),
+            ("set", self.bia, {"setting": "espaco", "channel": "lab", "value": SPACE}),
+            ("join_space", self.eva, {"key": KEY}),
+        ):
+            self.refused_for("ajustes_demais", service, who, **fields)
+        for remove in (
+            lambda: self.roles(self.bia, remove=["eva"]),
+            lambda: self.change(self.ana, "banido", True, which="eva"),
+        ):
+            self.roles(self.ana, members=["eva"])
+            self.assertCountEqual(settings.by_subject("chegada"), CHANNELS)
+            remove()
+            self.assertCountEqual(settings.by_subject("chegada"), [])
 
     def test_moderators_change_only_ordinary_members(self):
         self.roles(self.bia, moderators=["ana"])
@@ -321,6 +377,13 @@ class LinkTests(SpaceTestCase):
             self.assertEqual(self.done("check_link", key=KEY)["which"], SPACE)
             end()
             self.refused("link_invalido", "join_space", **self.eva, key=KEY)
+
+    def test_another_space_cannot_revive_a_revoked_link(self):
+        self.link(self.bia)
+        self.link(self.bia, OTHER_KEY, replace=True)
+        self.restart()
+        self.done("create_space", **self.dora, space="fis")
+        self.refused("link_invalido", "create_link", **self.dora, kind="join", key=KEY, space="fis")
 
     def test_a_link_expires(self):
         self.link(self.bia, days=1)

@@ -40,10 +40,10 @@ class TakeBackTests(SetUpBoardTestCase):
     def test_join_link_is_revoked_even_while_its_space_is_archived(self):
         self.done("create_space", **self.ana, space="7A")
         self.done("create_link", **self.left_open, kind="join", space="7A", key="j" * 22)
-        self.change(self.ana, "arquivado", True, channel="7A")
+        self.change(self.ana, "arquivado", True, channel="7A", whole_space=True)
         self.assertIn(("join", ""), self.grants())
         self.done("end_logins", **self.ana, revoke=True)
-        self.change(self.ana, "arquivado", None, channel="7A")
+        self.change(self.ana, "arquivado", None, channel="7A", whole_space=True)
         self.refused("link_invalido", "join_space", **self.bia, key="j" * 22)
 
     def test_nothing_is_revoked_without_the_option(self):

@@ -41,7 +41,8 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   const { name, administrator, has_password: hasPassword } = person;
   const role = new Map(Object.entries(settings.papel ?? {})).get(name);
   const isMuted = Number(settings.silenciado?.[name]) > Date.now() / 1000;
-  const mayMute = channel && moderates && !administrator && (owns || role !== 'dono');
+  const isProtected = role === 'dono' || (role === 'moderador' && settings.espaco);
+  const mayMute = channel && moderates && !administrator && (owns || !isProtected);
   const space = settings.espaco;
   const mayAssign = channel && owns && hasPassword && role !== 'dono';
   const duration = element('select', { 'aria-label': sayCommon('howLong') }, ...Object.entries(MUTE_SECONDS)

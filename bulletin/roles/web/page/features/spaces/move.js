@@ -9,7 +9,7 @@ import { readable } from '../../model/names/readable.js';
 import { question, reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
-/** @typedef {{gain: string[], lose: string[]}} Effects The reply of `check_move`. */
+/** @typedef {{gain: string[], lose: string[], muted: string[]}} Effects The reply of `check_move`. */
 
 /**
  * @param {import('../../state/store.js').Store} board
@@ -25,11 +25,13 @@ export function askToMove(board, channel) {
 }
 
 /** @param {Effects} effects */
-const describe = (effects) => /** @type {const} */ (['lose', 'gain']).flatMap((effect) => [
-  element('h3', {}, say(effect, { count: effects[effect].length })),
-  element('p', { id: `move-${effect}` },
-    byDisplayName(effects[effect]).map((user) => `\u2068${displayName(user)}\u2069`).join(', ')),
-]);
+const describe = (effects) => /** @type {const} */ (['lose', 'gain', 'muted'])
+  .filter((effect) => effect !== 'muted' || effects.muted.length)
+  .flatMap((effect) => [
+    element('h3', {}, say(effect, { count: effects[effect].length })),
+    element('p', { id: `move-${effect}` },
+      byDisplayName(effects[effect]).map((user) => `\u2068${displayName(user)}\u2069`).join(', ')),
+  ]);
 
 /**
  * @param {import('../../state/store.js').Store} board
@@ -60,9 +62,9 @@ function askToMoveIn(board, channel, move) {
   const preview = async () => {
     const space = select.value;
     /** @type {Effects} */
-    const { gain = [], lose = [] } = await read('check_move', { channel, space });
-    await loadNames([...gain, ...lose]);
-    if (space === select.value) box.replaceChildren(...describe({ gain, lose }));
+    const { gain = [], lose = [], muted = [] } = await read('check_move', { channel, space });
+    await loadNames([...gain, ...lose, ...muted]);
+    if (space === select.value) box.replaceChildren(...describe({ gain, lose, muted }));
   };
   select.onchange = () => {
     box.replaceChildren();

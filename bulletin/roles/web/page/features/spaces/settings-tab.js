@@ -18,7 +18,8 @@ export function settingsTab(view) {
   const { host, user, channel: space } = view;
   const { board } = host;
   /** @type {(setting: string, value: unknown) => Promise<unknown>} */
-  const set = (setting, value) => write('set', { user, channel: space, setting, value }).then(view.load);
+  const set = (setting, value) =>
+    write('set', { user, channel: space, setting, value, whole_space: true }).then(view.load);
 
   const name = actionRow('rename-space', say('name'), () => {
     const field = element('input', { value: view.title(), required: true, dir: 'auto', autocomplete: 'off' });
