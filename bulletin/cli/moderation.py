@@ -1,7 +1,7 @@
 """The subcommands of ``channel``, which change a channel's settings, and the display of those settings."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
@@ -210,6 +210,14 @@ def parse_duration(text: str) -> int:
     if match is None:
         raise UsageError(N_("{given} is not a duration such as 10m, 2h or 1d"), given=quote_input(text))
     return int(match[1]) * _SECONDS_PER_UNIT[match[2]]
+
+
+async def disclose_receipts(host: CommandContext, channels: Iterable[str]) -> None:
+    """Print a notice for each of these channels whose moderators get read receipts."""
+    for channel in channels:
+        settings = await host.board.settings(channel)
+        if settings.get(RECEIPTS_FROM):
+            host.show.notice(RECEIPTS_NOTICE, channel=title_with_space(channel, settings) or channel)
 
 
 def describe_channel(

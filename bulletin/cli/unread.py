@@ -1,6 +1,7 @@
 """The ``unread`` command, which counts unread posts, and marks posts as read or unread; and ``seen``."""
 
 from bulletin.cli.members import channel_label
+from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import CommandContext, name_list
 from bulletin.core.errors import N_
 from bulletin.core.wire.channel_replies import ConversationState
@@ -21,7 +22,7 @@ async def unread(host: CommandContext, channel: str | None, seq: int | None, *, 
 
 
 async def mark_read(host: CommandContext, channel: str | None = None) -> None:
-    await host.board.mark_read(channel)
+    await disclose_receipts(host, await host.board.mark_read(channel))
     name = channel and host.board.spelled(channel)
     host.show.say(
         N_("{stream} is marked as read.") if name else N_("Everything is marked as read."), stream=name
@@ -44,7 +45,7 @@ async def seen(host: CommandContext, channel: str, seq: int) -> None:
     )
     for template, users in (
         (N_("Not seen yet: {users}"), receipts.unseen),
-        (N_("Joined after this post, and not counted: {users}"), receipts.joined_later),
+        (N_("Joined or rejoined after this post, and not counted: {users}"), receipts.joined_later),
     ):
         if users:
             show.say(template, users=name_list(users, len(users)))

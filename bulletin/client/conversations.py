@@ -191,18 +191,24 @@ class ConversationOperations(DirectoryOperations):
         change = SetSetting(self.user, READ_POSITION, "", name, min(old.read, seq - 1), generation=generation)
         await self.ask(change, Noted)
 
-    async def mark_read(self, channel: str | None = None) -> None:
-        """Mark a channel as read, with all its threads. Without one, mark all channels and private messages."""
+    async def mark_read(self, channel: str | None = None) -> list[str]:
+        """Mark a channel as read, with all its threads. Without one, mark all channels and private messages.
+
+        Return the channels whose read position has advanced.
+        """
         self._require_token()
         if channel is None:
-            heads = await self.channels(mine=True) | await self._last_received()
+            heads, received = await self.channels(mine=True), await self._last_received()
         else:
             page = await self.page(Stream(StreamKind.CHANNEL, channel), limit=1)
-            heads = {self.spelled(channel): page.head}
+            heads, received = {self.spelled(channel): page.head}, {}
         positions = (await self.settings(mine=True)).get(READ_POSITION, {})
-        for name, seq in heads.items():
-            if seq and seq > positions.get(name, 0):
-                await self.ask(SetSetting(self.user, READ_POSITION, "", name, seq, only_higher=True), Noted)
+        behind = {
+            name: seq for name, seq in (heads | received).items() if seq and seq > positions.get(name, 0)
+        }
+        for name, seq in behind.items():
+            await self.ask(SetSetting(self.user, READ_POSITION, "", name, seq, only_higher=True), Noted)
+        return [name for name in behind if name in heads]
 
     async def seen_by(self, channel: str, seq: int) -> SeenBy:
         """Return who has not reached a post of a private announcement channel. Only its moderators may."""

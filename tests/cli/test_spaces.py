@@ -31,16 +31,20 @@ class SpaceTests(SpaceCase):
     def test_a_term_from_the_link_to_the_archive(self):
         (link,) = self.values("link", "ana", "space link 7a")
         self.run_as("bia", "space join", link)
+        notice = RECEIPTS_NOTICE.format(channel="7A/Avisos")
+        self.assertEqual(self.screen.stderr_lines, [notice])
         self.run_as("ana", "space member 7A ana,caio")
         self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "member", "caio": "member"})
         self.run_as("ana", "publish 7A/avisos prova")
         self.run_as("bia", "unread --clear 7A/Avisos")
+        self.assertEqual(self.screen.stderr_lines, [notice])
         self.assertEqual(self.values("unseen", "ana", "seen 7A/Avisos 1"), [["caio"]])
         self.run_as("ana", "space remove 7A bia")
         self.run_as("bia", "space join", link, status=1)
         self.run_as("ana", "space revoke 7A", *self.values("id", "ana", "space links 7A"))
         self.assertEqual(self.records("ana", "space links 7A"), [])
         self.run_as("ana", "space archive 7A --dry-run", status=2)
+        self.run_as("ana", "channel 7A/Avisos archive", status=1)
         for action, status in (("archive", 1), ("unarchive", 0)):
             self.run_as("ana", f"space {action} 7A")
             self.run_as("caio", "publish 7A/conversa oi", status=status)
@@ -117,6 +121,25 @@ class SyncTests(SpaceCase):
         self.assertEqual(self.roster("7A"), {"bia": "owner"})
         self.run_as("bia", "space rename 7A Sétimo")
         self.assertNotIn("plan", [each["type"] for each in self.sync(rows, "")])
+
+    def test_a_title_does_not_capture_another_class(self):
+        self.sync("7A,caio,owner")
+        self.run_as("caio", "space rename 7A 8B")
+        self.assertIn({"type": "refused", "space": "8B", "reason": "title"}, self.sync("8B,bia,", status=1))
+        self.assertEqual(self.roster("7A"), {"caio": "owner"})
+
+    def test_the_plan_names_those_who_return_after_a_removal(self):
+        self.sync("7A,caio,owner 7A,bia,")
+        self.run_as("caio", "space remove 7A bia")
+        self.assertEqual(self.sync("7A,ana, 7A,bia,", "--dry-run")[0]["readmit"], ["bia"])
+
+    def test_the_preview_foresees_what_the_board_would_refuse(self):
+        self.run_as("bia", "bot add robo")
+        self.board.configure("limite_canais", 9)
+        rows = "TI,caio, TI,robo, Tl,caio, B,robo, B,bia, C,caio,"
+        preview = self.sync(rows, "--dry-run", status=1)
+        self.assertEqual([each["reason"] for each in preview if "reason" in each], ["bot", "taken", "full"])
+        self.assertEqual(self.sync(rows, status=1), [*preview, {"type": "applied", "spaces": 2}])
 
     def test_only_the_option_removes_and_only_ordinary_people(self):
         self.run_as("bia", "bot add robo")

@@ -6,6 +6,7 @@ from typing import Final
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.members import read_list_from_stdin, resolve_people
+from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import format_time, name_list, shown_name
 from bulletin.cli.space_names import fetch_space_names, folded
 from bulletin.cli.spaces.sync import Sync
@@ -168,6 +169,7 @@ async def _join(client: CommandRunner, link: str) -> None:
     channels = name_list([*map(names.label, joined.channels)], len(joined.channels))
     client.show.say(N_("You are a member of: {channels}"), channels=channels)
     client.show.record(space=joined.space, channels=joined.channels)
+    await disclose_receipts(client, joined.channels)
 
 
 async def _add_channel(
@@ -187,7 +189,8 @@ async def _move_in(client: CommandRunner, space: str, channel: str, *, yes: bool
     effect = await client.board.check_move(channel, space)
     _show_people(client, N_("These will gain access, also to the earlier posts: {users}"), effect.gain)
     _show_people(client, N_("These will lose access: {users}"), effect.lose)
-    client.show.record(type="plan", gain=effect.gain, lose=effect.lose)
+    _show_people(client, N_("These will be muted in the whole space: {users}"), effect.muted)
+    client.show.record(type="plan", gain=effect.gain, lose=effect.lose, muted=effect.muted)
     if not yes:
         await client.confirm(N_("Move {channel} into {space}? [y/N]"), channel=channel, space=space)
     await client.board.move_channel(channel, space)

@@ -14,9 +14,8 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import Printer, describe_refusal, name_list, shown_name
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.cli.progress import Progress
-from bulletin.cli.space_names import folded
 from bulletin.cli.spaces.enrolment_file import Enrolment, read_enrolments
-from bulletin.cli.spaces.sync_plan import Accounts, SpacePlan, group_by_space
+from bulletin.cli.spaces.sync_plan import Accounts, NewSpaces, SpacePlan, group_by_space
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
@@ -26,7 +25,8 @@ from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import People, Person
 from bulletin.core.wire.people_requests import ListPeople
-from bulletin.core.wire.space_replies import Space
+from bulletin.core.wire.space_replies import Space, SpaceList
+from bulletin.core.wire.space_requests import ListSpaces
 from bulletin.i18n import UserError
 
 _SKIPPED_USERS: Final = {
@@ -34,11 +34,14 @@ _SKIPPED_USERS: Final = {
     "removed": N_("Not enrolled, because they were removed from the board ({number}): {users}"),
     "no_password": N_("Not enrolled until they choose a password ({number}): {users}"),
     "unlinked": N_("Not enrolled until they link their account to single sign-on ({number}): {users}"),
+    "bot": N_("Bots that are not enrolled where their owner is no member ({number}): {users}"),
 }
 _REFUSED_SPACES: Final = {
     "archived": N_("It is archived. Use a new name for each term, or unarchive it."),
     "foreign": N_("Somebody else created it. To take it over, add --adopt."),
-    "taken": N_("A channel or a user has this name. Choose another name."),
+    "taken": N_("A channel or a user has this name, or a similar one. Choose another name."),
+    "title": N_("This is the title of the space {other}. Use that name in the file, or change its title."),
+    "full": N_("The board has no room for its channels. Archive the last term, or raise the limit."),
     "too_large": N_("It would have more than {most} members. Split it."),
 }
 _NEW_ROLES: Final = {
@@ -66,9 +69,9 @@ class Sync:
         pending = [plan for plan in plans if plan.creates or plan.adopts or plan.changes]
         for plan in pending:
             _show_plan(show, plan)
-        _show_skipped_users(show, plans, accounts)
-        for space, reason in refusals.items():
-            self._refuse(space, reason, show.translate(_REFUSED_SPACES[reason], most=CHANNEL_MEMBERS_MAX))
+        _show_skipped_users(show, plans)
+        for refusal in refusals:
+            self._refuse(*refusal)
         _show_totals(show, plans, removes=self.removes)
         if not pending or dry_run:
             show.say(N_("Nothing was changed."))
@@ -80,23 +83,29 @@ class Sync:
 
     async def _plan(
         self, enrolments: list[Enrolment], accounts: Accounts
-    ) -> tuple[list[SpacePlan], dict[str, str]]:
-        """Return the plans of the accepted spaces, and the reason for each refused one."""
+    ) -> tuple[list[SpacePlan], list[tuple[str, str, str]]]:
+        """Return the accepted spaces' plans, and the name, reason and explanation of each refused one."""
         board = self.client.board
         spaces = {space.name: space for space in await board.spaces(everything=True)}
-        plans = group_by_space(
-            enrolments, accounts, {name: each.title or name for name, each in spaces.items()}
-        )
-        channels, refusals = set(map(folded, await board.channels())), {}
-        for plan in self._with_progress(N_("Comparing"), plans):
+        limits = await board.ask(ListSpaces(ReadLevel.LINEARIZABLE, board.user, ()), SpaceList)
+        new = NewSpaces(await board.channels(), accounts, spaces.values(), limits.channel_room or 0)
+        accepted, refusals = [], []
+        for plan in self._with_progress(N_("Comparing"), group_by_space(enrolments, accounts, spaces)):
             if plan.creates:
                 plan.compare(accounts, {}, (), removes=False)
-                reason = "taken" if folded(plan.name) in channels or plan.name in accounts else ""
+                reason = new.reserve(plan.name)
             else:
                 reason = await self._compare(plan, spaces[plan.name], accounts)
-            if reason or len(plan.result) > CHANNEL_MEMBERS_MAX:
-                refusals[plan.name] = reason or "too_large"
-        return [plan for plan in plans if plan.name not in refusals], refusals
+            if len(plan.result) > CHANNEL_MEMBERS_MAX:
+                reason = "too_large"
+            if reason:
+                explanation = self.client.show.translate(
+                    _REFUSED_SPACES[reason], most=CHANNEL_MEMBERS_MAX, other=new.titled(plan.name)
+                )
+                refusals.append((plan.name, reason, explanation))
+            else:
+                accepted.append(plan)
+        return accepted, refusals
 
     async def _compare(self, plan: SpacePlan, space: Space, accounts: Accounts) -> str:
         """Complete the plan of an existing space, or return why it is refused."""
@@ -107,6 +116,7 @@ class Sync:
             return "foreign"
         roster = await self.client.board.space_members(space.name)
         plan.compare(accounts, roster.roles, roster.bots, removes=self.removes)
+        plan.readmitted = sorted(plan.added.keys() & roster.removed)
         return ""
 
     async def _apply(self, plans: Sequence[SpacePlan]) -> None:
@@ -183,6 +193,10 @@ def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
             yield show.translate(template, users=_all_names(users))
     if added:
         yield show.translate(N_("add {number}: {users}"), number=len(added), users=name_list(added))
+    if plan.readmitted:
+        yield show.translate(
+            N_("these were removed, and will return: {users}"), users=_all_names(plan.readmitted)
+        )
     if removed := plan.removed:
         yield show.translate(N_("remove {number}: {users}"), number=len(removed), users=_all_names(removed))
     unconfirmed = [user for user, role in plan.result.items() if role != MEMBER and not plan.listed.get(user)]
@@ -202,14 +216,14 @@ def _show_plan(show: Printer, plan: SpacePlan) -> None:
         add=_in_english(plan.added),
         change=_in_english(plan.changed),
         remove=plan.removed,
+        readmit=plan.readmitted,
     )
 
 
-def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan], accounts: Accounts) -> None:
+def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan]) -> None:
     skipped: defaultdict[str, list[str]] = defaultdict(list)
-    for user in sorted({user for plan in plans for user in plan.listed}):
-        if reason := accounts.obstacle(user):
-            skipped[reason].append(user)
+    for user, reason in sorted({each for plan in plans for each in plan.skipped.items()}):
+        skipped[reason].append(user)
     for reason, users in skipped.items():
         show.say(_SKIPPED_USERS[reason], number=len(users), users=_all_names(users))
         show.record(type="skipped", reason=reason, users=users)

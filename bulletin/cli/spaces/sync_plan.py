@@ -1,7 +1,7 @@
 """Compares a registrar's enrolments with the board's accounts and rosters. It sends no request."""
 
 from collections import defaultdict
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping
 from typing import Final
 
 import attrs
@@ -9,7 +9,10 @@ import attrs
 from bulletin.cli.space_names import folded
 from bulletin.cli.spaces.enrolment_file import Enrolment
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
+from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.wire.people_replies import Person
+from bulletin.core.wire.space_replies import Space
+from bulletin.core.wire.space_requests import CreateSpace
 
 _RANKS: Final = ("", MEMBER, MODERATOR, OWNER)
 
@@ -27,8 +30,8 @@ class Accounts:
         for name in self._people:
             self._by_lowercase[name.lower()].append(name)
 
-    def __contains__(self, name: str) -> bool:
-        return name in self._people
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._people)
 
     def spelled(self, name: str) -> str:
         """Correct the case of a name, if only one account matches."""
@@ -46,6 +49,43 @@ class Accounts:
             return "unlinked"
         return "" if person.has_password else "no_password"
 
+    def lacks_owner(self, name: str, roster: Container[str]) -> bool:
+        """Return whether a user is a bot whose owner would have no access with this roster."""
+        owner = self._people.get(self._people[name].owner)
+        return owner is not None and owner.name not in roster and not owner.is_administrator
+
+
+class NewSpaces:
+    """Predicts whether the board accepts each new space, after the earlier ones of the file.
+
+    :param channel_room: how many more active channels the board can have.
+    """
+
+    def __init__(
+        self, channels: Collection[str], users: Iterable[str], spaces: Iterable[Space], channel_room: int
+    ) -> None:
+        self._space_by_title: Final = {folded(each.title): each.name for each in spaces if each.title}
+        self._channels: Final = set(map(folded, channels))
+        self._skeletons: Final = set(map(skeleton, (*channels, *users)))
+        self._channel_room = channel_room
+
+    def titled(self, name: str) -> str:
+        """Return the existing space that has this name as its title, or an empty string."""
+        return self._space_by_title.get(folded(name), "")
+
+    def reserve(self, name: str) -> str:
+        """Count a new space, or return why it is refused."""
+        needed = len(CreateSpace("", name).new_channels())
+        if self.titled(name):
+            return "title"
+        if folded(name) in self._channels or skeleton(name) in self._skeletons:
+            return "taken"
+        if needed > self._channel_room:
+            return "full"
+        self._channel_room -= needed
+        self._skeletons.add(skeleton(name))
+        return ""
+
 
 @attrs.define
 class SpacePlan:
@@ -55,6 +95,8 @@ class SpacePlan:
     :param current: the roster on the board.
     :param changes: the new roles. None removes a member.
     :param absent: the ordinary members whom the file omits. Bots don't count.
+    :param skipped: the reason for each listed user who can't be enrolled.
+    :param readmitted: those among the added users who were once removed from the space.
     """
 
     name: str
@@ -62,6 +104,8 @@ class SpacePlan:
     current: Mapping[str, str] = attrs.Factory(dict)
     changes: dict[str, str | None] = attrs.Factory(dict)
     absent: list[str] = attrs.Factory(list)
+    skipped: dict[str, str] = attrs.Factory(dict)
+    readmitted: list[str] = attrs.Factory(list)
     creates: bool = False
     adopts: bool = False
 
@@ -71,7 +115,9 @@ class SpacePlan:
         self.current = current
         for user, listed in self.listed.items():
             role = listed or current.get(user, MEMBER)
-            if role != current.get(user) and not accounts.obstacle(user):
+            if reason := accounts.obstacle(user):
+                self.skipped[user] = reason
+            elif role != current.get(user):
                 self.changes[user] = role
         self.absent = [
             user
@@ -80,6 +126,11 @@ class SpacePlan:
         ]
         if removes:
             self.changes |= dict.fromkeys(self.absent)
+        roster = self.result
+        for user in self.added:
+            if accounts.lacks_owner(user, roster):
+                self.skipped[user] = "bot"
+                del self.changes[user]
 
     @property
     def added(self) -> dict[str, str]:
@@ -100,18 +151,18 @@ class SpacePlan:
 
 
 def group_by_space(
-    enrolments: Iterable[Enrolment], accounts: Accounts, labels: Mapping[str, str]
+    enrolments: Iterable[Enrolment], accounts: Accounts, existing: Collection[str]
 ) -> list[SpacePlan]:
     """Return an empty plan for each space of the file. Somebody who is listed twice gets the higher role.
 
-    :param labels: the title or name of each existing space, by name. The file may use either.
+    :param existing: the spaces' permanent names. Titles don't match, since an owner can choose any.
     """
-    names = {folded(label): name for name, label in labels.items()} | {folded(name): name for name in labels}
+    names = {folded(name): name for name in existing}
     plans: dict[str, SpacePlan] = {}
     for space, typed, role in enrolments:
-        name = space if space in labels else names.setdefault(folded(space), space)
+        name = space if space in existing else names.setdefault(folded(space), space)
         if name not in plans:
-            plans[name] = SpacePlan(name, creates=name not in labels)
+            plans[name] = SpacePlan(name, creates=name not in existing)
         listed, user = plans[name].listed, accounts.spelled(typed)
         listed[user] = max(role, listed.get(user, ""), key=_RANKS.index)
     return list(plans.values())

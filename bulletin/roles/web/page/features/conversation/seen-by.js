@@ -22,7 +22,7 @@ const say = sentenceTable(
     help: 'A member counts after reading this far, or marking the channel as read. Owners, moderators and ' +
       'bots are left out.',
     unseen: 'Not seen yet ({count})',
-    later: 'Joined after this post, and not counted ({count})',
+    later: 'Joined or rejoined after this post, and not counted ({count})',
   },
   {
     counting: 'Contando…',
@@ -31,7 +31,7 @@ const say = sentenceTable(
     help: 'Um membro conta depois de ler até aqui, ou de marcar o canal como lido. Donos, moderadores e ' +
       'bots ficam de fora.',
     unseen: 'Ainda não viram ({count})',
-    later: 'Entraram depois desta mensagem e não contam ({count})',
+    later: 'Entraram ou voltaram depois desta mensagem e não contam ({count})',
   },
 );
 
