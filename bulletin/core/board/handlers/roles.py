@@ -1,4 +1,4 @@
-"""The rules and consequences of a role change, shared by ``set``, batches and join links."""
+"""Who may change a role, and its consequences, shared by ``set``, batches and join links."""
 
 from collections.abc import Collection
 
