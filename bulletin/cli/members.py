@@ -12,7 +12,7 @@ from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, ROLE
 from bulletin.core.board.text.class_lists.table import SEPARATOR
-from bulletin.core.errors import N_, Code, Refusal
+from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.wire.directory_requests import CLASS_LIST_BYTES_MAX, ClassListEntry
 from bulletin.core.wire.people_replies import Person
@@ -93,11 +93,24 @@ async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str
         check_members(people)
     # A class list includes the teacher, whom adding it must not demote.
     kept = await _users_with_roles(board, channel) if role == MEMBER and len(people) > 1 else ()
+    left_out = []
     # The user's own change comes last, because it may end their permission for the others.
     for person in sorted(people, key=lambda person: person.name == board.user):
-        if person.name not in kept:
-            await board.set(ROLE, role, channel=channel, which=person.name)
-    return None
+        try:
+            if person.name not in kept:
+                await board.set(ROLE, role, channel=channel, which=person.name)
+        except Refused as refused:
+            if refused.refusal.reason is not Reason.UNREACHABLE:
+                raise
+            left_out.append(person.name)
+    return check_nobody_left_out(left_out)
+
+
+def check_nobody_left_out(names: Sequence[str]) -> None:
+    """Raise an error that names the people whom a block kept from being added, without mentioning it."""
+    if names:
+        template = N_("Everybody was added except {names}. Ask an administrator to add them.")
+        raise UserError(template, names=name_list(names, len(names)))
 
 
 async def _users_with_roles(board: Board, channel: str) -> set[str]:

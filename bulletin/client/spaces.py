@@ -69,26 +69,33 @@ class SpaceOperations(CommunityOperations):
         listed = tuple(starmap(requests.SpaceChannel, (channels or {}).items()))
         request = requests.CreateSpace(self.user, name, listed, language, without_me=not join, **first)
         created = await self.ask(request, replies.SpaceEntered)
+        left_out = created.left_out
         for batch in rest:
-            await self.ask(requests.SetRoles(self.user, name, **batch), replies.RolesChanged)
-        return created
+            added = await self.ask(requests.SetRoles(self.user, name, **batch), replies.RolesChanged)
+            left_out += added.left_out
+        return replies.SpaceEntered(created.space, created.channels, left_out=left_out)
 
     async def add_space_channel(self, space: str, title: str, kind: str = "chat") -> str:
         """Create a channel in a space, and return its name."""
         request = requests.AddSpaceChannel(self.user, space, title, kind)
         return (await self.ask(request, replies.SpaceChannelAdded)).channel
 
-    async def set_roles(self, space: str, roles: Mapping[str, str | None], *, adopt: bool = False) -> int:
-        """Change a space's roster, and return how many roles differed. Each batch of 500 is atomic.
+    async def set_roles(
+        self, space: str, roles: Mapping[str, str | None], *, adopt: bool = False
+    ) -> replies.RolesChanged:
+        """Change a space's roster. Each batch of 500 is atomic.
+
+        The result has the number of roles ``changed``, and the members ``left_out`` because of a block.
 
         :param roles: ``owner``, ``moderator`` or ``member`` for each user, or None to remove them.
         :param adopt: whether this user, an administrator, is recorded as the space's creator.
         """
-        changed = 0
+        total = replies.RolesChanged(0)
         for batch in _role_batches(roles, self.user):
             request = requests.SetRoles(self.user, space, adopts=adopt, **batch)
-            changed += (await self.ask(request, replies.RolesChanged)).changed
-        return changed
+            result = await self.ask(request, replies.RolesChanged)
+            total = replies.RolesChanged(total.changed + result.changed, total.left_out + result.left_out)
+        return total
 
     async def spaces(
         self, names: Iterable[str] | None = None, *, everything: bool = False

@@ -402,9 +402,14 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
             )
             return None if answer == reply else f"got {answer}, expected {reply}"
         case SpaceEntered() | SpaceChannelAdded() | RolesChanged():
-            # A space's channels are read when the reply is built, so a retry may get others.
-            entered = SpaceEntered(outcome.channel, getattr(answer, "channels", ()), outcome.existing)
-            is_right = answer in (entered, SpaceChannelAdded(outcome.channel), RolesChanged(outcome.seq))
+            # A space's channels and roster are read when the reply is built, so a retry may get others.
+            channels, left_out = getattr(answer, "channels", ()), getattr(answer, "left_out", ())
+            entered = SpaceEntered(outcome.channel, channels, outcome.existing, left_out)
+            is_right = answer in (
+                entered,
+                SpaceChannelAdded(outcome.channel),
+                RolesChanged(outcome.seq, left_out),
+            )
             return None if is_right else f"got {answer}, expected {outcome}"
         case Noted() | WebhookCreated() | LinkCreated() if not outcome.seq:
             return None

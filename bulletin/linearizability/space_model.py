@@ -73,6 +73,14 @@ class Spaces:
             return Code.FORBIDDEN
         return Code.NAME_IN_USE if self.has_title(space, title) else None
 
+    def _without_blockers(self, requester: Requester, space: str, roles: dict[str, Any]) -> dict[str, Any]:
+        return {
+            user: role
+            for user, role in roles.items()
+            if role != "membro"
+            or not self.accounts.setting_block_refusal(requester, SettingChange("papel", space, user, role))
+        }
+
     def _roles_refusal(self, requester: Requester, space: str, roles: dict[str, Any]) -> Code | None:
         for user, role in roles.items():
             if user not in self.users:
@@ -91,7 +99,7 @@ class Spaces:
             return Code.NOT_AUTHORIZED
         if not self.is_free(space):
             return Code.NAME_IN_USE
-        roles = dict(new.roles) | {requester.user: "dono"}
+        roles = self._without_blockers(requester, space, dict(new.roles) | {requester.user: "dono"})
         if refused := self._roles_refusal(requester, space, roles):
             return refused
         if not self.has_room(len(new.channels)):
@@ -121,6 +129,8 @@ class Spaces:
         if not all(self.accounts.can_assign(requester, change) for change in changes):
             return Code.FORBIDDEN
         refused = self._mute_refusal(requester, space, command.time)
+        roles = self._without_blockers(requester, space, roles)
+        changes = [change for change in changes if change.which in roles]
         if refused := refused or self._roles_refusal(requester, space, roles):
             return refused
         changed = sum(self.accounts.get("papel", space, user) != role for user, role in roles.items())

@@ -49,6 +49,14 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"space {action} 7A")
             self.run_as("caio", "publish 7A/conversa oi", status=status)
 
+    def test_class_list_goes_past_somebody_who_has_blocked_the_teacher(self):
+        self.run_as("ana", "create --private lab")
+        self.run_as("bia", "block ana")
+        for command, channel in (("space member 7A", "7A"), ("channel lab member", "lab")):
+            self.run_as("ana", f"{command} bia,caio", status=1)
+            self.run_as("caio", f"history {channel}")
+            self.run_as("bia", f"history {channel}", status=1)
+
     def test_moving_a_channel_in_needs_a_confirmation(self):
         self.run_as("ana", "create --private lab")
         self.run_as("ana", "space member 7A bia")

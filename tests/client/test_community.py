@@ -111,6 +111,6 @@ class SpaceTests(SynchronousTestCase):
         with self.assertRaises(Refused) as caught:
             await ana.set("role", None, channel="calc-chat", which="caio")
         self.assertEqual(caught.exception.refusal.space, "calc")
-        self.assertEqual(await ana.set_roles("calc", {"ana": None, "bia": "owner"}), 2)
+        self.assertEqual((await ana.set_roles("calc", {"ana": None, "bia": "owner"})).changed, 2)
         self.assertEqual((await caio.space_members("calc")).owners, ("bia",))
         self.assertEqual([space.name for space in await ana.spaces(["calc", "fis"])], ["fis"])

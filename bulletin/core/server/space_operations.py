@@ -32,6 +32,7 @@ from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.space_replies import (
     MovePreview,
+    RolesChanged,
     Space,
     SpaceChannelAdded,
     SpaceEntered,
@@ -46,6 +47,7 @@ from bulletin.core.wire.space_requests import (
     JoinSpace,
     ListSpaceMembers,
     ListSpaces,
+    SetRoles,
     StreamNumber,
 )
 
@@ -53,7 +55,20 @@ from bulletin.core.wire.space_requests import (
 @handles(CreateSpace)
 async def create_space(context: RequestContext, operation: CreateSpace) -> Result:
     await context.propose(operation.draft())
-    return SpaceEntered(operation.space, _channels_in(context.board, operation.space))
+    board, space = context.board, operation.space
+    return SpaceEntered(space, _channels_in(board, space), left_out=_left_out(board, operation))
+
+
+@handles(SetRoles)
+async def set_roles(context: RequestContext, operation: SetRoles) -> Result:
+    result = await context.propose(operation.draft())
+    assert isinstance(result, RolesChanged)
+    return RolesChanged(result.changed, _left_out(context.board, operation))
+
+
+def _left_out(board: StateMachine, operation: CreateSpace | SetRoles) -> tuple[str, ...]:
+    roster = board.settings.roles_in(operation.space)
+    return tuple(user for user in operation.members if user not in roster)
 
 
 @handles(AddSpaceChannel, JoinSpace)

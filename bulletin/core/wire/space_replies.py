@@ -12,6 +12,7 @@ from bulletin.core.wire.replies import Reply
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 _NAMES: Final = list_of(validation.name)
+_LEFT_OUT: Final = Field("de_fora left_out", _NAMES, ())
 
 
 def _names_by_name(raw: object, field: str) -> dict[str, str]:
@@ -24,11 +25,13 @@ class SpaceEntered(Reply):
     """A space that was created or joined, with its channels.
 
     :param existing: whether the user was a member already.
+    :param left_out: the members whom this user can't add.
     """
 
     space: Annotated[str, Field("espaco space", validation.name)]
     channels: Annotated[tuple[str, ...], Field("canais channels", _NAMES)]
     existing: Annotated[bool, Field("existente", FLAG)] = False
+    left_out: Annotated[tuple[str, ...], _LEFT_OUT] = ()
 
 
 @value
@@ -40,9 +43,10 @@ class SpaceChannelAdded(Reply):
 
 @value
 class RolesChanged(Reply):
-    """The number of users whose role has changed."""
+    """The number of users whose role has changed, and the members whom this user can't add."""
 
     changed: Annotated[int, Field("alterados changed", _COUNT)]
+    left_out: Annotated[tuple[str, ...], _LEFT_OUT] = ()
 
 
 @value

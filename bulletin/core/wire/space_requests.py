@@ -164,7 +164,7 @@ class AddSpaceChannel(Write):
 )  # fmt: skip
 @value
 class SetRoles(Write):
-    """A request to change up to 500 roles in a space, all or none. Other members stay as they are.
+    """A request to change up to 500 roles in a space, all or none, apart from those ``left_out``.
 
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     """

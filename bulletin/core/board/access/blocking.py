@@ -14,10 +14,14 @@ from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 
 
+def is_reachable(settings: SettingsStore, sender: str, recipient: str) -> bool:
+    blocked = settings.get_all(BLOCKED, recipient)
+    return not (blocked and (sender in blocked or settings.owner_of(sender) in blocked))
+
+
 def check_reachable(settings: SettingsStore, sender: str, recipient: str, field: str) -> None:
     """Refuse a command if its recipient has blocked its sender. The refusal doesn't mention a block."""
-    blocked = settings.get_all(BLOCKED, recipient)
-    if blocked and (sender in blocked or settings.owner_of(sender) in blocked):
+    if not is_reachable(settings, sender, recipient):
         raise Refusal(Code.FORBIDDEN, field, Reason.UNREACHABLE)
 
 

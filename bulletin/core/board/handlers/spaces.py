@@ -8,7 +8,7 @@ from itertools import count
 from typing import Any, Final
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.blocking import check_reachable
+from bulletin.core.board.access.blocking import check_reachable, is_reachable
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, role_of
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -32,6 +32,7 @@ from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     CHANNEL_SHARE,
     CREATED,
+    MEMBER,
     OWNER,
     PRIVATE,
     ROLE,
@@ -107,6 +108,7 @@ def _create_space(board: BoardState, actor: Actor, command: Command, new: NewSpa
         raise Refusal(Code.NAME_IN_USE, "canais", Reason.TITLE_IN_USE)
     if actor.auth is AuthMethod.TOKEN and not new.without_creator:
         roles[actor.user] = OWNER
+    roles = _without_blockers(settings, actor, space, roles)
     _check_roles(board, actor, space, roles)
     _reserve_channels(board, actor, len(channels))
     for channel in channels:
@@ -174,6 +176,21 @@ def _create_channel(board: BoardState, actor: Actor, space: str, new: NewSpaceCh
     return name
 
 
+def _without_blockers(
+    settings: SettingsStore, actor: Actor, space: str, roles: Roles
+) -> dict[str, str | None]:
+    """Leave out new members who have blocked the actor, so that one person can't stop a class's enrolment.
+
+    A higher role is refused instead: the batch may hand the space over to that person.
+    """
+    is_exempt, current = has_admin_rights(settings, actor.user, actor.auth), settings.roles_in(space)
+    return {
+        user: role
+        for user, role in roles.items()
+        if is_exempt or role != MEMBER or user in current or is_reachable(settings, actor.user, user)
+    }
+
+
 def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> None:
     settings = board.settings
     for user, role in roles.items():
@@ -206,6 +223,7 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     """Change all roles or none. The effect's ``seq`` is the number of those that differed."""
     settings, space, roles = board.settings, command.target, dict(change.roles)
     check_not_muted(settings, actor, space)
+    roles = _without_blockers(settings, actor, space, roles)
     _check_roles(board, actor, space, roles)
     previous = {user: old for user, role in roles.items() if (old := settings.role_in(space, user)) != role}
     for user, role in roles.items():

@@ -321,8 +321,8 @@ class RosterTests(SpaceTestCase):
     def test_a_batch_is_atomic_and_respects_blocks(self):
         self.change(self.eva, "bloqueado", True, which="bia")
         for user, code in (("ninguem", "usuario_inexistente"), ("eva", "sem_permissao")):
-            self.refused(code, "set_roles", **self.bia, space=SPACE, members=["ana", user])
-            self.refused(code, "create_space", **self.bia, space="fis", members=["ana", user])
+            self.refused(code, "set_roles", **self.bia, space=SPACE, members=["ana"], moderators=[user])
+            self.refused(code, "create_space", **self.bia, space="fis", members=["ana"], moderators=[user])
         self.assertEqual(self.readable(self.ana), [])
 
     def test_a_batch_does_not_hide_that_an_administrator_joined(self):

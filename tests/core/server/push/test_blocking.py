@@ -89,6 +89,16 @@ class BlockingTests(PushCase):
         shown = self.done("settings", **self.ana)["settings"]
         self.assertEqual(shown["ganchos_bloqueados"], [["geral", "dani"], ["geral", "notas"]])
 
+    def test_space_enrols_everybody_but_the_blocker(self):
+        self.block()
+        space = {"space": "7A", **self.bia}
+        for operation in ("create_space", "set_roles"):
+            self.assertEqual(self.done(operation, members=["ana", "caio"], **space)["left_out"], ["ana"])
+            self.assertEqual(self.done("space_members", **space)["members"], ["caio"])
+        self.refused("sem_permissao", "set_roles", owners=["ana"], remove=["bia"], **space)
+        self.administer("set", setting="administrador", which="bia", value=True)
+        self.assertEqual(self.done("set_roles", members=["ana"], **space)["changed"], 1)
+
     def test_only_its_owner_reads_the_list(self):
         self.administer("set", setting="administrador", which="caio", value=True)
         self.done("channel", channel="sala", private=True, **self.bia)

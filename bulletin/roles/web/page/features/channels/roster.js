@@ -1,7 +1,7 @@
 // @ts-check
 // The members and the muted people of a channel or a space, with the forms that change them.
 
-import { write } from '../../api/ask.js';
+import { Refused, write } from '../../api/ask.js';
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { say, wanted } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
@@ -244,17 +244,23 @@ export class Roster {
    * @param {string} channel
    * @param {PeoplePicker} picker
    * @param {number} batchSize
-   * @param {(users: string[]) => Promise<unknown>} send
+   * @param {(users: string[]) => Promise<{left_out?: string[]}>} send
    */
   async #sendChosen(channel, picker, batchSize, send) {
     if (!(await picker.commit())) return [];
     const users = picker.users();
+    /** @type {string[]} */
+    const leftOut = [];
     for (let start = 0; start < users.length; start += batchSize) {
       const batch = users.slice(start, start + batchSize);
-      await send(batch);
+      leftOut.push(...(await send(batch)).left_out ?? []);
       if (this.view.shows(channel)) picker.remove(...batch);
     }
     await this.view.source.load();
+    if (leftOut.length) {
+      const names = leftOut.map(displayName).join(', ');
+      throw new Refused({ description: sayOfChannels('leftOut', { names }) });
+    }
     return users;
   }
 

@@ -40,6 +40,7 @@ export const say = sentenceTable({
   findMember: 'Find a member',
   memberCount: 'Members ({count})',
   leaveSpaceHelp: 'You lose access to all its channels.',
+  leftOut: 'Everybody was added except {names}. Send them the join link, or ask an administrator.',
   allAreMembers: 'Everybody on the board is a member.',
   locksYouOut: 'You were not added, so you will lose access too.',
   deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
@@ -81,6 +82,7 @@ export const say = sentenceTable({
   findMember: 'Buscar um membro',
   memberCount: 'Membros ({count})',
   leaveSpaceHelp: 'Você perde o acesso a todos os canais do espaço.',
+  leftOut: 'Todos foram adicionados, exceto {names}. Envie o link de entrada ou peça a um administrador.',
   allAreMembers: 'Todos no mural são membros.',
   locksYouOut: 'Seu nome não foi incluído, então você também perderá o acesso.',
   deletesOlder:
