@@ -685,6 +685,16 @@ class Reason(Enum):
         "Esta conta já está vinculada a outra identidade. Peça um link de redefinição a um admin.",
         "This account is already linked to another identity. Ask an administrator for a reset link.",
     )
+    SSO_STALE_SESSION = (
+        "sso_sessao_antiga",
+        "O provedor de login reutilizou uma sessão que pode ser de outra pessoa. Saia dele e tente de novo.",
+        "The login provider reused a session that may be somebody else's. Log out there, and try again.",
+    )
+    SSO_OWN_RESET = (
+        "sso_redefinicao_propria",
+        "Com login único, você não cria o seu próprio link de redefinição. Peça a quem opera o mural.",
+        "With single sign-on, you cannot create your own reset link. Ask the board's operator.",
+    )
     SSO_NOT_BLOCKED = (
         "sso_sem_bloqueio",
         "Nenhum usuário removido com este nome bloqueia uma identidade. Confira o nome.",

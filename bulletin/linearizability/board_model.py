@@ -357,6 +357,8 @@ class BoardModel:
         return WriteOutcome(self._identities.apply(requester, command))
 
     def _link(self, requester: Requester, command: Command) -> WriteOutcome:
+        if self._identities.forbids_link(requester, command):
+            return WriteOutcome(Code.FORBIDDEN)
         return WriteOutcome(self.accounts.change_link(requester, command, self.users))
 
     def _pin(self, requester: Requester, command: Command) -> WriteOutcome:

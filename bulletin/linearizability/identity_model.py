@@ -6,7 +6,7 @@ A run is too short for a login or a used nonce to expire.
 import attrs
 
 from bulletin.core.board.commands import AuthMethod, Command
-from bulletin.core.board.handlers.accounts import NewToken
+from bulletin.core.board.handlers.accounts import LinkChange, NewToken
 from bulletin.core.board.handlers.sso import IdentityLogin, ProviderChange, TerminalToken
 from bulletin.core.errors import Code
 from bulletin.linearizability.account_model import Accounts, Requester
@@ -20,10 +20,10 @@ class Identities:
     accounts: Accounts
     label: str = ""
     is_required: bool = False
-    _issuer: str = ""
+    _namespace: str = ""
     _fixes_names: bool = False
     _linked: dict[str, tuple[str, str]] = attrs.Factory(dict)
-    """The issuer and the identity of each linked user."""
+    """The namespace and the identity of each linked user."""
     _last_user: dict[str, str] = attrs.Factory(dict)
     _nonces: set[str] = attrs.Factory(set)
     _terminal_tokens: dict[tuple[str, str], str] = attrs.Factory(dict)
@@ -38,6 +38,11 @@ class Identities:
             self.is_required or (self._fixes_names and is_new)
         )
 
+    def forbids_link(self, requester: Requester, command: Command) -> bool:
+        change = LinkChange.unpack(command.payload)
+        is_own_reset = (change.kind, change.user) == ("reset", command.user)
+        return bool(self._namespace) and is_own_reset and requester.auth is not AuthMethod.ADMINISTRATOR
+
     def unlink(self, user: str) -> None:
         self._linked.pop(user, None)
 
@@ -51,15 +56,15 @@ class Identities:
     def log_in(self, command: Command, *, exists: bool) -> Code | None:
         """Apply a login whose ID token the server has verified. Return the refusal's code, or None."""
         accounts, user, login = self.accounts, command.user, IdentityLogin.unpack(command.payload)
-        new_token, identity = NewToken.unpack(login.new_token), (login.issuer, login.identity)
+        new_token, identity = NewToken.unpack(login.new_token), (login.namespace, login.identity)
         holder = next((name for name, each in self._linked.items() if each == identity), None)
-        if login.issuer != self._issuer or holder not in (None, user):
+        if login.namespace != self._namespace or holder not in (None, user):
             return Code.FORBIDDEN
         if accounts.get("banido", "", self._last_user.get(login.identity, "")):
             return Code.USER_REMOVED
         if login.nonce in self._nonces:
             return None if holder and accounts.get("ficha", user, new_token.token) else Code.FORBIDDEN
-        has_other_identity = user in self._linked and self._linked[user][0] == self._issuer
+        has_other_identity = user in self._linked and self._linked[user][0] == self._namespace
         if exists and not (holder or new_token.link or (login.has_password and not has_other_identity)):
             return Code.FORBIDDEN
         if refused := accounts.apply_login(user, new_token, command.time, is_admitted=login.is_admitted):
@@ -87,11 +92,11 @@ class Identities:
 
     def _set_provider(self, command: Command) -> Code | None:
         change = ProviderChange.unpack(command.payload)
-        issuer, _, label, _, _, name_claim, _ = change.fields or [""] * 7
+        issuer, _, label, _, _, name_claim, _, namespace = change.fields or [""] * 8
         is_required = bool(issuer and change.is_required)
         if (is_required or name_claim) and self.accounts.get("politica") in (None, "aberto"):
             return Code.FORBIDDEN
-        self._issuer, self.label = issuer, label
+        self._namespace, self.label = namespace or issuer, label
         self.is_required, self._fixes_names = is_required, bool(name_claim)
         return None
 

@@ -176,8 +176,8 @@ def _content_of_sso_request(request: Write) -> RequestContent:
             return CommandKind.TERMINAL_TOKEN, user, "", "", TerminalToken(token_id(key)).pack()
         case ReleaseIdentity(user, which):
             return CommandKind.RELEASE_IDENTITY, user, which, "", None
-        case SetProvider(user, issuer, client, label, scope, rule, claim, days, is_required):
-            fields = (issuer, client, label, scope, rule, claim, days) if issuer else ()
+        case SetProvider(user, issuer, client, label, scope, rule, claim, days, is_required, namespace):
+            fields = (issuer, client, label, scope, rule, claim, days, namespace) if issuer else ()
             return CommandKind.SET_PROVIDER, user, "", "", ProviderChange(fields, is_required).pack()
     raise AssertionError(f"the model has no {type(request).__name__}")
 

@@ -94,6 +94,11 @@ def _parse_scope(text: str) -> str:
         ),
         Option("login-days", integer(1, LOGIN_DAYS_MAX), N_("how many days a login lasts; at first 7")),
         Option("scope", OptionType(_parse_scope), N_("the scopes to request; at first openid profile email")),
+        Option(
+            "namespace",
+            OptionType(str.strip),
+            N_("the name under which identities are stored; at first the issuer"),
+        ),
         YES,
     ),
 )
@@ -115,6 +120,11 @@ async def sso(
         await send_request(admin, ReleaseIdentity("", arguments[0]))
         message = admin.show.translate(N_("The identity can now get another account."))
         admin.show.result([message], released=arguments[0])
+        if (await _fetch_provider(admin)).name_claim:
+            template = N_(
+                "Its fixed name stays taken. Create another, and hand over its reset link: {command}"
+            )
+            admin.show.notice(template, command=admin.command("user", "NAME", "token"))
     elif action is None:
         if (provider := await _show(admin)).issuer:
             await _require_working(admin, provider.issuer)
@@ -154,6 +164,8 @@ async def _change(
         new = attrs.evolve(
             new, issuer=issuer, client_id=client[1], label=new.label or (parts[0].host if parts else "")
         )
+    if new.issuer != old.issuer and "namespace" not in changes:
+        new = attrs.evolve(new, namespace="")  # Another provider's subjects may equal the linked ones.
     if not new.issuer:
         template = N_("No provider is set. First run: {command}")
         raise UserError(template, command=admin.command("sso", "setup", "ISSUER", "CLIENT-ID"))
@@ -161,10 +173,8 @@ async def _change(
         if not _is_secure(new.redirect_uri):
             raise UserError(_NEEDS_HTTPS, command=admin.command(*_SET_PAGE))
         await _require_working(admin, new.issuer)
-    if old.issuer and (old.issuer, old.client_id) != (new.issuer, new.client_id) and not yes:
-        await admin.confirm(
-            N_("With another issuer or client, linked identities may stop working. Continue? [y/N]")
-        )
+    if not yes and (warning := _link_warning(old, new)):
+        await admin.confirm(warning)
     if action == "require":
         await _require_secret(admin, new)
     if action == "require" and await _list_unlinked(admin) and not yes:
@@ -173,12 +183,28 @@ async def _change(
             "within days, also those of scripts. Continue? [y/N]"
         )
         await admin.confirm(question)
-    fields = attrs.asdict(new, filter=attrs.filters.exclude("redirect_uri"))
+    fields = attrs.asdict(new, filter=attrs.filters.exclude("redirect_uri", "claims"))
     await send_request(admin, SetProvider("", **fields))
     if client:
         admin.show.notice(
             N_("Start every web role with the client secret in BULLETIN_SSO_SECRET, and try a login.")
         )
+
+
+def _link_warning(old: ProviderShown, new: ProviderShown) -> str:
+    """Return the question to ask about a change that affects the linked identities, or an empty string."""
+    before, after = old.namespace or old.issuer, new.namespace or new.issuer
+    if old.issuer and before != after:
+        return N_(
+            "This suspends all linked identities, and lets removed people return. If only the issuer's "
+            "address has changed, keep the namespace with --namespace. Continue? [y/N]"
+        )
+    if (old.issuer or new.namespace) and (old.issuer, old.client_id) != (new.issuer, new.client_id):
+        return N_(
+            "This keeps the linked identities. Unless everybody keeps their subject, people lose their "
+            "account or get somebody else's: then choose a new --namespace. Continue? [y/N]"
+        )
+    return ""
 
 
 async def _show(admin: Admin) -> ProviderShown:
@@ -193,6 +219,8 @@ async def _show(admin: Admin) -> ProviderShown:
         return provider
     values = attrs.asdict(provider)
     say(N_("Provider: {label}, at {issuer}, with the client id {client_id}"), **values)
+    if provider.namespace:
+        say(N_("Namespace of the identities: {namespace}"), **values)
     if provider.is_required:
         say(N_("It is required, except of administrators and bots. Days per login: {days}"), **values)
     else:

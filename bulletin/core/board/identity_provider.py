@@ -5,6 +5,8 @@ from typing import Final, NamedTuple
 DEFAULT_SCOPE: Final = "openid profile email"
 """Google sends the claim ``hd`` only with ``email``. The board stores no address."""
 
+GOOGLE_ISSUER: Final = "https://accounts.google.com"
+
 LOGIN_DAYS_DEFAULT: Final = 7
 LOGIN_DAYS_MAX: Final = 30
 
@@ -15,6 +17,7 @@ class Provider(NamedTuple):
     :param label: its name on the login button.
     :param join_rule: ``CLAIM=VALUE``, which replaces an invitation; or empty.
     :param name_claim: the claim that fixes a new account's user name, or empty.
+    :param namespace: replaces the issuer in identities, so that links can outlast its address; or empty.
     :param required_since: when single sign-on became required, in seconds since the epoch; or 0.
     """
 
@@ -25,7 +28,18 @@ class Provider(NamedTuple):
     join_rule: str
     name_claim: str
     login_days: int
+    namespace: str = ""
     required_since: float = 0.0
+
+    @property
+    def identity_namespace(self) -> str:
+        return self.namespace or self.issuer
+
+    @property
+    def configured_claims(self) -> tuple[str, ...]:
+        """The claims that the join rule and fixed names need in the ID token."""
+        names = {self.join_rule.partition("=")[0], self.name_claim} - {""}
+        return tuple(sorted(names | {"email_verified"} if "email" in names else names))
 
     @property
     def login_seconds(self) -> int:

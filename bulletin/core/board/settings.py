@@ -489,6 +489,10 @@ IDENTITY_OWNER: Final = declare("identidade", Scope.BOARD, Key.OTHER, INTERNAL,
     personal=[Personal(Place.VALUE, export=False, erasure=Erasure.KEEPS)])
 """The user to whom each identity's hash was last linked."""
 
+LOGIN_CUTOFF: Final = declare("corte_fichas", Scope.BOARD, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20, personal=[])
+"""Logins issued up to this time expired while single sign-on was required. No later change revives them."""
+
 USED_NONCES: Final = declare("nonces", Scope.BOARD, Key.OTHER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20, personal=[])
 """The nonces of recent ID tokens, each with the time until which it must be kept, by their first digits."""

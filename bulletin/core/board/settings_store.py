@@ -34,6 +34,7 @@ from bulletin.core.board.settings import (
     GROUP,
     GROUP_CREATOR,
     LEGACY_WEBHOOK_DEVICE,
+    LOGIN_CUTOFF,
     MUTED,
     OPEN,
     OWNER,
@@ -143,6 +144,8 @@ class SettingsStore:
 
     def set(self, setting: str, subject: str, which: str, value: Any) -> None:
         """Set a value, or remove it if ``value`` is None."""
+        if setting == ADMINISTRATOR and value:
+            self._store_capped_expiries(which)
         row, size = SettingRow(setting, subject, which, value), self.size
         changes_owner = setting == ROLE and OWNER in (value, self.get(ROLE, subject, which))
         old_title = self._board_wide_title(subject) if setting in _TITLE_SETTINGS else None
@@ -158,6 +161,12 @@ class SettingsStore:
             self.last_reopening = object()
         if setting == TOKEN and value is None:
             self._remove_with_login(subject, which)
+
+    def _store_capped_expiries(self, user: str) -> None:
+        """Make the cap on a user's logins permanent, so that an exemption from it revives none."""
+        for id_, token in sorted(self.tokens(user).items()):
+            if token.expires_at != StoredToken(user, *self.get(TOKEN, user, id_)).expires_at:
+                self.set(TOKEN, user, id_, [token.device, token.issued_at, token.expires_at])
 
     def _remove_with_login(self, user: str, token: str) -> None:
         """Remove a login's push subscription, and the token that it has issued for the terminal."""
@@ -400,9 +409,12 @@ class SettingsStore:
     def _capped(self, token: StoredToken) -> StoredToken:
         """Shorten a login while single sign-on is required. Rewriting all tokens would stall a large board."""
         provider = self.provider
-        if provider is None or not provider.required_since:
+        if LOGIN_CUTOFF in self._values and token.issued_at <= self.get(LOGIN_CUTOFF):
+            limit = self.get(LOGIN_CUTOFF)
+        elif provider is not None and provider.required_since:
+            limit = max(token.issued_at, provider.required_since) + provider.login_seconds
+        else:
             return token
-        limit = max(token.issued_at, provider.required_since) + provider.login_seconds
         if token.expires_at <= limit or token.device == LEGACY_WEBHOOK_DEVICE:
             return token
         is_exempt = self.is_administrator(token.user) or self.owner_of(token.user)

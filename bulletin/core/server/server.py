@@ -177,7 +177,7 @@ class ServerCore:
         self.requests.register(
             passwords,
             self._provider_keys,
-            SsoLogins(self._provider_keys, passwords, self.requests.command),
+            SsoLogins(self._provider_keys, passwords, self.requests.command, self.notices),
             self.security_log,
             post_inspection.EditInspector(),
             post_inspection.ReactionInspector(),

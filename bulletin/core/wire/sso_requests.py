@@ -120,6 +120,8 @@ class ProviderShown(Reply):
     days: Annotated[int, _DAYS] = LOGIN_DAYS_DEFAULT
     is_required: Annotated[bool, Field("required", FLAG, default=False)] = False
     redirect_uri: Annotated[str, Field("redirect_uri", string, "")] = ""
+    namespace: Annotated[str, _text("namespace")] = ""
+    claims: Annotated[tuple[str, ...], Field("claims", list_of(string), ())] = ()
 
 
 @operation("ver sso", "sso", result=ProviderShown, budget=budgets.LOOKUP, first_level=20)
@@ -150,10 +152,11 @@ class SetProvider(Write):
     name_claim: Annotated[str, _text("name_claim")] = ""
     days: Annotated[int, _DAYS] = LOGIN_DAYS_DEFAULT
     is_required: Annotated[bool, _flag("required")] = False
+    namespace: Annotated[str, _text("namespace")] = ""
 
     def draft(self) -> Draft:
         client = self.issuer, self.client_id, self.label, self.scope
-        fields = (*client, self.join_rule, self.name_claim, self.days) if self.issuer else ()
+        fields = (*client, self.join_rule, self.name_claim, self.days, self.namespace) if self.issuer else ()
         return sso.SET_PROVIDER.draft("", sso.ProviderChange(fields, self.is_required))
 
 

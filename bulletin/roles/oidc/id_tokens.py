@@ -4,10 +4,11 @@ from typing import Any, Final
 
 from joserfc import jws, jwt
 from joserfc.errors import BadSignatureError, ExpiredTokenError, InvalidKeyIdError, JoseError
-from joserfc.jwk import KeySet
+from joserfc.jwk import ECKey, Key, KeySet, RSAKey
 
-from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.identity_provider import GOOGLE_ISSUER, Provider
 from bulletin.core.errors import Reason
+from bulletin.core.limits import KIB
 from bulletin.core.server.auth.provider_keys import Claims, InvalidIdTokenError, UnknownSignatureError
 from bulletin.roles.oidc.provider_http import ALGORITHMS, discover, get_json
 from bulletin.roles.oidc.workers import ProviderError
@@ -16,32 +17,26 @@ from bulletin.runtime.option_types import HostPort
 LEEWAY_SECONDS: Final = 120
 AGE_SECONDS_MAX: Final = 600
 
-_GOOGLE: Final = "https://accounts.google.com"
-"""Its tokens may name the issuer without the scheme."""
+_ENTRA_ISSUERS: Final = ("https://login.microsoftonline.com/", "https://login.microsoftonline.us/")
 
 _REGISTRY: Final = jws.JWSRegistry(algorithms=ALGORITHMS, strict_check_header=False)
 """Providers add headers of their own. An unknown one that is listed in ``crit`` is still refused."""
+_REGISTRY.max_header_length = 16 * KIB  # room for a certificate chain
 
 
 class IdTokenVerifier:
     """Implements :class:`bulletin.core.server.auth.provider_keys.Verifier` for a JSON Web Key Set."""
 
     def __init__(self, jwks: dict[str, Any]) -> None:
-        try:
-            usable = [
-                key
-                for key in jwks["keys"]
-                if key.get("use", "sig") == "sig" and (key["kty"] == "RSA" or key.get("crv") == "P-256")
-            ]
-            self._keys = KeySet.import_key_set({"keys": usable})
-        except (JoseError, ValueError, LookupError, TypeError, AttributeError) as error:
-            raise ProviderError(
-                "The provider publishes no valid key for RS256 or ES256. Give it one."
-            ) from error
+        listed = jwks.get("keys")
+        keys = [key for each in listed if (key := _signing_key(each))] if isinstance(listed, list) else []
+        if not keys:
+            raise ProviderError("The provider publishes no valid key for RS256 or ES256. Give it one.")
+        self._keys = KeySet(keys)
 
     def verify(self, id_token: str, provider: Provider, nonce: str, time: float) -> Claims:
         try:
-            if jws.extract_compact(id_token.encode()).headers()["alg"] not in ALGORITHMS:
+            if jws.extract_compact(id_token.encode(), registry=_REGISTRY).headers()["alg"] not in ALGORITHMS:
                 raise InvalidIdTokenError("it is not signed with RS256 or ES256", Reason.SSO_ALGORITHM)
             claims = jwt.decode(id_token, self._keys, registry=_REGISTRY).claims
             _check_claims(claims, provider, nonce, time)
@@ -51,11 +46,34 @@ class IdTokenVerifier:
             raise UnknownSignatureError("none of the provider's keys has signed it") from None
         except Exception as error:  # noqa: BLE001 - anybody can send a token, which must not stop the server
             raise InvalidIdTokenError(f"it is malformed ({type(error).__name__})") from None
-        return claims
+        return claims | {"sub": _stable_subject(claims, provider)}
+
+
+def _signing_key(jwk: Any) -> Key | None:
+    """Import a key for RS256 or ES256. Return None for any other, which RFC 7517 says to ignore."""
+    try:
+        members = {name: value for name, value in jwk.items() if value is not None}
+        if members.get("use", "sig") != "sig":
+            return None
+        if members["kty"] == "RSA":
+            return RSAKey.import_key(members)
+        return ECKey.import_key(members) if members.get("crv") == "P-256" else None
+    except (JoseError, ValueError, LookupError, TypeError, AttributeError):
+        return None
+
+
+def _stable_subject(claims: Claims, provider: Provider) -> str:
+    """Return the person's id. Entra's ``sub`` changes with each app registration, but its ``oid`` doesn't."""
+    name = "oid" if provider.issuer.startswith(_ENTRA_ISSUERS) else "sub"
+    if not (isinstance(subject := claims.get(name), str) and subject):
+        raise InvalidIdTokenError(f"it lacks the claim {name}. Request the scopes openid and profile")
+    return subject
 
 
 def _check_claims(claims: dict[str, Any], provider: Provider, nonce: str, time: float) -> None:
-    issuers = [_GOOGLE, _GOOGLE.removeprefix("https://")] if provider.issuer == _GOOGLE else [provider.issuer]
+    issuers = [provider.issuer]
+    if provider.issuer == GOOGLE_ISSUER:
+        issuers.append(GOOGLE_ISSUER.removeprefix("https://"))  # Its tokens may omit the scheme.
     registry = jwt.JWTClaimsRegistry(
         now=int(time),
         leeway=LEEWAY_SECONDS,

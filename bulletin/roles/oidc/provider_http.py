@@ -30,6 +30,7 @@ class Discovery:
     token_endpoint: str
     jwks_uri: str
     accepts_basic_auth: bool
+    accepts_claims_parameter: bool
 
 
 def _split(url: object, *, allows_http: bool = True) -> tuple[Origin, str]:
@@ -102,6 +103,7 @@ def discover(issuer: str, relay: HostPort | None = None) -> Discovery:
         document["token_endpoint"],
         document["jwks_uri"],
         supports("token_endpoint_auth_methods", "client_secret_basic"),
+        document.get("claims_parameter_supported") is True,
     )
 
 
@@ -120,7 +122,13 @@ def exchange_code(discovery: Discovery, client_id: str, client_secret: str, gran
         return id_token
     if error == "invalid_grant":
         raise ProviderError("The provider refused a used or expired code.", Reason.SSO_EXPIRED)
+    description = str(answer.get("error_description", ""))
+    if client_secret:
+        description = description.replace(client_secret, "[secret]")
+    details = f"HTTP {status}, error {error!r:.60}, {description[:300]!r}"
     if status == 401 or error in ("invalid_client", "unauthorized_client"):
-        cause = "is wrong or has expired, or the client id is wrong" if client_secret else "is not set"
-        raise ProviderError(f"BULLETIN_SSO_SECRET {cause}.", Reason.SSO_CLIENT_REJECTED)
-    raise ProviderError(f"The provider sent no ID token: HTTP {status}, error {error!r:.60}.")
+        method = "client_secret_basic" if discovery.accepts_basic_auth else "client_secret_post"
+        wrong = f"is wrong or has expired, or the client id is wrong or not registered for {method}"
+        cause = wrong if client_secret else "is not set"
+        raise ProviderError(f"BULLETIN_SSO_SECRET {cause}: {details}.", Reason.SSO_CLIENT_REJECTED)
+    raise ProviderError(f"The provider sent no ID token: {details}.")

@@ -5,6 +5,7 @@ provider redirects to the page, not here, because a redirect from another site l
 cookies. Between the steps the page holds the ID token, which is useless without the secret.
 """
 
+import json
 import re
 from base64 import urlsafe_b64encode
 from collections import Counter
@@ -20,6 +21,7 @@ from urllib.parse import quote, urlencode
 from twisted.logger import Logger
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.core.board.identity_provider import GOOGLE_ISSUER
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
@@ -92,8 +94,12 @@ class SingleSignOn:
             "nonce": derive(secret, "nonce"),
             "code_challenge": urlsafe_b64encode(challenge).decode().rstrip("="),
             "code_challenge_method": "S256",
-            **({"prompt": "login"} if fields.get("prompt") else {}),
+            **(_prompt_parameters(provider.issuer) if fields.get("prompt") else {}),
         }
+        if discovery.accepts_claims_parameter:
+            # In the code flow, a scope need only release its claims at the UserInfo endpoint.
+            names = ("name", "preferred_username") if "profile" in provider.scope.split() else ()
+            query["claims"] = json.dumps({"id_token": dict.fromkeys((*names, *provider.claims))})
         endpoint = discovery.authorization_endpoint
         url = f"{endpoint}{'&' if '?' in endpoint else '?'}{urlencode(query, quote_via=quote)}"
         set_sso_secret_cookie(request, state, secret)
@@ -148,6 +154,13 @@ class SingleSignOn:
         finally:
             self._calls -= 1
         return result
+
+
+def _prompt_parameters(issuer: str) -> dict[str, str]:
+    """Ask for a new login. ``max_age`` obliges the provider to report its time, which the servers check."""
+    if issuer == GOOGLE_ISSUER:
+        return {"prompt": "select_account"}  # Google offers no forced login.
+    return {"prompt": "login", "max_age": "0"}
 
 
 def _discover(issuer: str) -> "Discovery":

@@ -42,9 +42,16 @@ class SsoCommandTests(SynchronousTestCase):
     def test_changes_that_can_lock_people_out_need_a_confirmation(self):
         self.cluster.ask("login", user="ana", password="segredo")
         self.assertEqual(self.admin("sso", "require"), (1, [{"unlinked": "ana"}]))
-        for words in (["setup", ISSUER, "new registration"], ["off"]):
+        for words in (["setup", ISSUER, "new registration"], ["setup", "--namespace", "new"], ["off"]):
             self.assertEqual(self.admin("sso", *words)[0], 1)
         self.assertEqual(self.shown("client_id", "required"), [CLIENT, False])
+
+    def test_another_issuer_keeps_the_namespace_only_on_request(self):
+        self.admin("sso", "setup", f"{ISSUER}/moved", CLIENT, "--namespace", ISSUER, "--yes")
+        self.admin("sso", "require")
+        self.assertEqual(self.shown("namespace", "required"), [ISSUER, True])
+        self.admin("sso", "setup", f"{ISSUER}/other", CLIENT, "--yes")
+        self.assertEqual(self.shown("namespace"), [""])
 
     def test_broken_provider_can_be_made_optional_but_not_required(self):
         self.assertEqual(self.admin("sso", "require")[0], 0)

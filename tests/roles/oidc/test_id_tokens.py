@@ -4,7 +4,7 @@ import json
 from base64 import urlsafe_b64encode
 
 from joserfc import jwt
-from joserfc.jwk import OctKey
+from joserfc.jwk import OctKey, RSAKey
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.identity_provider import Provider
@@ -55,6 +55,20 @@ class IdTokenTests(SynchronousTestCase):
     def test_google_may_omit_the_scheme(self):
         claims = self.verify(self.token(iss="accounts.google.com"), "https://accounts.google.com")
         self.assertEqual(claims["sub"], "1")
+
+    def test_only_entra_is_identified_by_the_object_id(self):
+        entra = "https://login.microsoftonline.com/tenant/v2.0"
+        self.assertEqual(self.verify(self.token(iss=entra, oid="o"), entra)["sub"], "o")
+        self.assertRaises(InvalidIdTokenError, self.verify, self.token(iss=entra), entra)
+        self.assertEqual(self.verify(self.token(oid="o"))["sub"], "1")
+
+    def test_rs256_works_with_a_long_header_and_beside_an_unusable_key(self):
+        key = RSAKey.generate_key(2048, auto_kid=True)
+        self.verifier = IdTokenVerifier(
+            {"keys": [{"kty": "RSA"}, key.as_dict(private=False) | {"x5t": None}]}
+        )
+        header = {"alg": "RS256", "kid": key.kid, "x5c": ["A" * 2000]}
+        self.assertEqual(self.verify(jwt.encode(header, self.issuer.claims("n"), key))["sub"], "1")
 
     def test_other_algorithms_are_refused_with_their_own_reason(self):
         claims = self.issuer.claims("n")

@@ -29,6 +29,14 @@ class ProviderTests(SynchronousTestCase):
             self.provider.responses[DISCOVERY] = status, self.provider.discovery | change
             self.assertIn(hint, str(self.assertRaises(ProviderError, discover, self.provider.issuer)))
 
+    def test_providers_explanation_is_passed_on_without_the_secret(self):
+        self.provider.responses["/token"] = 400, {"error_description": "AADSTS50146 for s3cret"}
+        error = self.assertRaises(
+            ProviderError, exchange_code, discover(self.provider.issuer), "board", "s3cret", {}
+        )
+        self.assertIn("AADSTS50146", str(error))
+        self.assertNotIn("s3cret", str(error))
+
     def test_expired_secret_is_told_from_a_used_code_and_an_outage(self):
         self.provider.discovery["token_endpoint_auth_methods_supported"] = ["client_secret_post"]
         for status, answer, reason in (

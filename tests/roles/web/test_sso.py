@@ -1,5 +1,6 @@
 """The web role's steps of single sign-on."""
 
+import json
 import re
 from urllib.parse import parse_qsl, urlsplit
 
@@ -43,7 +44,16 @@ class CodeFlowTests(WebTestCase):
     def test_client_chooses_the_prompt_but_not_the_redirect(self):
         query, _ = self.start(prompt=True, redirect_uri="https://elsewhere.invalid/")
         self.assertEqual((query["prompt"], query["redirect_uri"]), ("login", f"{BOARD_URL}/"))
-        self.assertNotIn("prompt", self.start()[0])
+        self.assertEqual(query["max_age"], "0")
+        self.assertFalse({"prompt", "max_age", "claims"} & self.start()[0].keys())
+
+    def test_configured_claims_are_requested_for_the_id_token(self):
+        self.provider.discovery["claims_parameter_supported"] = True
+        self.board.configure(
+            PROVIDER, [self.provider.issuer, CLIENT, "Escola", "openid", "groups=a", "email", 7]
+        )
+        requested = json.loads(self.start()[0]["claims"])["id_token"]
+        self.assertEqual(requested, dict.fromkeys(["groups", "email", "email_verified"]))
 
     def test_code_is_exchanged_only_with_this_browsers_state_and_the_right_issuer(self):
         (query, cookie), (other, other_cookie) = self.start(), self.start()

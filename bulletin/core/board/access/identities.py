@@ -1,6 +1,6 @@
 """The links between accounts and identities at the OpenID Connect provider, and what the provider forbids.
 
-An identity is stored only as a hash of its issuer and subject. `LINKED_IDENTITY` is the link itself.
+An identity is stored only as a hash of its namespace and subject. `LINKED_IDENTITY` is the link itself.
 `IDENTITY_OWNER` finds an identity's latest account, and outlasts the link, so that neither unlinking nor an
 erasure lets a removed person return.
 """
@@ -24,20 +24,25 @@ class LinkedIdentity(NamedTuple):
     """
 
     hash: str
-    issuer: str
+    namespace: str
     linked_at: float
     name_claim: str
 
 
-def identity_hash(issuer: str, subject: str) -> str:
-    return secret_hash(f"{issuer}\n{subject}".encode(errors="surrogatepass")).hex()
+def identity_hash(provider: Provider, subject: str) -> str:
+    return secret_hash(f"{provider.identity_namespace}\n{subject}".encode(errors="surrogatepass")).hex()
+
+
+def stored_identity(settings: SettingsStore, user: str) -> LinkedIdentity | None:
+    """Return a user's identity, even at an earlier provider, since the operator may set that up again."""
+    stored = settings.get(LINKED_IDENTITY, user)
+    return None if stored is None else LinkedIdentity(*stored)
 
 
 def linked_identity(settings: SettingsStore, user: str) -> LinkedIdentity | None:
     """Return a user's identity at the current provider, or None."""
-    stored, provider = settings.get(LINKED_IDENTITY, user), settings.provider
-    identity = None if stored is None else LinkedIdentity(*stored)
-    return identity if identity and provider and identity.issuer == provider.issuer else None
+    identity, provider = stored_identity(settings, user), settings.provider
+    return identity if identity and provider and identity.namespace == provider.identity_namespace else None
 
 
 def account_of_identity(settings: SettingsStore, hash_: str) -> str:
@@ -57,17 +62,19 @@ def unlink(settings: SettingsStore, user: str) -> None:
         settings.set(LINKED_IDENTITY, user, "", None)
 
 
-def has_usable_password(settings: SettingsStore, user: str) -> bool:
+def is_sso_required(settings: SettingsStore, user: str) -> bool:
+    provider = settings.provider
+    return bool(provider and provider.required_since) and not settings.is_administrator(user)
+
+
+def can_log_in_with_password(settings: SettingsStore, user: str) -> bool:
     verifier = settings.get(PASSWORD, user)
-    return verifier is not None and not verifier.startswith(UNUSABLE_VERIFIER_PREFIX)
+    is_usable = verifier is not None and not verifier.startswith(UNUSABLE_VERIFIER_PREFIX)
+    return is_usable and not is_sso_required(settings, user)
 
 
 def is_terminal_token(settings: SettingsStore, user: str, token: str) -> bool:
     return token in settings.get_all(TERMINAL_TOKEN, user).values()
-
-
-def provider_fixes_names(settings: SettingsStore) -> bool:
-    return settings.provider is not None and bool(settings.provider.name_claim)
 
 
 def is_unverified_name(settings: SettingsStore, user: str) -> bool:
@@ -84,9 +91,10 @@ def is_unverified_name(settings: SettingsStore, user: str) -> bool:
 def check_password_login(settings: SettingsStore, user: str, *, is_reset: bool) -> None:
     """Refuse a password login, or a new password, where only the provider may let the user in."""
     provider = settings.provider
-    if provider is None or settings.is_administrator(user):
+    if provider is None:
         return
-    if provider.required_since or (provider.name_claim and not (is_reset or settings.has_password(user))):
+    is_new = not (is_reset or settings.has_password(user) or settings.is_administrator(user))
+    if is_sso_required(settings, user) or (provider.name_claim and is_new):
         raise Refusal(Code.FORBIDDEN, "senha", Reason.SSO_REQUIRED)
 
 

@@ -350,6 +350,9 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
         return
     if change.kind == LinkKind.RESET and not board.has_user(change.user):
         raise Refusal(Code.NO_SUCH_USER, "qual")
+    if settings.provider and change.kind == LinkKind.RESET and change.user == actor.user and not is_local:
+        # Otherwise a token alone could link an identity to its account.
+        raise Refusal(Code.FORBIDDEN, "qual", Reason.SSO_OWN_RESET)
     if settings.owner_of(change.user):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     if settings.is_banned(change.user):

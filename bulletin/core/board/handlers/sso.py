@@ -25,6 +25,7 @@ from bulletin.core.board.settings import (
     DISPLAY_NAME,
     IDENTITY_OWNER,
     LINKED_IDENTITY,
+    LOGIN_CUTOFF,
     PROVIDER,
     PUSH,
     TERMINAL_TOKEN,
@@ -55,7 +56,7 @@ class IdentityLogin(Payload):
     """The payload of a login whose ID token was verified.
 
     :param new_token: the packed `NewToken`.
-    :param identity: the hash of the issuer and the subject.
+    :param identity: the hash of the namespace and the subject.
     :param nonce: the ID token's nonce, in hexadecimal.
     :param has_password: whether the server has also checked the account's password.
     :param is_admitted: whether the identity matches the provider's join rule.
@@ -65,7 +66,7 @@ class IdentityLogin(Payload):
     """
 
     new_token: bytes
-    issuer: str
+    namespace: str
     identity: str
     nonce: str
     has_password: bool = False
@@ -77,7 +78,7 @@ class IdentityLogin(Payload):
 
 def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityLogin) -> Effect:
     settings, user, new_token = board.settings, actor.user, NewToken.unpack(login.new_token)
-    if settings.provider is None or settings.provider.issuer != login.issuer:
+    if settings.provider is None or settings.provider.identity_namespace != login.namespace:
         raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
     holder, shard = account_of_identity(settings, login.identity), login.nonce[:_SHARD_DIGITS]
     used = [entry for entry in settings.get(USED_NONCES, "", shard) or () if entry[1] > actor.time]
@@ -98,9 +99,11 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityL
 
     settings.set(USED_NONCES, "", shard, [*used, [login.nonce, actor.time + NONCE_RETENTION_SECONDS]])
     linked_at = previous.linked_at if holder and previous else actor.time
-    identity = LinkedIdentity(login.identity, login.issuer, linked_at, login.name_claim)
-    if identity != linked_identity(settings, user):
+    identity = LinkedIdentity(login.identity, login.namespace, linked_at, login.name_claim)
+    current = linked_identity(settings, user)  # A reset has just removed `previous`.
+    if identity != current:
         settings.set(LINKED_IDENTITY, user, "", list(identity))
+    if current is None or not holder:
         settings.set(IDENTITY_OWNER, "", login.identity, user)
     _end_renewed_login(settings, user, login.replaces, new_token.token, subscription)
     existed, name = board.create_stream(StreamKind.INBOX, user, actor.position), login.display_name
@@ -188,6 +191,8 @@ def _set_provider(board: BoardState, actor: Actor, _command: Command, change: Pr
         new = new._replace(required_since=old.required_since if old and old.required_since else actor.time)
     check_access_policy(new, settings.policy)
     if new != old:
+        if old is not None and 0 < old.required_since <= (cutoff := actor.time - old.login_seconds):
+            settings.set(LOGIN_CUTOFF, "", "", max(cutoff, settings.get(LOGIN_CUTOFF) or 0.0))
         settings.set(PROVIDER, "", "", None if new is None else list(new))
         mode = "required" if change.is_required else "optional"
         audit(settings, actor, PROVIDER, "", "", None if new is None else mode)

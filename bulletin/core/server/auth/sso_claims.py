@@ -1,4 +1,4 @@
-"""Reads an ID token's claims for a new account: whether it may join, and under which names."""
+"""Reads an ID token's claims: how recent the login is, whether the person may join, and under which names."""
 
 import unicodedata
 from collections.abc import Callable
@@ -19,6 +19,9 @@ from bulletin.core.wire.setting_requests import SetSetting
 
 _NUMBERED_NAMES_MAX: Final = 50
 
+_AUTHENTICATION_SECONDS_MAX: Final = 600
+"""The time allowed for a second factor and a consent screen, between the password and the ID token."""
+
 
 def _values(claims: Claims, name: str) -> list[str]:
     """Return a claim's values as texts. An e-mail address counts only if the provider has verified it."""
@@ -34,6 +37,12 @@ def _values(claims: Claims, name: str) -> list[str]:
 def _single_value(claims: Claims, name: str) -> str:
     values = _values(claims, name)
     return unicodedata.normalize("NFC", values[0]) if len(values) == 1 else ""
+
+
+def is_session_reused(claims: Claims) -> bool:
+    """Return whether the provider reports that it did not authenticate the user for this login."""
+    time = claims.get("auth_time")
+    return isinstance(time, int | float) and time < claims["iat"] - _AUTHENTICATION_SECONDS_MAX
 
 
 def matches_join_rule(provider: Provider, claims: Claims) -> bool:

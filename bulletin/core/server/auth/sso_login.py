@@ -14,12 +14,14 @@ from bulletin.core.board.access.identities import (
     account_of_identity,
     identity_hash,
 )
+from bulletin.core.board.access.join_links import find_join_link
+from bulletin.core.board.access.links import LinkKind, find_link
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.accounts import NewToken
 from bulletin.core.board.handlers.logins import token_expiry
 from bulletin.core.board.handlers.sso import SSO_LOGIN, IdentityLogin
 from bulletin.core.board.identity_provider import Provider
-from bulletin.core.board.settings import INVITE_ONLY
+from bulletin.core.board.settings import INVITE_ONLY, MAY_INVITE
 from bulletin.core.board.text.chosen_text import check_label
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.auth.login import PasswordLogins, invite_hash_for
@@ -27,11 +29,13 @@ from bulletin.core.server.auth.provider_keys import Claims, ProviderKeys
 from bulletin.core.server.auth.sso_claims import (
     display_name_refusal,
     fixed_name,
+    is_session_reused,
     matches_join_rule,
     suggest_name,
     user_name_refusal,
 )
 from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.server.request_steps import CATCH_UP, Propose
 from bulletin.core.wire.replies import TOKEN_PREFIX
 from bulletin.core.wire.requests import PasswordLogin
@@ -46,9 +50,9 @@ class SsoLogins:
     """
 
     def __init__(
-        self, keys: ProviderKeys, passwords: PasswordLogins, command: Callable[..., Propose]
+        self, keys: ProviderKeys, passwords: PasswordLogins, command: Callable[..., Propose], notices: Notices
     ) -> None:
-        self._keys, self._passwords, self._command = keys, passwords, command
+        self._keys, self._passwords, self._command, self._notices = keys, passwords, command, notices
 
     @handles(SsoLogin, authenticates=True)
     async def log_in(self, context: RequestContext, login: SsoLogin) -> SsoResult:
@@ -59,7 +63,9 @@ class SsoLogins:
         if refusal := check_label(login.device, "aparelho"):
             raise refusal
         claims = self._keys.verify(login.id_token, provider, derive(login.secret, "nonce"), context.time())
-        holder = account_of_identity(settings, identity_hash(provider.issuer, claims["sub"]))
+        if (login.shared or login.key) and is_session_reused(claims):
+            raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_STALE_SESSION)
+        holder = account_of_identity(settings, identity_hash(provider, claims["sub"]))
         if login.password or login.key:
             if not login.user:
                 raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
@@ -69,6 +75,9 @@ class SsoLogins:
         elif login.creates:
             login = attrs.evolve(login, user=self._new_user_name(context, login, provider, claims))
         else:
+            if missing := [name for name in provider.configured_claims if name not in claims]:
+                text = f"A new user's ID token lacks the claims {missing}. It has {sorted(claims)!r:.500}."
+                self._notices.add_rate_limited("missing claims", text, context.now())
             return self._offer_account(context, login, provider, claims)
         return await self._issue_token(context, login, provider, claims)
 
@@ -97,8 +106,8 @@ class SsoLogins:
         )
         payload = IdentityLogin(
             new_token.pack(),
-            provider.issuer,
-            identity_hash(provider.issuer, claims["sub"]),
+            provider.identity_namespace,
+            identity_hash(provider, claims["sub"]),
             nonce,
             has_password=bool(login.password),
             is_admitted=matches_join_rule(provider, claims),
@@ -118,7 +127,9 @@ class SsoLogins:
             return None
         if context.board.settings.policy == INVITE_ONLY:
             return self._passwords.check_invitation(context.request, "", login.invite, context.board)
-        return Refusal(Code.WRONG_INVITE, "user") if provider.join_rule else None
+        if provider.join_rule and not _has_invitation_link(context, login):
+            return Refusal(Code.WRONG_INVITE, "user")
+        return None
 
     def _new_user_name(
         self, context: RequestContext, login: SsoLogin, provider: Provider, claims: Claims
@@ -151,3 +162,12 @@ class SsoLogins:
             return offer(user=user, is_name_fixed=True, obstacle="name_taken" if user else "no_name")
         display_name = suggest_name(claims, partial(display_name_refusal, board, user), user)
         return offer(user=user, is_name_fixed=True, display_name=display_name)
+
+
+def _has_invitation_link(context: RequestContext, login: SsoLogin) -> bool:
+    """Return whether a login has a link that would also admit it to an invite-only board."""
+    settings, id_ = context.board.settings, invite_hash_for(login.invite, context.board)
+    if join_link := find_join_link(settings, id_, context.time()):
+        return join_link.is_by_administrator(settings) or bool(settings.get(MAY_INVITE, join_link.creator))
+    link = find_link(settings, id_, context.time())
+    return link is not None and link.kind == LinkKind.INVITE

@@ -2,7 +2,7 @@
 
 from typing import Any, Final
 
-from bulletin.core.board.access.identities import has_usable_password, linked_identity
+from bulletin.core.board.access.identities import can_log_in_with_password, linked_identity
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.settings import PAGE_URL, PROVIDER
 from bulletin.core.board.settings_store import SettingsStore
@@ -33,6 +33,8 @@ def _show_provider(board: StateMachine, request: Request, _query: ShowProvider) 
         provider.login_days,
         bool(provider.required_since),
         redirect_uri,
+        provider.namespace,
+        provider.configured_claims,
     )
 
 
@@ -55,11 +57,10 @@ def own_sso_settings(settings: SettingsStore, user: str) -> dict[str, Any]:
     provider = settings.provider
     if provider is None:
         return {}
-    is_required = bool(provider.required_since) and not settings.is_administrator(user)
     return {
         PROVIDER: {
             "label": provider.label,
             "linked": linked_identity(settings, user) is not None,
-            "password_login": has_usable_password(settings, user) and not is_required,
+            "password_login": can_log_in_with_password(settings, user),
         }
     }

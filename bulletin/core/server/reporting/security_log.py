@@ -10,7 +10,15 @@ from bulletin.core.board.audit_index import BY_ADMINISTRATOR, CLOCK_DIGITS
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.board.settings import ADMINISTRATOR, AUDIT_LOG, BANNED, LINK, PASSWORD
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    AUDIT_LOG,
+    BANNED,
+    IDENTITY_OWNER,
+    LINK,
+    LINKED_IDENTITY,
+    PASSWORD,
+)
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
@@ -79,9 +87,15 @@ class SecurityLog:
         self._write("lockout", account, "", count=count)
 
     def record_command(self, outcome: Outcome) -> None:
-        """Log the audit entry that an administrator's command has added, if any."""
+        """Log the identities that a command has linked or unlinked, and an administrator's audit entry."""
         for row in outcome.rows:
-            if type(row) is not SettingRow or row.setting != AUDIT_LOG or row.value is None:
+            if type(row) is not SettingRow:
+                continue
+            if row.setting == IDENTITY_OWNER and row.value is not None:
+                self._write("identity_linked", row.value, "")
+            elif row.setting == LINKED_IDENTITY and row.value is None:
+                self._write("identity_unlinked", row.subject, "")
+            if row.setting != AUDIT_LOG or row.value is None:
                 continue
             if int(row.which[:CLOCK_DIGITS], 16) != outcome.answer.clock:
                 continue  # An erasure rewrites old entries.

@@ -4,6 +4,7 @@ from bulletin.core.board.access.identities import is_unverified_name
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import RULES
 from bulletin.core.errors import Reason
+from bulletin.core.server.auth import provider_keys
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.support.id_tokens import ISSUER, PROVIDER, TokenIssuer
@@ -17,7 +18,7 @@ class SsoTestCase(AccountsTestCase):
 
     def setUp(self):
         self.cluster = cluster = MemoryCluster(7, size=self.size)
-        self.provider = TokenIssuer(lambda: WALL + cluster.time)
+        self.provider = TokenIssuer(lambda: WALL + cluster.time + cluster.ahead)
         cluster.fetch_keys, cluster.push_gateway = self.provider.fetch_keys, ScriptedGateway(cluster)
         cluster.form()
         self.done("login", user="imported")
@@ -57,6 +58,10 @@ class SsoTestCase(AccountsTestCase):
     def assert_reason(self, reply, reason):
         self.assertEqual(reply.get("motivo"), reason.word, reply)
 
+    def skip_days(self, days):
+        self.cluster.ahead += days * DAY
+        self.cluster.run(3)
+
     def log_out(self, token):
         self.done("set", token=token, setting="ficha", which=token_id(token))
 
@@ -78,6 +83,38 @@ class LoginTests(SsoTestCase):
         self.assertIsNone(self.account(self.sso("2", claims, user="Bia")))
         self.configure(issuer=f"{ISSUER}/other")
         self.assertIsNone(self.account(self.sso("1", {"iss": f"{ISSUER}/other"})))
+
+    def test_namespace_keeps_links_and_removals_when_the_issuer_moves(self):
+        self.join("1", "bia")
+        self.join("2", "caio")
+        self.operate("set", setting="banido", which="caio", value=True)
+        moved = {"iss": f"{ISSUER}/moved"}
+        self.configure(issuer=moved["iss"], namespace=ISSUER)
+        self.assertEqual(self.account(self.sso("1", moved)), "bia")
+        self.assertEqual(self.sso("2", moved, user="back", create=True)["erro"], "usuario_removido")
+        self.assertIsNone(self.account(self.sso("1")))
+
+    def test_new_namespace_lets_passwords_link_again(self):
+        self.sso("1", user="ana", password="segredo")
+        self.configure(namespace="second", required=True)
+        self.assertEqual(self.operate("sso_unlinked")["unlinked"], ["ana"])
+        self.assertIsNone(self.account(self.sso("1")))
+        self.assertEqual(self.account(self.sso("2", user="ana", password="segredo")), "ana")
+
+    def test_shared_computer_and_reset_refuse_an_old_session_at_the_provider(self):
+        old, new = ({"auth_time": self.provider.now() - age} for age in (3600, 30))
+        self.join("1", "bia", old)
+        for subject, fields in ("1", {"user": "bia", "shared": True}), ("2", self.reset_link("ana")):
+            self.assert_reason(self.sso(subject, old, **fields), Reason.SSO_STALE_SESSION)
+            self.assertEqual(self.account(self.sso(subject, new, **fields)), fields["user"])
+
+    def test_missing_claim_is_logged_once_and_without_values(self):
+        self.configure(join_rule="groups=students")
+        for subject in "12":
+            self.sso(subject, {"groups_direct": "chess"})
+        (line,) = (each for each in self.cluster.leader.events if "groups_direct" in each)
+        self.assertIn("'groups'", line)
+        self.assertNotIn("chess", line)
 
     def test_new_account_has_no_password_that_works_or_can_be_set(self):
         token = self.join("1", "bia")
@@ -133,6 +170,13 @@ class LoginTests(SsoTestCase):
         self.join("3", "dora", {"hd": ["other", "school.invalid"]})
         self.operate("set", setting="politica", value="contas")
         self.assertEqual(self.sso("4")["obstacle"], "uninvited")
+        self.join("4", "guest", invite=LINK)
+        space, key = self.done("create_space", token=self.root, space="7A")["space"], "j" * 22
+        self.done("set", token=self.root, setting="papel", channel=space, which="ana", value="dono")
+        self.done("create_link", token=self.ana, kind="join", space=space, key=key)
+        self.assertEqual(self.sso("5", invite=key)["obstacle"], "uninvited")
+        self.operate("set", setting="convida", which="ana", value=True)
+        self.join("5", "pupil", invite=key)
 
     def test_new_key_is_fetched_at_most_once_a_minute(self):
         self.join("1", "bia")
@@ -147,6 +191,9 @@ class LoginTests(SsoTestCase):
         token, self.provider.is_down = self.join("1", "bia"), True
         self.cluster.run(2)
         self.assertEqual(self.operate("sso_check", issuer=ISSUER)["failure"], "It is down.")
+        self.patch(provider_keys, "KEYS_AGE_MAX", 1)
+        self.assertEqual(self.sso("1")["erro"], "sobrecarregado")
+        self.assert_reason(self.sso("1"), Reason.SSO_UNAVAILABLE)
         self.done("channel", token=token, channel="geral")
 
     def test_renewal_ends_the_old_token_and_keeps_the_push_subscription(self):
@@ -191,6 +238,12 @@ class LinkTests(SsoTestCase):
             for user in ("ana", "imported"):
                 self.assertIsNone(self.account(self.sso("1", user=user, token=self.ana, **fields)))
         self.assertIsNone(self.account(self.sso("1")))
+
+    def test_administrators_token_gets_no_reset_link_for_its_own_account(self):
+        request = {"token": self.root, "kind": "reset", "which": "root", "key": LINK}
+        self.assert_reason(self.ask("create_link", **request), Reason.SSO_OWN_RESET)
+        self.operate("sso_set")
+        self.done("create_link", **request)
 
     def test_password_links_one_identity_to_one_account(self):
         self.sso("1", user="ana", password="segredo")
@@ -301,6 +354,25 @@ class RequiredTests(SsoTestCase):
         self.token("root")
         self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
         self.assertEqual(self.operate("sso_unlinked")["unlinked"], [])
+
+    def test_promotion_revives_no_login(self):
+        for user in ("ana", "root"):
+            self.operate("set", setting="administrador", which=user, value=True)
+        self.assertEqual(
+            [self.holder(each, 3.1) for each in (self.ana, TERMINAL, self.root)], [None, None, "root"]
+        )
+
+    def test_no_change_of_the_provider_revives_a_login(self):
+        self.skip_days(4)
+        tokens = self.ana, TERMINAL, self.root, self.bot, self.join("1", "bia")
+        for fields in ({"required": True, "days": 30}, {}, {"issuer": None}, {"required": True}):
+            self.configure(**fields)
+            self.assertEqual(list(map(self.holder, tokens)), [None, None, "root", "robo", "bia"])
+
+    def test_logins_that_still_work_get_their_lifetime_back(self):
+        self.skip_days(2)
+        self.configure()
+        self.assertEqual(self.holder(self.ana, 30), "ana")
 
     def test_existing_logins_last_days_except_those_of_administrators_and_bots(self):
         tokens = self.ana, TERMINAL, self.root, self.bot

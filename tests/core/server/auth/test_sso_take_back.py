@@ -23,6 +23,15 @@ class SsoTakeBackTests(SsoTestCase):
         log = "\n".join(self.cluster.leader.events)
         self.assertIn('login account="ana" operation="sso_login"', log)
         self.assertIn('login_refused account="ana" operation="end_logins"', log)
+        for event in ("identity_linked", "identity_unlinked"):
+            self.assertEqual(log.count(f'{event} account="ana"'), 1)
+
+    def test_identity_is_listed_and_unlinked_while_single_sign_on_is_off(self):
+        self.operate("sso_set")
+        self.assertTrue(self.done("grants", token=self.ana)["may_unlink"])
+        self.done("end_logins", token=self.ana, unlink_password="segredo")
+        self.configure()
+        self.assertIsNone(self.account(self.sso("1")))
 
     def test_identity_stays_if_it_is_the_only_way_in(self):
         bia = self.join("2", "bia")
