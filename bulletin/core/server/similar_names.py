@@ -80,7 +80,7 @@ def _check_texts(board: StateMachine, request: Write) -> Refusal | None:
         case CreateSpace() | AddSpaceChannel():
             return _check_space_channels(board, request)
         case SetSetting(what=what) if what == SPACE:
-            return _check_moved_title(board, request)
+            return check_moved_title(board, request.user, request.channel, str(request.value or ""))
         case SetSetting(value=str(text)):
             return _check_setting(board, request, text)
     return None
@@ -231,16 +231,16 @@ def _check_space_channels(board: StateMachine, request: CreateSpace | AddSpaceCh
     return None
 
 
-def _check_moved_title(board: StateMachine, request: SetSetting) -> Refusal | None:
+def check_moved_title(board: StateMachine, user: str, channel: str, space: str) -> Refusal | None:
     """Refuse to move a channel to where its title imitates another."""
-    settings, channel, space = board.settings, request.channel, str(request.value or "")
+    settings = board.settings
     title = settings.get(TITLE, channel) or channel
     if space in (channel, settings.space_of(channel)):
         return None
     if not space:
         return _check_title(board, channel, title) and Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE)
     # An outsider is refused anyway, and must not be able to guess the space's titles.
-    is_known = not request.user or role_of(settings, request.user, AuthMethod.TOKEN, space)
+    is_known = not user or role_of(settings, user, AuthMethod.TOKEN, space)
     return _check_title_among(_titles_in(board, space), title, "valor") if is_known else None
 
 

@@ -27,7 +27,7 @@ from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.server.features import RequestContext, handles
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.server.similar_names import check_moved_title, unknown_name_refusal
 from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.space_replies import (
@@ -161,6 +161,8 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
         raise forbidden(request)
     if query.space != settings.space_of(channel):
         check_move(board, Actor(request.user, request.auth_method, request.time, 0), channel, query.space)
+    if refusal := check_moved_title(board, request.user, channel, query.space):
+        raise refusal
     before, after = settings.roles_in(channel).keys(), settings.roles_in(query.space).keys()
     muted = carried_mutes(settings, channel, query.space, request.time)
     return MovePreview(*(_alphabetical(settings, users) for users in (after - before, before - after, muted)))

@@ -102,6 +102,8 @@ class ChannelTests(SpaceTestCase):
             self.refused_for("titulo_em_uso", "set", self.bia, setting="titulo", channel=CHAT, value=title)
             self.refused("sem_permissao", "add_space_channel", **self.eva, space=SPACE, title=title)
         self.refused_for("titulo_em_uso", "set", self.bia, setting="espaco", channel=QUESTIONS)
+        self.change(self.bia, "titulo", "duvidas", channel="fis-conversa")
+        self.refused_for("titulo_em_uso", "check_move", self.bia, channel="fis-conversa", space=SPACE)
 
     def test_a_space_cannot_imitate_another(self):
         self.change(self.bia, "titulo_espaco", "Cálculo", channel=CHAT)
