@@ -3,13 +3,13 @@
 from typing import Any, Final
 
 import attrs
-from twisted.internet.task import deferLater
 from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.diagnosis.verdicts import Finding
 from bulletin.cli.admin.sso_secret_probe import is_secret_rejected
+from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
@@ -31,7 +31,7 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import Option, OptionType, choice, integer
 
-POLL_SECONDS: Final = 0.2
+CHECK_TIMEOUT_SECONDS: Final = 60.0
 
 _EDITABLE_CLAIMS: Final = frozenset({"name", "nickname", "given_name", "middle_name", "family_name"})
 
@@ -260,12 +260,14 @@ def _is_secure(url: str) -> bool:
 
 async def _problem_of(admin: Admin, issuer: str) -> str:
     """Have the leader fetch a provider's keys, and return what went wrong, or an empty string."""
+    wait = Wait(admin, CHECK_TIMEOUT_SECONDS, N_("the provider"))
     while True:
         checked = await send_request(admin, CheckProvider("", issuer))
         assert isinstance(checked, ProviderChecked)
         if not checked.is_pending:
             return escape_controls(checked.problem)
-        await deferLater(admin.reactor, POLL_SECONDS)
+        if not await wait.pause():
+            return admin.show.translate(N_("The check timed out. Try again."))
 
 
 async def _require_working(admin: Admin, issuer: str) -> None:
