@@ -14,7 +14,7 @@ const provider = new Provider(issuer, {
   clients: [{ client_id: 'board', client_secret: secret, redirect_uris: [redirect] }],
   jwks: { keys: [generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' })] },
   pkce: { required: () => true },
-  conformIdTokenClaims: false, // else the ID token has no names
+  features: { claimsParameter: { enabled: true } }, // the ID token has only the claims that it requests
   claims: { profile: ['name', 'preferred_username', 'hd'] },
   findAccount: (_, id) => ({
     accountId: id,
@@ -23,6 +23,7 @@ const provider = new Provider(issuer, {
   async loadExistingGrant({ oidc }) { // skips the consent screen
     const grant = new provider.Grant({ clientId: 'board', accountId: oidc.session.accountId });
     grant.addOIDCScope('openid profile');
+    grant.addOIDCClaims([...oidc.requestParamClaims]);
     await grant.save();
     return grant;
   },

@@ -19,7 +19,7 @@ from tests.browser.test_running_a_class import BULLETIN, ROOT
 from tests.support.optional import FIREFOX, GECKODRIVER, NODE, OIDC_PROVIDER, require
 
 SECRET = "s3cret with +/%:"
-JOIN_KEY = "j" * 22
+JOIN_KEY, RESET_KEY = "j" * 22, "r" * 22
 
 
 class SsoCase(BrowserCase):
@@ -90,6 +90,7 @@ class SsoTests(SsoCase):
         self.assert_logged_in(joao, "João Lima")
         self.assertIn("7A", joao.find("#space-open").text)
         self.check_renewal(joao)
+        self.check_reset(joao)
 
         require(FIREFOX, GECKODRIVER)
         for server in self.board.servers:
@@ -118,6 +119,23 @@ class SsoTests(SsoCase):
         self.at_provider(person, login)
         person.find("#sso-first")
         self.page.switch_to(self.webs[0])
+
+    def check_reset(self, person):
+        """A reset link waits for a confirmation of the identity, and an expired attempt starts again."""
+        self.api.write("create_link", token=self.root, kind="reset", which="João Lima", key=RESET_KEY)
+        person.open(f"/?reload#reset={RESET_KEY}")
+        person.find("#reset .shared input").click()
+        self.assertIn("Escola", person.find("#sso-session").text)
+        self.check_screen(person, "sso-shared")
+        person.find("#sso-login").click()
+        self.at_provider(person, "joao")
+        self.assertIn("joao", person.find("#sso-first .muted").text)
+        self.check_screen(person, "sso-reset")
+        person.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})
+        person.find("#sso-first button").click()
+        self.at_provider(person, "joao2")
+        person.find("#sso-first button").click()
+        self.assert_logged_in(person, "João Lima")
 
     def check_renewal(self, person):
         """End the login while a post waits. The terminal's token ends too, but post and draft stay."""

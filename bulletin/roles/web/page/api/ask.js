@@ -19,6 +19,7 @@ export class Refused extends Error {
   constructor(answer) {
     super(answer.description);
     this.code = answer.erro;
+    this.reason = answer.motivo;
     this.similar = answer.parecido;
     this.doubtsLogin = false;
     this.isOtherBoard = false;

@@ -22,8 +22,8 @@ import { say as sayAccount } from './sentences.js';
  */
 
 const say = sentenceTable({
-  changed: 'Your password was changed',
-  changedHelp: 'These still work without it. Keep only those that you recognise and need.',
+  changed: 'Your other logins have ended',
+  changedHelp: 'These still work. Keep only those that you recognise and need.',
   everywhereHelp: 'This ends your logins on all devices, including this one. If somebody else knows your ' +
     'password, change it instead.',
   legend: 'Revoke what was created with your account',
@@ -37,12 +37,12 @@ const say = sentenceTable({
   created: 'Created {time}',
   expires: 'Valid until {time}',
   identity: 'Linked login: {provider}, since {time}.',
-  askToUnlink: 'If it is not yours, ask an administrator to unlink it.',
+  askToUnlink: 'If it is not yours, ask an administrator for a reset link.',
   unlink: 'Unlink it',
   unlinkHelp: 'Choose this if you did not link it yourself.',
 }, {
-  changed: 'Sua senha foi trocada',
-  changedHelp: 'Estes itens continuam funcionando sem ela. Mantenha só os que você reconhece e usa.',
+  changed: 'Seus outros logins foram encerrados',
+  changedHelp: 'Estes itens continuam funcionando. Mantenha só os que você reconhece e usa.',
   everywhereHelp: 'Isto desconecta todos os seus dispositivos, inclusive este. Se outra pessoa sabe a sua senha, ' +
     'prefira trocá-la.',
   legend: 'Revogar o que foi criado com a sua conta',
@@ -56,7 +56,7 @@ const say = sentenceTable({
   created: 'Criado em {time}',
   expires: 'Válido até {time}',
   identity: 'Login vinculado: {provider}, desde {time}.',
-  askToUnlink: 'Se não for seu, peça a um administrador que o desvincule.',
+  askToUnlink: 'Se não for seu, peça a um administrador um link de redefinição.',
   unlink: 'Desvincular',
   unlinkHelp: 'Escolha isto se não foi você quem o vinculou.',
 });

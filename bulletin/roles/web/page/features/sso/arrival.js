@@ -9,7 +9,7 @@ import { endLogins, loginFields } from '../account/account.js';
 import { labelled } from '../entry/fields.js';
 import { codeIn } from '../entry/login.js';
 import { showScreen } from '../entry/screens.js';
-import { takeResponse } from './attempt.js';
+import { leaveForProvider, takeResponse } from './attempt.js';
 import { say } from './sentences.js';
 
 /**
@@ -126,6 +126,21 @@ async function chooseAccount(send, offer, purpose, name) {
   return offer;
 }
 
+/**
+ * Names the identity before a reset link replaces the account's password with it.
+ * @param {Send} send
+ * @param {import('./attempt.js').Purpose} purpose
+ * @param {string} name The identity's.
+ */
+async function confirmReset(send, { user = '', key }, name) {
+  const about = await insist(() => read('about'));
+  showBoardName(about.name);
+  const help = `${say('identified', { provider: about.sso, name })} ${say('confirmReset', { name: user })}`;
+  const submit = () => send({ user, key });
+  const action = say('link');
+  return showScreen({ id: 'sso-first', title: boardName(), help, action, mayCancel: true, submit });
+}
+
 /** Returns the user who has logged in, or an empty string after showing why nobody has. */
 export async function completeLogin() {
   try {
@@ -136,8 +151,14 @@ export async function completeLogin() {
     /** @type {Send} */
     const send = (fields) =>
       insist(() => write('sso_finish', { ...proof, invite: purpose.invite, ...fields }));
-    const reply = purpose.links ? {} : await send({ user: purpose.user, key: purpose.key });
-    return (reply.token ? reply : await chooseAccount(send, reply, purpose, nameIn(idToken))).user ?? '';
+    /** @type {Send} The ID token may expire while a form is open. Only a submit restarts, so nothing loops. */
+    const submit = (fields) => send(fields).catch(async (error) => {
+      if (error.reason === 'sso_expirado') await leaveForProvider(purpose);
+      throw error;
+    });
+    if (purpose.key) return (await confirmReset(submit, purpose, nameIn(idToken))).user ?? '';
+    const reply = purpose.links ? {} : await send({ user: purpose.user });
+    return (reply.token ? reply : await chooseAccount(submit, reply, purpose, nameIn(idToken))).user ?? '';
   } catch (error) {
     const [title, help, action] = [say('failed'), reason(error), say('back')];
     return showScreen({ id: 'sso-failed', title, help, action, submit: async () => '' });

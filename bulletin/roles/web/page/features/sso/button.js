@@ -2,6 +2,7 @@
 // Adds the provider's button to the login form, and to the form of a reset link.
 
 import { element } from '../../basics/dom.js';
+import { wantsShared } from '../../basics/shared-computer.js';
 import { boardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
 import { leaveForProvider } from './attempt.js';
@@ -23,6 +24,10 @@ export function addProviderButton(form, { sso: provider, sso_required: isRequire
     element('button', { type: 'button', id, className: 'plain', onclick }, label);
   const button = element('button', { type: 'button', id: 'sso-login', onclick: leave(false) },
     say('logIn', { provider }));
+  const warning = element('p', { id: 'sso-session', role: 'status' });
+  const warn = () => (warning.textContent = wantsShared() ? say('sessionStays', { provider }) : '');
+  warn();
+  form.addEventListener('change', warn);
   const heading = /** @type {HTMLElement} */ (form.querySelector('h1'));
   const passwordTitle = heading.textContent;
   const unfold = () => {
@@ -34,7 +39,7 @@ export function addProviderButton(form, { sso: provider, sso_required: isRequire
   // The login form's help is about its fields, whereas a reset's continues the title.
   (key ? form.querySelector('.muted') : heading)?.after(element('div', { className: 'sso' },
     element('p', { className: 'muted' }, greeting ?? say(occasion, { name: user })),
-    form.querySelector('.shared'), button, problem,
+    form.querySelector('.shared'), warning, button, problem,
     key ? '' : plainButton('sso-other', say('otherAccount'), leave(true)),
     plainButton('sso-password', say(isRequired ? 'asAdministrator' : 'withPassword'), unfold),
     element('p', { className: 'or' }, say('or'))));
