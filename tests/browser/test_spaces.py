@@ -99,13 +99,16 @@ class TermTests(BrowserCase):
         teacher = self.teacher
         self.write("marta", "channel", channel="lab", private=True, threads=True)
         self.write("marta", "set", channel="lab", setting="papel", which="root", value="membro")
+        self.write("marta", "set", channel="lab", setting="silenciado", which="bia", value=600)
         click(teacher, "#menu", "#channels a:has([data-kind='threads private'])", "#settings-open")
         click(teacher, "#settings-move", "#move-space [value='7A']")
         wait_for_text(teacher, "#move-gain", "bia")
         wait_for_text(teacher, "#move-lose", "root")
+        wait_for_text(teacher, "#move-muted", "bia")
         self.check_screen(teacher, "space-move")
         teacher.confirm()
         wait_for_texts(self.pupil, "#spaces li bdi", ["Avisos", "Dúvidas", "lab", "Conversa"])
+        self.write("marta", "set", channel="7A", setting="silenciado", which="bia")
         click(teacher, "#settings > header button")
 
     def find_private_message(self):
