@@ -221,7 +221,11 @@ class _Replay:
         local = call.query.level is ReadLevel.LOCAL
         missing = self._read_refusal(call)
         allowed_later = missing in _PERMISSION_CODES and not isinstance(call.answer, Refusal)
-        if allowed_later or (local and _is_empty_page(call.answer) and missing is not None):
+        # The server checks a channel before and after reading its page. It may be deleted and recreated
+        # in between, and the read then takes effect at the recreation.
+        stream = call.query.query.stream if isinstance(call.query, History) else ""
+        is_deleted = self.model.accounts.get("removido", stream)
+        if allowed_later or ((local or is_deleted) and _is_empty_page(call.answer) and missing is not None):
             self._early.append(call)
         else:
             self._compare_read(call, self._last)
