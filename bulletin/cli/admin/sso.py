@@ -124,7 +124,7 @@ async def sso(
             template = N_(
                 "Its fixed name stays taken. Create another, and hand over its reset link: {command}"
             )
-            admin.show.notice(template, command=admin.command("user", "NAME", "token"))
+            admin.show.notice(template, command=admin.command("users", "NAME", "token"))
     elif action is None:
         if (provider := await _show(admin)).issuer:
             await _require_working(admin, provider.issuer)
