@@ -59,7 +59,7 @@ from bulletin.core.wire.publications import Published
 from bulletin.core.wire.receipt_requests import SeenBy
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
 from bulletin.core.wire.report_requests import Report, Reported
-from bulletin.core.wire.space_replies import MovePreview, Space, SpaceEntered, SpaceMembers
+from bulletin.core.wire.space_replies import MovePreview, RolesChanged, Space, SpaceEntered, SpaceMembers
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 
 __all__ = [
@@ -100,6 +100,7 @@ __all__ = [
     "Report",
     "Reported",
     "Revised",
+    "RolesChanged",
     "SeenBy",
     "Space",
     "SpaceEntered",
