@@ -145,7 +145,7 @@ class BoardModel:
     )
     _position: int = attrs.field(init=False, default=0)
     _former_texts: set[tuple[str, int, str | None]] = attrs.field(init=False, factory=set)
-    """What posts said before an edit or a deletion, which can overtake a report."""
+    """The text of posts before an edit or a deletion, which can overtake a report."""
     _posts: dict[str, list[ModelPost]] = attrs.field(init=False, factory=dict)
     _reactions: set[tuple[str, int, str, str]] = attrs.field(init=False, factory=set)
     """The stream, ``seq``, emoji and user of each reaction. A run lasts under a day, so all are recent."""

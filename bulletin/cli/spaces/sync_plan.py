@@ -89,7 +89,7 @@ class NewSpaces:
 
 @attrs.define
 class SpacePlan:
-    """What a sync does with one space.
+    """The planned changes to one space.
 
     :param listed: the role of each user in the file, including those who can't be enrolled.
     :param current: the roster on the board.

@@ -39,7 +39,7 @@ def objects_field(names: str, cls: type) -> Field:
 
 @value
 class About(Reply):
-    """What anybody may know about a board. ``name`` is empty until an administrator sets it.
+    """The public metadata of a board. ``name`` is empty until an administrator sets it.
 
     :param sso: the name of its single sign-on provider, or empty.
     """

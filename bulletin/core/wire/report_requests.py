@@ -57,7 +57,7 @@ class ReportPost(Write):
 
 @value
 class ReportAudience(Reply):
-    """Who would see a report.
+    """The prospective reviewers of a report.
 
     :param reviewers: the first of their names. Without any, the report would be refused.
     """

@@ -24,7 +24,7 @@ RESPONSE_BYTES_MAX: Final = 512 * KIB
 
 @attrs.frozen
 class Discovery:
-    """What the board needs of a provider's discovery document."""
+    """The required fields of a provider's discovery document."""
 
     authorization_endpoint: str
     token_endpoint: str

@@ -1,4 +1,4 @@
-"""Who has blocked whom. A block also covers the blocked person's bots and webhooks.
+"""Block lists. A block also covers the blocked person's bots and webhooks.
 
 Commands that reach a user privately call `check_reachable`. Posts in channels are accepted, and
 :mod:`bulletin.core.board.attention` ignores them. No gate is needed, since no earlier level stores a block.

@@ -13,7 +13,7 @@ from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 
 
 class GrantKind(StrEnum):
-    """What a grant is. The last three are links."""
+    """The type of a grant. The last three are links."""
 
     BOT = "bot"
     WEBHOOK = "webhook"

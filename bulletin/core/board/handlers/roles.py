@@ -1,4 +1,4 @@
-"""Who may change a role, and its consequences, shared by ``set``, batches and join links."""
+"""Authorization and effects of role changes, shared by ``set``, batches and join links."""
 
 from collections.abc import Collection
 

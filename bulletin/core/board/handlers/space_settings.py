@@ -1,4 +1,4 @@
-"""What ``set`` does differently in a space, and how it moves a channel in or out."""
+"""The rules of ``set`` for spaces, including moves of a channel in or out."""
 
 from collections.abc import Mapping
 from typing import Final
