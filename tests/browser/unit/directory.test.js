@@ -111,6 +111,21 @@ test('a search stops asking once it has all matches', async () => {
   assert.deepEqual(requests.map(({ matching }) => matching), ['b', 'bi', 'c']);
 });
 
+test('a search asks again if the directory is reloaded during or after its request', async () => {
+  const reload = () => store.setPeople([person('ana')], false);
+  const { store, requests } = largeBoard(() => {
+    if (requests.length === 1) reload();
+    return { people: [person('bia')] };
+  });
+  const search = new PeopleSearch(store, 1, () => {});
+  for (const typed of ['bi', 'bi', 'bia']) {
+    search.update(typed);
+    await search.pending;
+    assert.ok(store.people.has('bia'), typed);
+    reload();
+  }
+});
+
 test('servers of the previous release look up exact names, and refuse a list', async () => {
   const { store } = largeBoard(({ which }) => (which ? { people: [person(which)] } : OLD_SERVER));
   await loadNames(['bia']);

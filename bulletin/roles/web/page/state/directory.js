@@ -37,6 +37,8 @@ export class Directory {
   isComplete = false;
   /** Whether it was filled from the board, so that events keep it current. */
   isLive = false;
+  /** Counts the resets. */
+  generation = 0;
   /** @type {Set<BoardEvent[]>} For each request in flight, the events that its reply may predate. */
   #inFlight = new Set();
   /** @type {Map<string, number>} When the board last described or denied each name. */
@@ -65,7 +67,7 @@ export class Directory {
     for (const table of [this.profiles, this.people, this.removed, this.absent]) table.clear();
     this.#inFlight.clear();
     this.#checkedAt.clear();
-    Object.assign(this, { isComplete, isLive: true });
+    Object.assign(this, { isComplete, isLive: true, generation: this.generation + 1 });
     this.put(people);
   }
 
@@ -101,10 +103,11 @@ export class Directory {
   }
 
   /**
-   * Makes a request, and caches the people in its reply.
+   * Makes a request, and caches the people in its reply. Retries it if a reset has discarded the reply.
    * @template {PeopleReply} Reply
    * @param {() => Promise<Reply>} request
    * @param {string[]} asked Those of these users whom the reply omits don't exist.
+   * @returns {Promise<Reply>}
    */
   async fill(request, asked = []) {
     /** @type {BoardEvent[]} */
@@ -112,12 +115,11 @@ export class Directory {
     this.#inFlight.add(events);
     try {
       const reply = await request();
-      if (this.#inFlight.has(events)) {
-        const hasChanged = this.#refresh(reply.people) || asked.some(this.isUnknown);
-        for (const user of asked) this.#markChecked(user);
-        for (const event of events) this.#update(event);
-        if (hasChanged) this.filled();
-      }
+      if (!this.#inFlight.has(events)) return await this.fill(request, asked);
+      const hasChanged = this.#refresh(reply.people) || asked.some(this.isUnknown);
+      for (const user of asked) this.#markChecked(user);
+      for (const event of events) this.#update(event);
+      if (hasChanged) this.filled();
       return reply;
     } finally {
       this.#inFlight.delete(events);

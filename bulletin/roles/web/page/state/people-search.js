@@ -17,6 +17,7 @@ export class PeopleSearch {
   /** @type {string | null} A text whose matches are all cached, like those of any longer text. */
   #exhausted = null;
   #hasFailed = false;
+  #generation = 0;
 
   /**
    * @param {import('./store.js').Store} store
@@ -46,6 +47,10 @@ export class PeopleSearch {
    * @param {string} [channel] Its members come first.
    */
   update(matching, channel) {
+    const { generation } = this.store.directory;
+    // A reset has evicted the matches.
+    if (generation !== this.#generation) this.#query = this.#exhausted = null;
+    this.#generation = generation;
     if (matching === this.#query?.matching && channel === this.#query.channel) return;
     this.#query = matching === null ? null : { matching, channel };
     if (!this.#query) [this.found, this.#exhausted] = [[], null];
