@@ -21,12 +21,13 @@ TOKENS = [
     *("*bold*", "_italic_", "~~struck~~", "`code`", "#geral", "https:// ", "www.a.example/", "https://a.example/b_c"),
     *("[label](https://b.example/c)", "](https://c.example/)", "[b.example", "[*x*"),
     *("\n- a", "\n  ", "\n\t", "* ", "• ", "▪\ufe0e ", "2) ", "：", "（", "،", "https://a.example/b_"),
+    *("$", "$", "$$", "\\(", "\\)", "\\[", "\\]", "\\", "^", "$a *b* c$", "$$\n  a\n- b^2\n$$", "R$ 5", "$5 "),
 ]  # fmt: skip
 
 PAGE_SCRIPT = """
     import { readFileSync } from 'node:fs';
     const { blocks, parts } = await import(process.argv[1]);
-    const span = (part) => [part.text, part.href ?? '', ['bold', 'code', 'italic', 'struck'].filter((style) => part[style])];
+    const span = (part) => [part.text, part.href ?? '', ['bold', 'code', 'formula', 'italic', 'struck'].filter((style) => part[style])];
     const block = (each) => [each.kind, each.mark ?? '', each.depth ?? 0, each.language ?? '', parts(each, 'ana').map(span)];
     console.log(JSON.stringify(JSON.parse(readFileSync(0)).map((text) => blocks(text).map(block))));
 """
@@ -60,6 +61,7 @@ class FormattingTests(SynchronousTestCase):
         for piece in (
             "*a* ",
             "_a ",
+            *("$a ", "\\$", " \\(", " \\\\[", "$$a^\n$$ "),
             "`a ",
             "```a",
             "[",

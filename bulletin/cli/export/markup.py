@@ -57,7 +57,7 @@ def _block(block: Block) -> Html:
     match block.kind:
         case Kind.QUOTE:
             return element("blockquote", inside, dir="auto")
-        case Kind.TYPED:
+        case Kind.TYPED | Kind.FORMULA:
             return element("div", inside, class_="code", dir="auto")
         case Kind.CODE:
             caption = element("figcaption", block.language) if block.language else ""

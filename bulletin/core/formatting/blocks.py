@@ -7,6 +7,7 @@ from itertools import groupby
 from typing import Final
 
 from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted
+from bulletin.core.formatting.formulas import split_formula_blocks
 from bulletin.core.value_class import value
 
 FENCE: Final = "```"
@@ -31,6 +32,8 @@ class Kind(StrEnum):
     ITEM = "item"
     CODE = "code"
     """The lines between two fences."""
+    FORMULA = "formula"
+    """A formula of several lines, whose indentation and minus signs begin no code or list."""
     TYPED = "typed"
     """Lines of which some are indented, such as a pasted program or log. They keep all their marks."""
 
@@ -72,6 +75,14 @@ def _code_block(inside: str) -> Block:
 
 
 def _unfenced(text: str) -> Iterator[Block]:
+    for index, piece in enumerate(split_formula_blocks(text)):
+        if index % 2:
+            yield Block(Kind.FORMULA, piece)
+        else:
+            yield from _lines(piece.lstrip(" ").removeprefix("\n") if index else piece)
+
+
+def _lines(text: str) -> Iterator[Block]:
     if is_preformatted(text):
         yield Block(Kind.TYPED, _FINAL_BREAK.sub("", text))
         return

@@ -2,7 +2,7 @@
 
 import re
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 import attrs
@@ -10,6 +10,7 @@ import attrs
 from bulletin.core.board.text.mentions import UNSPACED
 from bulletin.core.formatting.blocks import FENCE, Block, Kind
 from bulletin.core.formatting.emphasis import STYLES, WORD, ends_in_italics, find_marks
+from bulletin.core.formatting.formulas import split_formulas
 from bulletin.core.formatting.links import (
     URL_START,
     host_of,
@@ -30,7 +31,7 @@ _CODE: Final = re.compile(
 class Span:
     """A piece of text with one appearance.
 
-    :param styles: any of ``code``, ``bold``, ``italic`` and ``struck``.
+    :param styles: any of ``code``, ``bold``, ``italic``, ``struck`` and ``formula``, which keeps its delimiters.
     :param href: where the text links to, or empty.
     :param ends_label: whether this is the last span of a link's label, after which its target must be shown.
     """
@@ -45,9 +46,20 @@ def spans(block: Block) -> list[Span]:
     """Return what a block shows, without its marks."""
     if block.kind is Kind.CODE:
         return list(_with_links(block.text))
+    if block.kind is Kind.FORMULA:
+        return [Span(block.text, frozenset({"formula"}))]
     if block.kind is Kind.TYPED:
         return list(_with_code(block.text, keeps_marks=True))
-    return _emphasized(list(_with_code(block.text, keeps_marks=False)))
+    return _emphasized(list(_with_formulas(_with_code(block.text, keeps_marks=False))))
+
+
+def _with_formulas(found: Iterable[Span]) -> Iterator[Span]:
+    for span in found:
+        if span.href or span.styles:
+            yield span
+        else:
+            for index, piece in enumerate(split_formulas(span.text)):
+                yield Span(piece, frozenset({"formula"} if index % 2 else ()))
 
 
 def _with_code(text: str, *, keeps_marks: bool) -> Iterator[Span]:
@@ -104,7 +116,7 @@ def _labelled_link(text: str, earliest: int, url_start: int) -> tuple[int, int, 
     host = host_of(href)
     if host is None or not text.startswith(")", end):
         return None
-    label = _emphasized([Span(text[start + 1 : url_start - 2])])
+    label = _emphasized(list(_with_formulas([Span(text[start + 1 : url_start - 2])])))
     if not is_honest_label("".join(span.text for span in label), host):
         return None
     return start, end + 1, [Span(span.text, span.styles, href, span is label[-1]) for span in label]

@@ -344,6 +344,7 @@ function shown(all, context) {
     const inside = parts(block).flatMap((part) => (isCode ? part : linkChannels(part, context.channels).flatMap(linkMailAddresses))).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
+    else if (block.kind === 'formula') result.push(element('div', {}, ...inside));
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
     else if (block.kind === 'quote') result.push(element('blockquote', { dir: 'auto' }, ...inside));
     else if (block.kind === 'code') result.push(program(block, inside));

@@ -8,7 +8,7 @@ export const NAME_MAX = 64; // characters
 const SIGN = /(^|[\s([{"'“‘«„¿¡,;])#(?=[^\s#])/g; // no lookbehind: older Safaris have none
 const WORD = /[\p{L}\p{M}\p{N}_]/u;
 
-/** @typedef {{text: string, href?: string, code?: boolean, mention?: boolean}} Part A part of a line, as markup.js returns it. */
+/** @typedef {{text: string, href?: string, code?: boolean, formula?: boolean, mention?: boolean}} Part A part of a line, as markup.js returns it. */
 
 /** @type {(title: string, space: string) => string} */
 export const withSpace = (title, space) => (space ? `${title} · ${space}` : title);
@@ -58,7 +58,7 @@ function leadingChannel(text, labels) {
  */
 export function linkChannels(part, labels) {
   const { text } = part;
-  if (part.href || part.code || part.mention || !text.includes('#')) return [part];
+  if (part.href || part.code || part.formula || part.mention || !text.includes('#')) return [part];
   const result = [];
   let end = 0;
   for (const { 1: before, index } of text.matchAll(SIGN)) {

@@ -5,6 +5,7 @@
 
 import { everyoneWords, namesOf } from '../names/directory.js';
 import { limitCombining } from './combining.js';
+import { splitFormulaBlocks, splitFormulas } from './formulas.js';
 import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode } from './indentation.js';
 import { isHonestLabel, labelStart } from './labels.js';
 
@@ -306,6 +307,14 @@ function grouped(text) {
   return result;
 }
 
+/** A formula of several lines is a block, so that its indentation and minus signs begin no code or list. */
+const unfenced = (text) => splitFormulaBlocks(text).flatMap((piece, index) =>
+  (index % 2 ? { kind: 'formula', text: piece } : lines(index ? piece.replace(/^ *\n?/, '') : piece)));
+
+/** Extends a function that splits a text into parts with {text, formula: true}. */
+const withFormulas = (rest) => (text) =>
+  splitFormulas(text).flatMap((piece, index) => (index % 2 ? { text: piece, formula: true } : rest(piece)));
+
 /** The block for what is between two fences. Its first line is code, unless it is empty or names a language. */
 function codeBlock(inside) {
   const [opening = '', language = ''] = inside.match(/^([a-z][\w+#.-]{0,19})? *\n(?!$)/i) ?? [];
@@ -320,16 +329,16 @@ function codeBlock(inside) {
  */
 export function blocks(text) {
   const whole = limitCombining(text).replace(LINE_BREAK, '\n');
-  if (!whole.includes('```')) return lines(whole);
+  if (!whole.includes('```')) return unfenced(whole);
   const result = [];
   let end = 0;
   for (const { 0: all, index } of whole.matchAll(/```[^]+?```/g)) {
     if (!all.includes('\n')) continue; // code within a line
-    result.push(...lines(whole.slice(end, index)), codeBlock(all.slice(3, -3)));
+    result.push(...unfenced(whole.slice(end, index)), codeBlock(all.slice(3, -3)));
     end = index + all.length;
     if (whole[end] === '\n') end += 1;
   }
-  return [...result, ...lines(whole.slice(end))];
+  return [...result, ...unfenced(whole.slice(end))];
 }
 
 /**
@@ -344,8 +353,9 @@ export function partsFor(me, people, withAll, others) {
   const mentions = mentionsFor(me, people, withAll, others);
   return ({ kind, text }) => {
     if (kind === 'code') return links(text);
+    if (kind === 'formula') return [{ text, formula: true }];
     if (kind === 'typed') return typedPieces(text, mentions);
-    return emphasized(pieces(text, kind === 'quote' ? plainly : mentions, false));
+    return emphasized(pieces(text, withFormulas(kind === 'quote' ? plainly : mentions), false));
   };
 }
 

@@ -1,0 +1,68 @@
+r"""Finds TeX formulas in ``$…$``, ``$$…$$``, ``\(…\)`` and ``\[…\]``, but not prices or shell commands."""
+
+import re
+from collections.abc import Callable
+from typing import Final
+
+_CANDIDATE: Final = re.compile(
+    r"\$\$(?:\\[\s\S]|[^$\\])+\$\$|\$(?:\\.|[^$\\\n])+\$"
+    r"|\\\[(?:\\[^\[\]]|[^\\])+\\\]|\\\((?:\\[^()\n]|[^\\\n])+\\\)|\\."
+)
+"""Matches a delimited text, or an escape to skip. It stops at the next delimiter, so time stays linear."""
+
+_DOLLAR_NEIGHBORS: Final = re.compile(r"[^a-zA-Z0-9$\u00c0-\u052f][^a-zA-Z0-9$\u00c0-\u052f{(@#]")
+"""Matches the characters before and after a formula. It rejects ``R$5 ou R$6`` and ``$HOME/$USER``."""
+
+_BRACKET_NEIGHBORS: Final = re.compile(r"[ \t\n(*_~:\u00a0-\u00bf\u0e01-\U0010ffff][^/\\]")
+r"""The same for the delimiters with a backslash. It rejects ``s/\(a\)/b/``."""
+
+_NOT_TEX: Final = re.compile(
+    r"""
+    [@`] | ://                                           # mentions, code and links take precedence
+    | [^\\];\n                                           # the body of an SQL function
+    | ^\$[^$]*[/"({:]\$$ | ^\$['"] | ^\$\(['"]           # $dir/$*, '$' and $('a')
+    | ^\$[\d.,]+\ [^\\^_=+<>]*(?:R|US|[a-z]\ [\d.,]+)\$$ # $5 ou R$ 25, and $5 or 5$
+    | ^\\\(\ (?:!\ )?-[a-z]{4}                           # find \( -name a \)
+    | ^\\\[[a-zA-Z\d\ ]+\\\]                             # escaped brackets: \[INFO\]
+    | ^\\.*(?:\.\*|\[(?:\^|0-9|a-z))                     # a group in a regular expression
+    """,
+    re.VERBOSE | re.ASCII,
+)
+
+# Dollars with a blank on their inner side are usually currency or prompts, so these need a sign of mathematics.
+_PADDED: Final = re.compile(r"^\$+[ \t\n]|[ \t\n]\$+$")
+_PADDED_DISPLAY: Final = re.compile(r"[\\^_=+<>]")
+_PADDED_INLINE: Final = re.compile(r"^\$ (?=.* \$$).*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=)")
+
+
+def _is_formula(source: str, neighbors: str) -> bool:
+    if len(source) < 3 or _NOT_TEX.search(source):
+        return False
+    if source[0] == "\\":
+        return bool(_BRACKET_NEIGHBORS.match(neighbors))
+    if not _DOLLAR_NEIGHBORS.match(neighbors):
+        return False
+    evidence = _PADDED_DISPLAY if source[1] == "$" else _PADDED_INLINE
+    return not _PADDED.search(source) or bool(evidence.search(source))
+
+
+def split_formulas(text: str, is_wanted: Callable[[re.Match[str]], bool] = bool) -> list[str]:
+    """Split a text so that the odd pieces are its formulas, with their delimiters."""
+    pieces: list[str] = []
+    end = position = 0
+    while match := _CANDIDATE.search(text, position):
+        start, position = match.span()
+        neighbors = (text[start - 1 : start] or " ") + (text[position : position + 1] or " ")
+        if not _is_formula(match[0], neighbors):
+            position = start + (1 if text[start] == "$" else 2)
+        elif is_wanted(match):
+            pieces += text[end:start], match[0]
+            end = position
+    return [*pieces, text[end:]]
+
+
+def split_formula_blocks(text: str) -> list[str]:
+    """Split a text at the formulas that span lines, unless they begin in an indented or quoted line."""
+    return split_formulas(
+        text, lambda match: "\n" in match[0] and text[text.rfind("\n", 0, match.start()) + 1] not in " \t>"
+    )

@@ -1,0 +1,53 @@
+// @ts-check
+// Finds TeX formulas in a text. Python has the same rules, with examples, in core/formatting/formulas.py.
+
+const CANDIDATE = new RegExp([
+  /\$\$(?:\\[^]|[^$\\])+\$\$/, /\$(?:\\.|[^$\\\n])+\$/,
+  /\\\[(?:\\[^[\]]|[^\\])+\\\]/, /\\\((?:\\[^()\n]|[^\\\n])+\\\)/, /\\./,
+].map(({ source }) => source).join('|'), 'g');
+
+const DOLLAR_NEIGHBORS = /^[^a-zA-Z\d$\u00c0-\u052f][^a-zA-Z\d$\u00c0-\u052f{(@#]/;
+const BRACKET_NEIGHBORS = /^[ \t\n(*_~:\u00a0-\u00bf\u0e01-\uffff][^/\\]/;
+const NOT_TEX = new RegExp([
+  /[@`]|:\/\/|[^\\];\n|^\$[^$]*[/"({:]\$$|^\$['"]|^\$\(['"]/,
+  /^\$[\d.,]+ [^\\^_=+<>]*(?:R|US|[a-z] [\d.,]+)\$$/,
+  /^\\(?:\( (?:! )?-[a-z]{4}|\[[a-zA-Z\d ]+\\\]|.*(?:\.\*|\[(?:\^|0-9|a-z)))/,
+].map(({ source }) => source).join('|'));
+
+/** @type {(source: string, neighbors: string) => boolean} */
+const isFormula = (source, neighbors) => {
+  if (source.length < 3 || NOT_TEX.test(source)) return false;
+  if (source[0] === '\\') return BRACKET_NEIGHBORS.test(neighbors);
+  if (!DOLLAR_NEIGHBORS.test(neighbors)) return false;
+  if (!/^\$+[ \t\n]|[ \t\n]\$+$/.test(source)) return true;
+  return (source[1] === '$' ? /[\\^_=+<>]/ : /^\$ (?=.* \$$).*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=)/).test(source);
+};
+
+/**
+ * Splits a text so that the odd pieces are its formulas, with their delimiters.
+ * @param {string} text
+ * @param {(source: string, index: number) => boolean} isWanted
+ */
+export function splitFormulas(text, isWanted = () => true) {
+  const pieces = [];
+  let end = 0;
+  for (let found; (found = CANDIDATE.exec(text)); ) {
+    const { 0: source, index } = found;
+    const after = index + source.length;
+    if (!isFormula(source, (text[index - 1] ?? ' ') + (text[after] ?? ' '))) {
+      CANDIDATE.lastIndex = index + (source[0] === '$' ? 1 : 2);
+    } else if (isWanted(source, index)) {
+      pieces.push(text.slice(end, index), source);
+      end = after;
+    }
+  }
+  return [...pieces, text.slice(end)];
+}
+
+/**
+ * Splits a text at the formulas that span lines, unless they begin in an indented or quoted line.
+ * @param {string} text
+ */
+export const splitFormulaBlocks = (text) =>
+  splitFormulas(text, (source, index) =>
+    source.includes('\n') && !' \t>'.includes(text[text.lastIndexOf('\n', index) + 1]));
