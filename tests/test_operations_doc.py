@@ -20,11 +20,12 @@ class OperationsTests(SynchronousTestCase):
         code = "".join(path.read_text() for path in PACKAGE.rglob("*.py"))
         defined = {
             f"bulletin_{name}"
-            for name in re.findall(r'(?:gauge|counter|_sample|\n +)\(\s*f?"([a-z_{}]+)"', code)
+            for name in re.findall(r'(?:gauge|counter|_sample|\.samples|\n +)\(\s*f?"([a-z_{}]+)"', code)
         }
         defined |= {f"bulletin_{prefix}_{{name}}_total" for prefix in re.findall(r'counters\("(\w+)"', code)}
         text = "".join(path.read_text() for path in (MONITORING_PAGE, METRICS_PAGE, ALERTS))
         named = set(re.findall(r"\bbulletin_[a-z_]+\b", text))
+        named = {name.removesuffix("_bucket") for name in named}
         patterns = [re.sub(r"\\{\w+\\}", "[a-z]+", re.escape(name)) for name in defined]
         unknown = {name for name in named if not any(re.fullmatch(one, name) for one in patterns)}
         self.assertEqual(unknown, set())
@@ -37,6 +38,11 @@ class OperationsTests(SynchronousTestCase):
     def test_monitoring_page_lists_every_alert(self):
         listed = re.findall(r"^\| `(Bulletin\w+)` \|", MONITORING_PAGE.read_text(), re.MULTILINE)
         self.assertEqual(listed, [*self.rules()])
+
+    def test_every_finding_of_the_shared_checks_has_one_alert(self):
+        code = "".join(path.read_text() for path in (PACKAGE / "monitoring/checks").glob("*.py"))
+        alerted = "|".join(re.findall(r'bulletin_problem{code=~?"([^"]*)"', ALERTS.read_text()))
+        self.assertCountEqual(alerted.split("|"), {*re.findall(r'Finding\(\s*"(\w+)"', code)})
 
     def test_every_retryable_error_raises_an_alert(self):
         """Password lockouts are exempt. The broker's and the server's counter must both be covered."""

@@ -1,4 +1,4 @@
-"""Health and metrics endpoints of the roles, and an HTTP client for them.
+"""Health and metrics endpoints of the roles, an HTTP client for them, and the checks behind alerts.
 
 The number of connections and the size of requests are limited, and requests are not logged.
 

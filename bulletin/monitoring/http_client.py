@@ -1,6 +1,7 @@
 """A minimal HTTP client for health endpoints and control sockets.
 
-Twisted's own client is not used because it logs four lines per request.
+Twisted's own client would add its imports, including pyOpenSSL, to every board and administration command.
+``http.client`` would need threads, which are unsafe in the forking supervisor.
 """
 
 from pathlib import Path

@@ -1,9 +1,11 @@
-"""Counters and gauges for ``/metrics``. Roles compute them from their own state at each scrape."""
+"""Metrics in the Prometheus text format. Roles compute them from their own state at each scrape."""
 
 import math
 import os
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import accumulate
 from pathlib import Path
 from time import process_time
 from typing import Final
@@ -23,7 +25,7 @@ class Sample:
     :param name: the metric's name without the prefix, such as ``socket_messages_total``.
     :param help: the help text. If several samples share a name, the first one's is used.
     :param value: NaN if unknown.
-    :param kind: the Prometheus metric type, ``counter`` or ``gauge``.
+    :param kind: the Prometheus metric type, ``counter``, ``gauge`` or ``histogram``.
     :param labels: never use values chosen by clients, which would make the cardinality unbounded.
     """
 
@@ -51,6 +53,28 @@ def counters(prefix: str, source: object, helps: Mapping[str, str], /, **labels:
     """
     for name, help_ in helps.items():
         yield counter(f"{prefix}_{name}_total", help_, getattr(source, name), **labels)
+
+
+class Histogram:
+    """Counts observations in buckets.
+
+    :param bounds: the buckets' inclusive upper bounds, in ascending order.
+    """
+
+    def __init__(self, bounds: Sequence[float]) -> None:
+        self._bounds = bounds
+        self._counts = [0] * (len(bounds) + 1)
+        self._sum = 0.0
+
+    def observe(self, value: float) -> None:
+        self._counts[bisect_left(self._bounds, value)] += 1
+        self._sum += value
+
+    def samples(self, name: str, help_: str, /, **labels: str) -> Iterator[Sample]:
+        for bound, count in zip((*self._bounds, "+Inf"), accumulate(self._counts), strict=True):
+            yield Sample(f"{name}_bucket", help_, count, "histogram", {**labels, "le": str(bound)})
+        yield Sample(f"{name}_sum", help_, self._sum, "histogram", labels)
+        yield Sample(f"{name}_count", help_, sum(self._counts), "histogram", labels)
 
 
 class RecentMaximum:
@@ -82,10 +106,36 @@ def render_metrics(samples: Iterable[Sample]) -> bytes:
     families: dict[str, list[str]] = {}
     named = [(PREFIX + sample.name, sample) for sample in samples]
     for name, sample in (*named, *((sample.name, sample) for sample in _process_samples())):
-        lines = families.setdefault(name, [f"# HELP {name} {sample.help}", f"# TYPE {name} {sample.kind}"])
+        family = name.rpartition("_")[0] if sample.kind == "histogram" else name
+        lines = families.setdefault(
+            family, [f"# HELP {family} {sample.help}", f"# TYPE {family} {sample.kind}"]
+        )
         labels = ",".join(f'{label}="{_escape_label(value)}"' for label, value in sample.labels.items())
         value = "NaN" if math.isnan(sample.value) else repr(float(sample.value))
         lines.append(f"{name}{{{labels}}} {value}" if labels else f"{name} {value}")
+    return "".join(line + "\n" for lines in families.values() for line in lines).encode()
+
+
+def merge_metrics(label: str, pages: Iterable[tuple[str, str]]) -> bytes:
+    """Merge outputs of `render_metrics`. The format requires the samples of a family to be adjacent.
+
+    :param label: added to each sample that lacks it as its first label.
+    :param pages: each output, after its value for that label.
+    """
+    families: dict[str, list[str]] = {}
+    for value, page in pages:
+        added = f'{label}="{_escape_label(value)}"'
+        for block in f"\n{page}".rstrip("\n").split("\n# HELP ")[1:]:
+            help_, kind, *samples = block.split("\n")
+            lines = families.setdefault(help_.partition(" ")[0], [f"# HELP {help_}", kind])
+            for sample in samples:
+                name, brace, rest = sample.partition("{")
+                if rest.startswith(f"{label}="):
+                    lines.append(sample)
+                else:
+                    lines.append(
+                        f"{name}{{{added},{rest}" if brace else sample.replace(" ", f"{{{added}}} ", 1)
+                    )
     return "".join(line + "\n" for lines in families.values() for line in lines).encode()
 
 

@@ -59,20 +59,25 @@ class _TooLargeResource(Resource):
         return b"The request's body exceeds %d bytes. Send a smaller one.\n" % REQUEST_BYTES_MAX
 
 
-class _MonitoringResource(Resource):
+class MonitoringResource(Resource):
+    """Serves the three endpoints.
+
+    :param metrics: answers a request for ``/metrics``, like a resource's ``render``.
+    """
+
     def __init__(
         self,
         health: Callable[[], Health],
-        samples: Callable[[], Iterable[Sample]],
-        laboratory: LaboratoryHandler | None,
+        metrics: Callable[[Any], bytes | int],
+        laboratory: LaboratoryHandler | None = None,
     ) -> None:
         super().__init__()  # type: ignore[no-untyped-call]  # Twisted is untyped
         self.isLeaf = True
         self._health = health
-        self._samples = samples
+        self._metrics = metrics
         self._laboratory = laboratory
 
-    def render(self, request: Any) -> bytes:
+    def render(self, request: Any) -> bytes | int:
         request.setHeader(b"content-type", b"text/plain; version=0.0.4; charset=utf-8")
         request.setHeader(b"cache-control", b"no-store")
         status, text = 404, "Not found. See /healthz, /readyz and /metrics."
@@ -92,7 +97,7 @@ class _MonitoringResource(Resource):
             if health.is_leader:
                 request.setHeader(*LEADER_HEADER.encode().split(b": "))
         elif request.path == b"/metrics":
-            return render_metrics(self._samples())
+            return self._metrics(request)
         request.setResponseCode(status)
         return text.encode("utf-8", "replace") + b"\n"
 
@@ -137,7 +142,8 @@ def make_monitoring_site(
     :param samples: called at each scrape, so it should be cheap.
     :param laboratory: given only with ``--laboratory``.
     """
-    return make_bounded_site(_MonitoringResource(health, samples, laboratory), reactor)
+    resource = MonitoringResource(health, lambda _: render_metrics(samples()), laboratory)
+    return make_bounded_site(resource, reactor)
 
 
 def make_bounded_site(

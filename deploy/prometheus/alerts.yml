@@ -3,14 +3,14 @@ groups:
   - name: bulletin
     rules:
       - alert: BulletinRoleDown
-        # Fire once per machine, however many roles it runs.
+        # Fire once per machine, however many roles it runs. A supervisor reports its roles in bulletin_process_up.
         expr: |-
-          count by (machine) (label_replace(up{job="bulletin"} == 0, "machine", "$1", "instance", "(.*):[0-9]+"))
+          count by (machine) (label_replace({__name__=~"up|bulletin_process_up", job="bulletin"} == 0, "machine", "$1", "instance", "(.*):[0-9]+"))
         for: 1m
-        annotations: {summary: "{{ $labels.machine }} is unreachable; roles down: {{ $value }}"}
+        annotations: {summary: "{{ $labels.machine }} or one of its roles is unreachable"}
       - alert: BulletinRoleNotReady
         # Suppressed while a machine is down, because roles that depend on it are then not ready either.
-        expr: 'bulletin_ready == 0 unless on() up{job="bulletin"} == 0'
+        expr: 'bulletin_ready == 0 unless on() {__name__=~"up|bulletin_process_up", job="bulletin"} == 0'
         for: 1m
         annotations: {summary: a role is not ready}
       - alert: BulletinNoLeader
@@ -26,7 +26,7 @@ groups:
         annotations: {summary: a server is lagging behind the leader}
       - alert: BulletinFollowerCutOff
         # Detects partitions between servers that Prometheus can still scrape.
-        expr: 'max by (follower) (bulletin_log_follower_silent_seconds) > 10 unless on() up{job="bulletin"} == 0'
+        expr: 'max by (follower) (bulletin_log_follower_silent_seconds) > 10 unless on() {__name__=~"up|bulletin_process_up", job="bulletin"} == 0'
         for: 1m
         annotations: {summary: "{{ $labels.follower }} does not answer the leader"}
       - alert: BulletinServerAwayTooLong
@@ -71,6 +71,60 @@ groups:
         annotations: {summary: a server's event loop was blocked for more than 0.5 s}
       - alert: BulletinClockUncertain
         expr: |-
-          (bulletin_clock_bound_seconds > 0.5 or bulletin_clock_state{state="never"} == 1) unless on() up{job="bulletin"} == 0
+          (bulletin_clock_bound_seconds > 0.5 or bulletin_clock_state{state="never"} == 1) unless on() {__name__=~"up|bulletin_process_up", job="bulletin"} == 0
         for: 1m
         annotations: {summary: a server's clock may be off by more than 0.5 s}
+      - alert: BulletinWebErrors
+        expr: |-
+          sum by (instance) (rate(bulletin_web_responses_total{status=~"5.."}[5m]))
+          / sum by (instance) (rate(bulletin_web_responses_total[5m])) > 0.05
+        for: 10m
+        annotations: {summary: "{{ $labels.instance }} fails more than 5 % of HTTP requests"}
+      - alert: BulletinWebSlow
+        expr: histogram_quantile(0.95, sum by (instance, le) (rate(bulletin_web_response_seconds_bucket{route="api"}[5m]))) > 1
+        for: 10m
+        annotations: {summary: "{{ $labels.instance }} takes over a second for 5 % of API requests"}
+      # The findings of "bulletin doctor". Several servers report the same one, which fires once.
+      - alert: BulletinBackupFailed
+        expr: |-
+          max by (code, machine) (label_replace(
+            bulletin_problem{code=~"backup_failed|backup_overdue"}, "machine", "$1", "instance", "(.*):[0-9]+"))
+        for: 5m
+        annotations: {summary: "a backup on {{ $labels.machine }} has failed or is overdue"}
+      - alert: BulletinAttachmentsLost
+        expr: max by (code, about) (bulletin_problem{code="files_lost"})
+        for: 5m
+        annotations: {summary: "no running server has a copy of some attachments"}
+      - alert: BulletinAttachmentsMissing
+        # Servers fetch missing copies by themselves, so give them time.
+        expr: max by (code, about) (bulletin_problem{code=~"files_at_risk|files_missing"})
+        for: 15m
+        annotations: {summary: "copies of attachments are missing ({{ $labels.about }})"}
+      - alert: BulletinS3Unavailable
+        expr: count(bulletin_problem{code="files_unavailable"})
+        for: 5m
+        annotations: {summary: "the S3 store is failing; servers affected: {{ $value }}"}
+      - alert: BulletinS3Misconfigured
+        expr: max by (code, about) (bulletin_problem{code=~"files_claimed|files_locations"})
+        for: 5m
+        annotations: {summary: "the servers differ in --files, or a copy of the board has claimed the bucket"}
+      - alert: BulletinEtcdMemberDown
+        expr: max by (code, about) (bulletin_problem{code="etcd"})
+        for: 5m
+        annotations: {summary: "the etcd member {{ $labels.about }} serves no requests"}
+      - alert: BulletinEtcdNearlyFull
+        expr: max by (code, about) (bulletin_problem{code="etcd_space"})
+        for: 5m
+        annotations: {summary: "the etcd member {{ $labels.about }} is near its quota"}
+      - alert: BulletinEtcdFull
+        expr: max by (code, about) (bulletin_problem{code="etcd_full"})
+        for: 1m
+        annotations: {summary: "etcd is full, so nobody can post"}
+      - alert: BulletinLimitNear
+        expr: max by (code, about) (bulletin_problem{code="limit"})
+        for: 5m
+        annotations: {summary: "the board is near its limit for {{ $labels.about }}"}
+      - alert: BulletinChecksStale
+        expr: bulletin_checks_age_seconds > 600
+        for: 5m
+        annotations: {summary: "a server's checks have stopped, so its findings are outdated"}

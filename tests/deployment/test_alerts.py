@@ -113,3 +113,50 @@ class AlertTests(SynchronousTestCase):
             self.lose_machine(lost)
         self.set_series("bulletin_log_leader_known", FIRST, 9111, 1, 0)
         self.assert_firing(BulletinRoleDown=[{"machine": SECOND}, {"machine": THIRD}], BulletinNoLeader=[{}])
+
+    def test_dead_role_of_a_running_supervisor_fires_only_the_role_down_alert(self):
+        self.set_series("up", FIRST, 9110, 1)
+        for process in ("broker", "proxy"):
+            self.set_series("bulletin_process_up", FIRST, 9110, 1, 0, process=process)
+        self.set_series("bulletin_ready", FIRST, 9110, 1, 0, process="web")
+        self.assert_firing(BulletinRoleDown=[{"machine": FIRST}])
+
+    def test_finding_of_several_servers_fires_once(self):
+        findings = {
+            "BulletinAttachmentsLost": [{"code": "files_lost", "about": "board"}],
+            "BulletinAttachmentsMissing": [{"code": "files_missing", "about": "two"}],
+            "BulletinS3Misconfigured": [{"code": "files_claimed", "about": "board"}],
+            "BulletinEtcdMemberDown": [{"code": "etcd", "about": "a:2379"}],
+            "BulletinEtcdNearlyFull": [{"code": "etcd_space", "about": "b:2379"}],
+            "BulletinEtcdFull": [{"code": "etcd_full", "about": "etcd"}],
+            "BulletinLimitNear": [{"code": "limit", "about": "channels"}],
+        }
+        for server in ("one", "two"):
+            own = (
+                [{"code": "files_unavailable", "about": server}],
+                [{"code": "backup_failed", "about": "board"}],
+            )
+            for (labels,) in (*findings.values(), *own):
+                self.set_series("bulletin_problem", FIRST, 9110, "_", 1, process=server, **labels)
+        backup = {"code": "backup_failed", "machine": FIRST}
+        self.assert_firing(**findings, BulletinS3Unavailable=[{}], BulletinBackupFailed=[backup])
+
+    def test_brief_finding_fires_nothing_but_stopped_checks_do(self):
+        self.series['bulletin_problem{code="etcd",about="a:2379"}'] = "_x33 1x2"
+        self.series['bulletin_problem{code="files_missing",about="two"}'] = "_x25 1x10"
+        self.set_series("bulletin_checks_age_seconds", FIRST, 9111, 60)
+        self.set_series("bulletin_checks_age_seconds", SECOND, 9111, 60, "60+60")
+        self.assert_firing(BulletinChecksStale=[{"job": "bulletin", "instance": f"{SECOND}:9111"}])
+
+    def test_only_the_failing_and_slow_web_role_fires(self):
+        for host, good, bad in ((FIRST, 90, 10), (SECOND, 99, 1), (THIRD, 0, 0)):
+            for name, labels, rate in (
+                ("responses_total", {"status": "200"}, good),
+                ("responses_total", {"status": "504"}, bad),
+                ("response_seconds_bucket", {"le": "1.0"}, good),
+                ("response_seconds_bucket", {"le": "5.0"}, good + bad),
+                ("response_seconds_bucket", {"le": "+Inf"}, good + bad),
+            ):
+                self.set_series(f"bulletin_web_{name}", host, 9104, 0, f"0+{rate}", route="api", **labels)
+        first = [{"instance": f"{FIRST}:9104"}]
+        self.assert_firing(BulletinWebErrors=first, BulletinWebSlow=first)

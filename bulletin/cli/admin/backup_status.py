@@ -14,46 +14,17 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import format_time
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
+from bulletin.monitoring.checks.backups import STATUS_FILE, BackupStatus, read_record
 from bulletin.roles.machine.roster_file import write_private
 from bulletin.storage.offline.offline_reader import find_server_directories
 
-STATUS_FILE: Final = "backup.json"
-
 INTERVAL_SECONDS: Final = 24 * 3600
-
-GRACE_SECONDS: Final = 3 * 3600
-"""A scheduled backup may be this late, since it takes a while, and daylight saving time lengthens a day."""
-
-
-@attrs.frozen
-class BackupStatus:
-    """The backups of one machine. Times are in seconds since the epoch.
-
-    :param revision: counts the changes, to tell which server directory has the newest record.
-    :param succeeded: when the last complete backup was finished, scheduled or not.
-    :param file: where that backup was saved.
-    :param due: when the next scheduled backup should start, or None if there is no schedule.
-    :param failed: when a scheduled backup failed or any lacked attachments, unless one has succeeded since.
-    """
-
-    revision: int = attrs.field(default=0, converter=int)
-    succeeded: float | None = attrs.field(default=None, converter=attrs.converters.optional(float))
-    file: str = attrs.field(default="", converter=str)
-    due: float | None = attrs.field(default=None, converter=attrs.converters.optional(float))
-    failed: float | None = attrs.field(default=None, converter=attrs.converters.optional(float))
 
 
 def read_status(data: Path) -> BackupStatus:
     """Return the newest record of the servers in a directory, or an empty one."""
-    records = map(_read_record, find_server_directories(data))
+    records = map(read_record, find_server_directories(data))
     return max(records, key=lambda status: status.revision, default=BackupStatus())
-
-
-def _read_record(server: Path) -> BackupStatus:
-    try:
-        return BackupStatus(**json.loads((server / STATUS_FILE).read_bytes()))
-    except (OSError, ValueError, TypeError):  # the next backup replaces a missing or damaged record
-        return BackupStatus()
 
 
 def update_status(admin: Admin, **changes: Any) -> bool:

@@ -1,19 +1,18 @@
 """The ``doctor`` command, which lists a board's problems by severity and suggests a fix for each."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 import attrs
 from twisted.internet.task import deferLater
 
-from bulletin.cli.admin.backup_status import GRACE_SECONDS, BackupStatus, read_status, say_last_backup
+from bulletin.cli.admin.backup_status import read_status, say_last_backup
 from bulletin.cli.admin.busiest import say_busiest, suggest_cleanup
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster, translate_problem
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
-from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked
 from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.lockouts import say_lockouts
 from bulletin.cli.admin.sso import diagnose_provider
@@ -23,6 +22,8 @@ from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.core.errors import N_
 from bulletin.core.limits import MEMBERS_MAX
+from bulletin.monitoring.checks.backups import check_backups
+from bulletin.monitoring.checks.verdicts import Finding, Unchecked
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import HostPort, Option, OptionType, integer
 from bulletin.storage.offline.offline_moves import find_moved_aside
@@ -65,7 +66,7 @@ async def doctor(
     evidence = await _await_heartbeats(admin, evidence)
     cluster, (findings, unchecked) = evidence.cluster, diagnose(evidence)
     backups = read_status(admin.options["data"])
-    findings += check_backups(backups, admin.now().wall)
+    findings += check_backups(backups, admin.now().wall, format_time)
     findings += await diagnose_provider(admin) if cluster.leader is not None else []
     for finding in findings:
         about = finding.about
@@ -153,19 +154,3 @@ def _say_all_is_well(admin: Admin, cluster: ClusterView) -> None:
     if servers == 1:
         template = N_("All is well, but {leader} is the only server. Add more servers for fault tolerance.")
     admin.show.say(template, leader=escape_controls(cluster.leader or ""), servers=servers)
-
-
-def check_backups(status: BackupStatus, now: float) -> Iterator[Finding]:
-    if status.due is not None and now > status.due + GRACE_SECONDS:
-        template = N_(
-            "A scheduled backup is overdue since {time}. Read the log of the backup service, and check that its "
-            "timer runs. If you switched it off on purpose, run: {command}"
-        )
-        values = {"time": format_time(status.due)}
-        yield Finding("backup_overdue", "board", template, values, ("backup", "--unschedule"))
-    elif status.failed is not None:
-        template = N_(
-            "The backup on {time} failed or was incomplete. Its output, or the log of the backup service, "
-            "says why. Fix that, and make another backup."
-        )
-        yield Finding("backup_failed", "board", template, {"time": format_time(status.failed)})

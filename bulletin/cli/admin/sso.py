@@ -7,7 +7,6 @@ from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.admin.diagnosis.verdicts import Finding
 from bulletin.cli.admin.sso_secret_probe import is_secret_rejected
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import YES, Argument
@@ -27,6 +26,7 @@ from bulletin.core.wire.sso_requests import (
     UnlinkedAccounts,
 )
 from bulletin.i18n import UserError
+from bulletin.monitoring.checks.verdicts import Finding
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import Option, OptionType, choice, integer

@@ -48,7 +48,7 @@ from bulletin.core.server.cluster.membership_messages import (
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.server.leftovers import find_leftovers
-from bulletin.roles.server.probes import probe
+from bulletin.roles.server.probes import describe_attachments, probe
 from bulletin.roles.server.service import ServerRole
 from bulletin.runtime.version import installed_version, version
 
@@ -88,7 +88,6 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         del fields["files_missing"], fields["files_location"]
         servers.append(fields)
     listing = answer if isinstance(answer, ServerList) else ServerList(())
-    files_failure = server.bucket.current_failure() if server.bucket else None
     return {
         "name": server.options["name"],
         "version": version(),
@@ -99,18 +98,7 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "ready": health.ready,
         "reason": health.reason,
         "servers": servers,
-        "files_missing": {
-            row.member.hex(): row.files_missing for row in listing.rows if row.files_missing >= 0
-        },
-        "files_locations": {
-            row.name: row.files_location.decode(errors="replace")
-            for row in listing.rows
-            if row.files_missing >= 0
-        },
-        "foreign_claim": listing.foreign_claim.decode(errors="replace"),
-        "files_failure": files_failure._asdict() if files_failure else None,
-        "files_at_risk": listing.files_at_risk,
-        "examples_at_risk": [attrs.asdict(file) for file in listing.examples],
+        **describe_attachments(listing, server.bucket),
         "roles": server.links.connections() if server.links else [],
         "cluster": server.core.replica.cluster.hex() if server.core and server.core.replica else None,
         "other_boards": server.links.other_boards() if server.links else [],
@@ -185,7 +173,7 @@ class _ControlResource(Resource):
             case b"POST", b"/finish":
                 server.administer(FinishUpgrade(), answered)
             case b"POST", b"/probe":
-                respond_when_done(probe(server))
+                respond_when_done(probe(server.core, server.etcd, server.bucket))
             case b"POST", b"/leftovers":
                 respond_when_done(find_leftovers(server, **json.load(request.content)))
             case b"POST", b"/barrier":

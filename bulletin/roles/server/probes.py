@@ -1,17 +1,41 @@
-"""Tries out what a server depends on, for ``doctor``. An idle server would not notice a failure."""
+"""Tries out what a server depends on, for ``doctor`` and alerts. An idle server would miss a failure."""
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+import attrs
 from twisted.internet.defer import Deferred
 from twisted.internet.threads import deferToThread
 
 from bulletin.core.server.admission.capacity import measure_limits
+from bulletin.core.server.cluster.membership_messages import ServerList
+from bulletin.core.server.server import ServerCore
 from bulletin.core.store.blobs import BlobsUnavailable
-from bulletin.roles.server.service import ServerRole
 from bulletin.storage.blobs.s3_bucket import Bucket
 
+if TYPE_CHECKING:
+    from bulletin.roles.server.etcd_admin import EtcdAdmin
 
-async def probe(server: ServerRole) -> dict[str, Any]:
+
+def describe_attachments(listing: ServerList, bucket: Bucket | None) -> dict[str, Any]:
+    """Return the fields of ``GET /state`` that concern attachments."""
+    files_failure = bucket.current_failure() if bucket else None
+    return {
+        "files_missing": {
+            row.member.hex(): row.files_missing for row in listing.rows if row.files_missing >= 0
+        },
+        "files_locations": {
+            row.name: row.files_location.decode(errors="replace")
+            for row in listing.rows
+            if row.files_missing >= 0
+        },
+        "foreign_claim": listing.foreign_claim.decode(errors="replace"),
+        "files_failure": files_failure._asdict() if files_failure else None,
+        "files_at_risk": listing.files_at_risk,
+        "examples_at_risk": [attrs.asdict(file) for file in listing.examples],
+    }
+
+
+async def probe(core: ServerCore | None, etcd: "EtcdAdmin | None", bucket: Bucket | None) -> dict[str, Any]:
     """Return the response body of ``POST /probe``, which is empty while the server has no data.
 
     ``limits`` is the result of `measure_limits`. ``etcd`` maps each member in ``--log`` to the reason why it
@@ -19,17 +43,16 @@ async def probe(server: ServerRole) -> dict[str, Any]:
     ``known_servers`` names those that have run with this etcd, and were not removed. Unknown values are None.
     ``files_failure`` is as in ``GET /state``. ``files_scan_age`` is `Inventory.scan_age`.
     """
-    core = server.core
     if core is None or core.replica is None or (document := core.bootstrap.document) is None:
         return {}
     limits = measure_limits(core.replica.board, document.users_max)
-    etcd = None if server.etcd is None else Deferred.fromCoroutine(server.etcd.probe())
+    members = None if etcd is None else Deferred.fromCoroutine(etcd.probe())
     failure = None
-    if server.bucket is not None:
-        failure = await deferToThread(_use_bucket, server.bucket, document.cluster)
+    if bucket is not None:
+        failure = await deferToThread(_use_bucket, bucket, document.cluster)
     return {
         "limits": limits,
-        **({"etcd": {}} if etcd is None else await etcd),
+        **({"etcd": {}} if members is None else await members),
         "files_failure": failure,
         "files_scan_age": core.blobs.inventory.scan_age,
     }

@@ -39,6 +39,7 @@ from bulletin.roles.server.key_fetcher import KeyFetcher
 from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
 from bulletin.roles.server.push_gateway import WebPushGateway
+from bulletin.roles.server.self_check import SelfCheck
 from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
@@ -252,6 +253,9 @@ class ServerRole(Role):
             push=self._push,
             fetch_keys=KeyFetcher(self.reactor, options["push-relay"]),
         )
+        self._self_check = SelfCheck(
+            options["name"], options["data"], server, self.now, etcd=self.etcd, bucket=self.bucket
+        )
         if self._push is None:
             _log.info("Push notifications are switched off (--no-push).")
         if self._etcd_client is not None:
@@ -341,6 +345,7 @@ class ServerRole(Role):
             yield disk_full_sample(full=self._disk_full_reason is not None)
             return
         yield from server_samples(self.core, self._store)
+        yield from self._self_check.samples()
         blocked = "Longest event loop stall in the last 1 to 2 minutes, in seconds."
         yield gauge("server_tick_gap_seconds", blocked, self._tick_gap.value_at(now.monotonic))
 

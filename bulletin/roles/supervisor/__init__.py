@@ -6,6 +6,7 @@
 - ``layout.py`` assigns each role its ports and options.
 - ``identity.py`` checks before a start that the directory is consistent, and no copy of a running machine.
 - ``fork.py`` runs a role in a child process, and ``logs.py`` writes and rotates the log files.
+- ``metrics.py`` serves the metrics of all roles at one address.
 - ``banner.py`` prints the link, the QR code and the first commands to type.
 - ``setup_link.py`` issues a setup link if the board has no administrator.
 """

@@ -6,6 +6,7 @@ from typing import Any, Final
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed, ConnectionDone
 
+from bulletin.core.limits import MIB
 from bulletin.monitoring import http_client
 from bulletin.monitoring.health import LEADER_HEADER, Health
 from bulletin.roles.supervisor.layout import HOST, RoleSpec
@@ -72,6 +73,20 @@ class Child:
             health = Health(ready=False, reason="It does not answer.")
         if self.process is process:
             self.health = health
+
+    async def fetch_metrics(self, reactor: Any) -> str:
+        """Return the role's metrics, or an empty string if it serves none."""
+        if self.process is None:  # another program may have its port by now
+            return ""
+        try:
+            response = await http_client.send_request(
+                reactor, (HOST, self.http_port), "GET /metrics", REQUEST_TIMEOUT_SECONDS, bytes_max=MIB
+            )
+        except (ConnectError, ConnectionClosed, DeferredTimeoutError):
+            return ""
+        # A role that is killed while it responds leaves a truncated body.
+        is_complete = f"content-length: {len(response.body.encode())}" in response.headers
+        return response.body if response.status == 200 and is_complete else ""
 
 
 def format_role_table(children: Iterable[Child]) -> list[str]:

@@ -74,6 +74,7 @@ def run_role(
     for variable in [name for name in os.environ if name.startswith("BULLETIN_")]:
         del os.environ[variable]
     os.environ[logs.PATH_VARIABLE] = str(log)
+    observer = logs.observer()  # while standard output may still be the journal
     log.parent.mkdir(exist_ok=True)
     with log.open("ab") as file:
         os.dup2(file.fileno(), 1)
@@ -83,7 +84,7 @@ def run_role(
     vars(reactor).clear()
     reactor.__init__()
     publisher: Any = globalLogPublisher
-    publisher.__init__(logs.observer())
+    publisher.__init__(observer)
     command, *arguments = argv
     role = import_module(command.replace("bulletin-", "bulletin.roles."))
     options = role.Options(called=f"twistd {command}")

@@ -10,6 +10,8 @@ from typing import Final, cast
 from twisted.logger import ILogObserver, LogEvent, formatEventAsClassicLogText
 from zope.interface import provider
 
+from bulletin.roles import journald
+
 PATH_VARIABLE: Final = "BULLETIN_LOG_FILE"
 """The environment variable that holds the path of this process's log file."""
 
@@ -43,11 +45,14 @@ def append(path: Path, text: str) -> None:
 
 
 def observer() -> ILogObserver:
-    """Return the log observer for twistd's ``--logger``."""
+    """Return the log observer for twistd's ``--logger``. Under systemd, warnings also go to the journal."""
     path = Path(os.environ[PATH_VARIABLE])
+    forward = journald.WarningForwarder(path.stem) if journald.is_stdout() else None
 
     @provider(ILogObserver)
     def observe(event: LogEvent) -> None:
+        if forward is not None:  # first, since the disk may be full
+            forward(event)
         if text := formatEventAsClassicLogText(event):
             append(path, text)
 

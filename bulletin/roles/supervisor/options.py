@@ -39,6 +39,7 @@ from bulletin.runtime.option_types import (
     CLOCK_OFFSET,
     DIRECTORY,
     FLAG,
+    HOST_PORT,
     Option,
     OptionType,
     integer,
@@ -86,6 +87,7 @@ class Options(ProgramOptions):
             "the broker's port for health checks and metrics; the other services use the ports after it; "
             "by default any free ports",
         ),
+        Option("metrics", HOST_PORT, "HOST:PORT for the metrics of all services, such as 127.0.0.1:9110"),
         Option(
             "web-port",
             integer(1, 65_535),

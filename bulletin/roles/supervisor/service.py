@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 from twisted.application.service import Service
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import LoopingCall
-from twisted.logger import Logger
+from twisted.logger import Logger, LogLevel
 
 from bulletin import invocation
 from bulletin.core.board.settings import PAGE_URL
@@ -30,6 +30,7 @@ from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.health import Health
+from bulletin.roles import journald
 from bulletin.roles.machine.roster import Roster
 from bulletin.roles.machine.roster_file import SHARED_OPTIONS_FILE, load_roster
 from bulletin.roles.supervisor import banner, logs, machine_changes, setup_link
@@ -43,6 +44,7 @@ from bulletin.roles.supervisor.layout import (
     free_port,
     plan_roles,
 )
+from bulletin.roles.supervisor.metrics import MachineMetrics
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.clock import monotonic_reactor
@@ -101,7 +103,9 @@ class Supervisor(Service):
         self._data = options["data"]
         self._reactor = reactor
         terminal = banner.Terminal(lambda *call: self._reactor.callLater(*call))  # noqa: PLW0108 - no reactor yet
-        self._write = write or terminal.write
+        self._print = write or terminal.write
+        self._prints_to_journal = journald.is_stdout()
+        self._metrics: MachineMetrics | None = None
         self._laboratory: Laboratory | None = None
         if options.get("laboratory"):
             from bulletin.roles.laboratory import laboratory  # noqa: PLC0415 - other boards don't load it
@@ -131,6 +135,10 @@ class Supervisor(Service):
         if self._laboratory is not None:
             self._laboratory.start(self._reactor)
         self._apply_plan()
+        if address := self._options.get("metrics"):
+            self._metrics = MachineMetrics(
+                self._reactor, address, lambda: self._children, self.health, self._warn
+            )
         self._health_loop = LoopingCall(lambda: Deferred.fromCoroutine(self._check_health()))
         self._health_loop.clock = self._reactor
         self._health_loop.start(STARTUP_CHECK_INTERVAL_SECONDS, now=False).addErrback(
@@ -148,6 +156,8 @@ class Supervisor(Service):
             self._health_loop.stop()
         if self._laboratory is not None:
             self._laboratory.stop()
+        if self._metrics is not None:
+            self._metrics.close()
         self._terminate(self._children)
         self._stopped: Deferred[None] = Deferred()
         self._finish_if_stopped()
@@ -162,7 +172,7 @@ class Supervisor(Service):
     def _kill_remaining(self, children: list[Child]) -> None:
         for child in children:
             if child.process is not None:
-                self.report(f"{child} did not stop in time and is being killed.")
+                self._warn(f"{child} did not stop in time and is being killed.")
                 child.process.kill()
 
     def _finish_if_stopped(self) -> None:
@@ -193,6 +203,13 @@ class Supervisor(Service):
         """Print a message and log it."""
         _log.info("{text}", text=text)
         self._write(text)
+
+    def _warn(self, text: str) -> None:
+        _log.warn("{text}", text=text, is_printed=True)
+        self._write(text, LogLevel.warn)
+
+    def _write(self, text: str, level: Any = LogLevel.info) -> None:
+        self._print(journald.with_priority(text, level).rstrip("\n") if self._prints_to_journal else text)
 
     def _follow_roster(self) -> None:
         """Report changes of the board's machines, and adapt this machine's roles to them."""
@@ -296,7 +313,7 @@ class Supervisor(Service):
         if (
             child.restart_delay < RESTART_DELAY_MAX_SECONDS
         ):  # stop reporting once the backoff is at its maximum
-            self.report(f"{name} {reason.removesuffix('.')}. Restarting it in {child.restart_delay:g} s.")
+            self._warn(f"{name} {reason.removesuffix('.')}. Restarting it in {child.restart_delay:g} s.")
         self._reactor.callLater(child.restart_delay, self._start, child)
 
     async def _check_health(self) -> None:
@@ -306,15 +323,10 @@ class Supervisor(Service):
         now, health = self._reactor.seconds(), self.health()
         if not self.running:
             return
+        if self._metrics is not None:
+            self._metrics.listen()
         self._follow_roster()
-        for child in self._children:
-            if child.health.ready:
-                if child.reported_down:
-                    self.report(f"{child.role.name} is ready again (pid {child.process.pid}).")
-                child.reported_down, child.last_ready = False, now
-            elif child.process is not None and now - child.last_ready >= UNREADY_WARNING_SECONDS:
-                self.report(f"{child} is not ready: {child.health.reason}")
-                child.reported_down, child.last_ready = True, math.inf
+        self._report_readiness(now)
         # Right after an election, two servers may briefly claim to be the leader.
         leading = [child.role.name for child in self._children if child.health.is_leader]
         if len(leading) == 1 and leading[0] != self._leader:
@@ -331,6 +343,16 @@ class Supervisor(Service):
         if self.running and self._page_url_is_due and health.ready and self._ready_server() is not None:
             self._page_url_is_due = False
             self._publish_page()
+
+    def _report_readiness(self, now: float) -> None:
+        for child in self._children:
+            if child.health.ready:
+                if child.reported_down:
+                    self.report(f"{child.role.name} is ready again (pid {child.process.pid}).")
+                child.reported_down, child.last_ready = False, now
+            elif child.process is not None and now - child.last_ready >= UNREADY_WARNING_SECONDS:
+                self._warn(f"{child} is not ready: {child.health.reason}")
+                child.reported_down, child.last_ready = True, math.inf
 
     def _publish_page(self) -> None:
         """Store the URL of the web UI in the board."""
@@ -379,7 +401,7 @@ class Supervisor(Service):
             damaged = self._data / child.role.name / QUARANTINE_DIRECTORY
             if exists(damaged):
                 doctor = invocation.command(invocation.ADMIN, "doctor", data=self._data)
-                self.report(
+                self._warn(
                     f"The data of {child.role.name} was damaged and has been moved to {damaged}. To check "
                     f"whether the server must be made a voter again, run: {doctor}\n"
                 )

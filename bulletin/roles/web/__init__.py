@@ -20,6 +20,7 @@ what they missed from the history.
     feed, member_events, update_stream      feed the streams of pages, and of clients with a token
     events, presence                        feed the streams of scripts without a token; who is online
     push, qr_codes, health                  Web Push; QR codes; ``/api/health``
+    metrics                                 counts responses and their latency
     page/                                   the files that run in browsers
     static_files, bundles, compression      serve, join and compress those files
     page_builds                             decides whether an open page must reload

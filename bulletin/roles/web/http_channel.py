@@ -9,6 +9,7 @@ The channel also accepts unescaped non-ASCII characters in URLs, and answers unp
 explanation.
 """
 
+from collections.abc import Callable
 from http import HTTPStatus
 from typing import IO, Any, Final
 from urllib.parse import quote_from_bytes
@@ -49,6 +50,8 @@ class StreamingRequest(BoundedRequest):
     content_type = ""
     channel: Any
     """The connection's channel, or None once the client has disconnected. Twisted's type omits None."""
+    on_response: Callable[[int], object] | None = None
+    """Called with the status when the response begins."""
 
     def requestReceived(self, command: bytes, path: bytes, version: bytes) -> None:
         self.content_type = header(self, "content-type") or ""
@@ -58,8 +61,11 @@ class StreamingRequest(BoundedRequest):
         self.body.feed(data)
 
     def write(self, data: bytes) -> None:
-        if not self.startedWriting and not self.body.complete:
-            self.setHeader(b"connection", b"close")
+        if not self.startedWriting:
+            if not self.body.complete:
+                self.setHeader(b"connection", b"close")
+            if self.on_response is not None and self.channel is not None:
+                self.on_response(self.code)
         super().write(data)
 
 

@@ -34,6 +34,7 @@ from bulletin.roles.web.errors import (
 from bulletin.roles.web.file_cache import FileCache
 from bulletin.roles.web.health import serve_health
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.metrics import ResponseMetrics, RouteKind
 from bulletin.roles.web.openapi import serve_openapi
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.page_builds import ReloadAdvice
@@ -75,6 +76,7 @@ class Route:
     :param streams_body: whether the handler reads ``request.body`` itself. Other handlers find the whole body
         in ``request.content``.
     :param text_field: the field with a post's text, which is what makes such a body too large.
+    :param kind: the route's label in the metrics.
     """
 
     methods: tuple[str, ...]
@@ -83,6 +85,7 @@ class Route:
     skip_origin_check: bool = False
     streams_body: bool = False
     text_field: str | None = None
+    kind: RouteKind = "api"
 
 
 READ_METHODS: Final = ("GET", "HEAD")
@@ -93,7 +96,7 @@ def static_routes(page: Page) -> dict[str, Route]:
     """Return a route for each file of the page. HTML files are also served without ``.html``."""
     routes = {}
     for url_path, file in page.files.items():
-        route = Route(READ_METHODS, file.serve, public=True)
+        route = Route(READ_METHODS, file.serve, public=True, kind="page")
         routes[url_path] = routes[url_path.removesuffix(".html")] = route
     if "/index" in routes:
         routes["/"] = routes.pop("/index")
@@ -124,13 +127,14 @@ class RootResource(Resource):
         self._origin_check = origin_check
         self._readers = readers
         self._cluster = cluster
+        self.metrics = ResponseMetrics(lambda: now().monotonic)
         reload_advice = ReloadAdvice(page.build, cluster, lambda: now().monotonic)
         self._routes = {
             **static_routes(page),
             # Not under /api/, because browsers scope the cookie to the request's path.
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
-            "/api/events": Route(("GET",), streams.open_events),
-            "/api/feed": Route(("GET",), streams.open_feed),
+            "/api/events": Route(("GET",), streams.open_events, kind="events"),
+            "/api/feed": Route(("GET",), streams.open_feed, kind="events"),
             "/api/online": Route(("GET",), streams.serve_online),
             "/api/health": Route(READ_METHODS, partial(serve_health, link), skip_origin_check=True),
             "/api/reload": Route(READ_METHODS, reload_advice.serve),
@@ -155,9 +159,13 @@ class RootResource(Resource):
         self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)
         self.files = FileCache(lambda: now().monotonic)
         self._prefix_routes = {
-            "/api/file/": Route(READ_METHODS, partial(download, link, self.files)),
-            "/api/files/": Route(("PUT",), Uploads(link, lambda: now().wall).put, streams_body=True),
-            "/hooks/": Route(WRITE_METHODS, partial(handle_webhook, link), skip_origin_check=True),
+            "/api/file/": Route(READ_METHODS, partial(download, link, self.files), kind="download"),
+            "/api/files/": Route(
+                ("PUT",), Uploads(link, lambda: now().wall).put, streams_body=True, kind="upload"
+            ),
+            "/hooks/": Route(
+                WRITE_METHODS, partial(handle_webhook, link), skip_origin_check=True, kind="webhook"
+            ),
         }
         """Routes that match every path with the given prefix."""
 
@@ -202,6 +210,7 @@ class RootResource(Resource):
         route = self._routes.get(without_version(path)) or next(
             (route for prefix, route in self._prefix_routes.items() if path.startswith(prefix)), None
         )
+        request.on_response = self.metrics.begin("unknown" if route is None else route.kind)
         if route is None or not route.skip_origin_check:
             rejection = self._origin_check.check(request, public=route is None or route.public)
             if rejection is not None:

@@ -117,6 +117,7 @@ class Web(Role):
             sso=self._sso,
             now=self.now,
         )
+        self._responses = root.metrics
         root.set_laboratory(self.laboratory_routes)
         factory = make_bounded_site(
             root,
@@ -185,6 +186,7 @@ class Web(Role):
 
     def samples(self) -> Iterable[Sample]:
         yield gauge("web_listeners", "Open event streams.", len(self.streams.streams))
+        yield from self._responses.samples()
         for reason, count in self._sso.failures.items():
             cause = reason.name.lower().removeprefix("sso_")
             yield counter("web_sso_failures_total", "Failed calls to the login provider.", count, cause=cause)

@@ -16,15 +16,15 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.trial.unittest import TestCase
 
 from bulletin.cli.admin import Options, backup
-from bulletin.cli.admin.backup_status import STATUS_FILE, read_status
+from bulletin.cli.admin.backup_status import read_status
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.doctor import check_backups
 from bulletin.cli.output import Console, Printer
 from bulletin.core.board.gates import REVISION
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.i18n import Language
+from bulletin.monitoring.checks.backups import STATUS_FILE, check_backups
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster

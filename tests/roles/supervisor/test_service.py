@@ -18,6 +18,7 @@ from bulletin.core.wire.replies import Noted, SettingsShown, write
 from bulletin.core.wire.request_codec import read
 from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.monitoring import http_client
+from bulletin.roles import journald
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster
 from bulletin.roles.supervisor import banner, setup_link
@@ -160,6 +161,18 @@ class SupervisorTests(SynchronousTestCase):
         self.assertIn(["server2", "1004", "9004", "tcp://127.0.0.1:5562", "leader"], lines)
         self.assertEqual(self.output_during(60), "")
         self.assertEqual(self.supervisor.health().ready, True)
+
+    def test_in_the_journal_the_banner_is_information_and_a_crash_is_a_warning(self):
+        self.stop()
+        self.patch(journald, "is_stdout", lambda: True)
+        self.setUp()
+        self.has_administrator = False
+        self.become_ready()
+        shown = self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
+        self.assertIn("#setup=", shown)
+        self.assertEqual({line[:3] for line in shown.splitlines()}, {"<6>"})
+        self.machine.processes[SERVER1].end(-signal.SIGKILL)
+        self.assertRegex(self.lines[-1], "^<4>server1 ")
 
     def test_setup_link_is_the_first_link_and_on_a_terminal_it_replaces_the_table(self):
         for is_terminal in (True, False):

@@ -2,15 +2,14 @@
 
 The absence of known faults proves nothing, so each promise needs evidence. Its check yields a `Finding` if
 the evidence is against it, and an `Unchecked` if there is none. Only a board with neither is well.
+The checks that also raise alerts are in :mod:`bulletin.monitoring.checks`.
 
 ::
 
     evidence        collects the evidence; ``broker_probe`` asks another machine which board it serves
-    verdicts        the two results of a check
     report          runs all checks, and orders their results
     presence        every expected machine, server and role answers as part of this board
     copies          every server has the latest posts and all attachments, and S3 works
-    etcd            etcd's members serve requests, and have room
     clocks          the clocks agree
     room            there is room on the disks and under the board-wide limits
 """

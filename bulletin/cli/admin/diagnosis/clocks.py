@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from bulletin.cli.admin.diagnosis.evidence import Evidence
-from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import N_
+from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 
 CLOCK_ERROR_SECONDS_MAX: Final = 0.5
 """The tolerated clock error. The alert ``BulletinClockUncertain`` uses the same threshold."""

@@ -5,9 +5,10 @@ from collections.abc import Iterator
 from bulletin.cli.admin.attachment_copies import copy_problems, uses_bucket
 from bulletin.cli.admin.cluster_view import ServerRow
 from bulletin.cli.admin.diagnosis.evidence import Evidence
-from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
 from bulletin.core.errors import N_
+from bulletin.monitoring.checks.attachments import check_bucket
+from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 
 
 def check_copies(evidence: Evidence) -> Iterator[Verdict]:
@@ -19,7 +20,7 @@ def check_copies(evidence: Evidence) -> Iterator[Verdict]:
     if evidence.probe.get("files_scan_age", 0) is None:
         template = N_("the attachments, because {server} is still looking for missing ones")
         yield Unchecked(template, cluster.local_servers[0]["name"], is_transient=False)
-    yield from (Finding(*problem) for problem in copy_problems(cluster))
+    yield from copy_problems(cluster)
     yield from _check_bucket(evidence)
 
 
@@ -39,9 +40,6 @@ def _check_bucket(evidence: Evidence) -> Iterator[Verdict]:
     states = evidence.cluster.local_servers
     for state in states:
         probed = evidence.probe.get("files_failure") if state is states[0] else None
-        if failure := probed or state.get("files_failure"):
-            template = N_("{server} could not use the S3 store for attachments ({reason}). {problem}")
-            values = {"reason": failure["reason"], "problem": failure["hint"]}
-            yield Finding("files_unavailable", state["name"], template, values)
+        yield from check_bucket(state["name"], probed or state.get("files_failure"))
     if not evidence.probe and any(uses_bucket(evidence.cluster, state["name"]) for state in states):
         yield Unchecked(N_("the S3 store"), is_transient=False)

@@ -6,11 +6,11 @@ from typing import Final
 
 from bulletin.cli.admin.cluster_view import NO_REFERENCE, WRONG_KEYS, ClusterView, ServerRow
 from bulletin.cli.admin.diagnosis.evidence import Evidence, silent_machines
-from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.tolerance import are_connected
 from bulletin.core.errors import N_
 from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
+from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 from bulletin.roles.machine.roster import Port, Stage
 from bulletin.roles.supervisor.identity import has_address
 from bulletin.runtime.version import are_different_builds

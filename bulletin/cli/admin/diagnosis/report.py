@@ -6,13 +6,13 @@ import attrs
 
 from bulletin.cli.admin.diagnosis.clocks import check_clocks
 from bulletin.cli.admin.diagnosis.copies import check_copies
-from bulletin.cli.admin.diagnosis.etcd import check_etcd
 from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.presence import check_presence
 from bulletin.cli.admin.diagnosis.room import check_room
-from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked
 from bulletin.client.connection import NO_ANSWER_MESSAGE
 from bulletin.core.wire.reference import NO_BROKER
+from bulletin.monitoring.checks.etcd import check_etcd
+from bulletin.monitoring.checks.verdicts import Finding, Unchecked
 
 _CODES_BY_SEVERITY: Final = (
     "wrong_key",

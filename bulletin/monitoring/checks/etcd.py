@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.core.errors import N_
 from bulletin.core.etcd.error_hints import NO_SPACE, configuration_hint
 from bulletin.core.limits import MIB
+from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 
 QUOTA_WARNING_FRACTION: Final = 0.8
 

@@ -1,0 +1,72 @@
+"""Checks that no board-wide limit is near."""
+
+from collections.abc import Iterator, Mapping
+from typing import Any, Final
+
+from bulletin.core.board.settings import CHANNEL_LIMIT, RULES
+from bulletin.core.errors import N_
+from bulletin.monitoring.checks.verdicts import Finding
+
+LIMIT_WARNING_FRACTION: Final = 0.9
+
+CAPACITY_WARNING_FRACTION: Final = 0.7
+"""The limits in `_CAPACITY` warn earlier, since one enrolment can use a quarter of them within days."""
+
+_CAPACITY: Final = {
+    **{name: f"--board-{name}" for name in ("channels", "groups", "files", "items")},
+    "account_channels": "--account-channels",
+    "invitation_accounts": "--invitation-accounts",
+}
+"""The option of ``limits`` that raises each."""
+
+_UPGRADE_FIRST: Final = N_(
+    "The board has used {used} of the {limit} that 'limits {option}' allows. Finish the upgrade, and then "
+    "raise that limit."
+)
+
+_LIMITS: Final = {
+    "users": N_("The board has {used} of at most {limit} users. Restrict who may join, or plan a new board."),
+    "channels": N_(
+        "The board has {used} of at most {limit} channels. Archive old ones, or raise the limit: {command}"
+    ),
+    "groups": N_("The board has {used} of at most {limit} group conversations. Raise the limit: {command}"),
+    "files": N_(
+        "The board has had {used} of at most {limit} uploads, including deleted ones. A million take 1 GiB "
+        "of each server's memory. Check systemd's MemoryMax, and raise the limit: {command}"
+    ),
+    "items": N_(
+        "The board has {used} of at most {limit} reactions, votes, memberships and other settings. A million "
+        "take 300 MiB of each server's memory. Delete old channels, or check systemd's MemoryMax and raise "
+        "the limit: {command}"
+    ),
+    "account_channels": N_(
+        "An account has created {used} of the {limit} channels that it may ever create. If it sets up your "
+        "courses, raise its share: {command}"
+    ),
+    "invitation_accounts": N_(
+        "An invitation has created {used} of the {limit} accounts that it may ever create. If more people "
+        "will use it, raise its share: {command}"
+    ),
+    "shared_quota": N_(
+        "Users without a password have used {used} of the {limit} bytes that they share for attachments. "
+        "Raise that quota with 'limits --open-space', or delete attachments."
+    ),
+}
+
+
+def check_limits(probe: Mapping[str, Any], level: int) -> Iterator[Finding]:
+    """Judge a server's reply to ``POST /probe``, given the board's level."""
+    for name, (used, limit) in probe.get("limits", {}).items():
+        if limit and name in _LIMITS:  # a quota of 0 forbids uploads on purpose
+            yield from _check_limit(level, name, used, limit)
+
+
+def _check_limit(level: int, name: str, used: int, limit: int) -> Iterator[Finding]:
+    values, option = {"used": used, "limit": limit}, _CAPACITY.get(name, "")
+    is_held = option.startswith("--board-") and level < RULES[CHANNEL_LIMIT].first_level
+    if option and not is_held and used >= CAPACITY_WARNING_FRACTION * limit:
+        yield Finding("limit", name, _LIMITS[name], values, ("limits", option, str(2 * max(used, limit))))
+    elif is_held and used >= LIMIT_WARNING_FRACTION * limit:
+        yield Finding("limit", name, _UPGRADE_FIRST, {**values, "option": option})
+    elif used >= LIMIT_WARNING_FRACTION * limit:
+        yield Finding("limit", name, _LIMITS[name], values)

@@ -1,0 +1,109 @@
+"""Runs the checks that a server shares with ``doctor``, and exports their findings as metrics.
+
+The probe writes to etcd and S3, and may take seconds. So a scrape gets the cached findings, and starts a new
+run in the background if one is due. A server that is never scraped runs none.
+"""
+
+from collections.abc import Callable, Iterator
+from math import inf
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from twisted.internet.defer import Deferred
+from twisted.logger import Logger
+
+from bulletin.core.clocks import Instant
+from bulletin.core.server.cluster.membership_messages import Answer, ListServers, ServerList
+from bulletin.core.server.server import ServerCore
+from bulletin.monitoring.checks.attachments import check_attachments, check_bucket
+from bulletin.monitoring.checks.backups import check_backups, read_record
+from bulletin.monitoring.checks.etcd import check_etcd
+from bulletin.monitoring.checks.limits import check_limits
+from bulletin.monitoring.checks.verdicts import Finding, Verdict
+from bulletin.monitoring.metrics import Sample, gauge
+from bulletin.roles.server.probes import describe_attachments, probe
+from bulletin.storage.blobs.s3_bucket import Bucket
+
+if TYPE_CHECKING:
+    from bulletin.roles.server.etcd_admin import EtcdAdmin
+
+INTERVAL_SECONDS: Final = 55.0
+"""Just below Prometheus's default scrape interval, so that jitter doesn't skip a run."""
+
+BUCKET_INTERVAL_SECONDS: Final = 900.0
+"""A working S3 store is probed less often, because requests cost money and leave old versions behind.
+
+The leader notices an outage sooner, when it renews its claim.
+"""
+
+_log = Logger()
+
+
+class SelfCheck:
+    """The checks of one server, and their latest findings.
+
+    :param data: the server's directory.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        data: Path,
+        core: ServerCore,
+        now: Callable[[], Instant],
+        *,
+        etcd: "EtcdAdmin | None",
+        bucket: Bucket | None,
+    ) -> None:
+        self._name, self._data, self._core, self._now = name, data, core, now
+        self._etcd, self._bucket = etcd, bucket
+        self._problems: set[tuple[str, str]] = set()
+        self._finished_at = now().monotonic
+        self._due_at = self._bucket_due_at = -inf
+        self._is_running = False
+
+    def samples(self) -> Iterator[Sample]:
+        now = self._now().monotonic
+        if now >= self._due_at and not self._is_running:
+            self._due_at = now + INTERVAL_SECONDS
+            Deferred.fromCoroutine(self._refresh())
+        age = self._now().monotonic - self._finished_at
+        yield gauge(
+            "checks_age_seconds", "Seconds since the server last finished its checks, or started.", age
+        )
+        for code, about in sorted(self._problems):
+            yield gauge("problem", "1 for each finding, named as by 'doctor'.", 1, code=code, about=about)
+
+    async def _refresh(self) -> None:
+        self._is_running = True
+        try:
+            verdicts = await self._run_checks()
+        except Exception:  # noqa: BLE001 - logged; the age of the findings raises an alert
+            _log.failure("Internal error in the checks for alerts; please report it")
+        else:
+            self._problems = {(each.code, each.about) for each in verdicts if isinstance(each, Finding)}
+            self._finished_at = self._now().monotonic
+        finally:
+            self._is_running = False
+
+    async def _run_checks(self) -> list[Verdict]:
+        core, now = self._core, self._now()
+        probed = await probe(core, self._etcd, self._bucket if now.monotonic >= self._bucket_due_at else None)
+        if probed and not probed["files_failure"] and now.monotonic >= self._bucket_due_at:
+            self._bucket_due_at = now.monotonic + BUCKET_INTERVAL_SECONDS
+        listing = await self._list_servers()
+        state = describe_attachments(listing, self._bucket)
+        return [
+            *check_backups(read_record(self._data), now.wall),
+            *check_attachments(state, [(row.name, row.files_missing) for row in listing.rows]),
+            *check_bucket(self._name, probed.get("files_failure") or state["files_failure"]),
+            *check_etcd(probed),
+            *(() if core.replica is None else check_limits(probed, core.replica.board.level)),
+        ]
+
+    async def _list_servers(self) -> ServerList:
+        """Return the leader's list, or an empty one if no leader answers."""
+        answered: Deferred[Answer] = Deferred()
+        self._core.administer(ListServers(), answered.callback)
+        answer = await answered
+        return answer if isinstance(answer, ServerList) else ServerList(())

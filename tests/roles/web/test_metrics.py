@@ -1,0 +1,41 @@
+"""Tests that the web role counts its responses and their latency."""
+
+from bulletin.monitoring.metrics import render_metrics
+from tests.support.fake_browser import WebTestCase
+
+
+class ResponseMetricsTests(WebTestCase):
+    def values(self, name):
+        return {
+            tuple(each.labels.values()): each.value
+            for each in self.web.samples()
+            if each.name == name and each.value
+        }
+
+    def test_each_response_counts_once_and_paths_create_no_series(self):
+        for path in ("/", "/api/channels", "/one", "/two", "/api/publish"):
+            self.request(path)
+        self.listen()
+        self.pass_time(11)  # the stream writes again
+        self.assertEqual(
+            self.values("web_responses_total"),
+            {
+                ("page", "200"): 1,
+                ("api", "200"): 1,
+                ("api", "405"): 1,
+                ("unknown", "404"): 2,
+                ("events", "200"): 1,
+            },
+        )
+        self.assertEqual(self.values("web_response_seconds_sum"), {})
+
+    def test_latency_is_a_cumulative_histogram(self):
+        connection = self.request("/api/channels", "POST", Content_Length="2")
+        self.reactor.advance(5)
+        connection.send(b"{}")
+        self.sockets.turn()
+        self.assertEqual(self.values("web_response_seconds_sum"), {("api",): 5})
+        self.assertEqual(
+            self.values("web_response_seconds_bucket"), {("api", each): 1 for each in ("5.0", "30.0", "+Inf")}
+        )
+        self.assertIn(b"# TYPE bulletin_web_response_seconds histogram\n", render_metrics(self.web.samples()))
