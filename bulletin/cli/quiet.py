@@ -1,19 +1,11 @@
 """The ``quiet`` command, for quiet hours and pauses of notifications."""
 
-import os
-from pathlib import Path
 
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, format_time
-from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.settings import PAUSE, QUIET_HOURS
 from bulletin.core.errors import N_
-
-
-def _local_zone() -> str:
-    """Return the name of this machine's time zone, or an empty string if it has no IANA name."""
-    path = os.environ.get("TZ") or Path("/etc/localtime").resolve().as_posix()
-    return find_zone(path.removeprefix(":").rpartition("zoneinfo/")[2]) or ""
+from bulletin.system.time_zone import local_zone
 
 
 async def quiet(host: CommandContext, words: tuple[str, ...]) -> None:
@@ -27,7 +19,7 @@ async def quiet(host: CommandContext, words: tuple[str, ...]) -> None:
         case ["off" | "desligar"]:
             await board.set_quiet_hours(None)
         case [*_, last]:
-            zone = _local_zone() if last[0].isdigit() else ""
+            zone = local_zone() if last[0].isdigit() else ""
             await board.set_quiet_hours(" ".join((*words, zone)))
     settings = await board.settings(mine=True)
     hours, until = settings.get(QUIET_HOURS) or None, settings.get(PAUSE) or 0

@@ -75,6 +75,7 @@ from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
+from bulletin.system.time_zone import local_zone
 
 LISTED_CHANNELS_MAX: Final = 1_000_000
 """Ends a listing that never would. With archived channels, a board can have far more than its limit."""
@@ -678,6 +679,7 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
                 before,
                 limit,
                 utc_offset=time.localtime().tm_gmtoff // 60,
+                time_zone=local_zone() if ":" in words else "",  # only filters need it
             ),
             PublishedPage,
         )

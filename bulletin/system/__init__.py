@@ -2,7 +2,7 @@
 
 Client code uses `SYSTEM` instead of asking which system it runs on. ``interface.py`` says what that provides,
 and ``unix.py`` and ``windows.py`` implement it. Both can be imported on every system.
-``paths.py`` hides a difference between versions of Python.
+``paths.py`` hides a difference between versions of Python, and ``time_zone.py`` names the local time zone.
 """
 
 import sys

@@ -336,6 +336,7 @@ class Search(Query):
     :param channel: the only channel to search, or None.
     :param before: select only posts with a Lamport clock below this; or None.
     :param utc_offset: the user's time zone in minutes east of UTC, for the dates in the text.
+    :param time_zone: its IANA name, which covers daylight saving time. If known, it replaces the offset.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -346,6 +347,7 @@ class Search(Query):
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
     utc_offset: Annotated[int | None, number_field("fuso utc_offset", -1440, 1440)] = None
+    time_zone: Annotated[str, Field("fuso_horario time_zone", validation.name, "")] = ""
 
 
 _PLACE_OF_POST: Final = (("channel", OPTIONAL_CHANNEL), ("receiver", _OPTIONAL_RECEIVER))

@@ -18,6 +18,7 @@ from typing import Final, NamedTuple
 import attrs
 
 from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.reading.file_kinds import FileKind
 from bulletin.core.board.reading.selections import Selection, WithFiles
 from bulletin.core.board.text.validation import is_blank
 from bulletin.core.value_class import value
@@ -78,6 +79,7 @@ class Filters:
     :param contents: the index terms that a post must have: `FILES_TERM` and `LINK_TERM`.
     :param period: the half-open range of a post's time, or None for any time.
     :param only_unreadable: whether to search the channels that the user may not read, for their own posts.
+    :param file_kinds: a post must have an attachment of each of these kinds.
     """
 
     authors: frozenset[str] = frozenset()
@@ -88,6 +90,7 @@ class Filters:
     period: tuple[float, float] | None = None
     without_webhooks: bool = False
     only_unreadable: bool = False
+    file_kinds: frozenset[FileKind] = frozenset()
 
 
 _NO_FILTERS: Final = Filters()
@@ -305,6 +308,7 @@ def fts_queries(query: SearchQuery, phrases: tuple[Phrase, ...], complete: Compl
     filters = query.filters
     contents = [FILES_TERM] if isinstance(query.selection, WithFiles) else sorted(filters.contents)
     conditions += (f"places : {term}" for term in contents)
+    conditions += sorted(f"words : ({' OR '.join(kind.extensions)})" for kind in filters.file_kinds)
     if not conditions:
         if not (filters.channels or filters.partners or filters.period):
             return []

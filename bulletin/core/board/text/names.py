@@ -6,6 +6,7 @@ The index depends on Python's Unicode tables, so it must not influence how the l
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping
+from itertools import islice
 from typing import Final, Self
 
 from bulletin.core.board.text.lookalikes import LookalikeIndex
@@ -16,6 +17,9 @@ EVERYONE_NAMES: Final = frozenset({"all", "todos", "channel", "here"})
 
 _LIKE_EVERYONE: Final = re.compile(rf"(?:{'|'.join(sorted(EVERYONE_NAMES))})[\W_]*")
 """Matches a lowercase name that would capture mentions of everyone, such as ``all`` or ``todos,``."""
+
+_WORD_MATCHES_MAX: Final = 200
+"""Bounds the cost of looking up a common surname, which is ambiguous anyway."""
 
 
 class NameIndex:
@@ -133,6 +137,17 @@ class NameIndex:
             if user not in self.erased and self.words.begins(user, words):
                 users.add(user)
         return users
+
+    def with_words(self, typed: str, *, whole: bool) -> set[str]:
+        """Return users who have each typed word anywhere in their names, such as a surname.
+
+        Only the thread that changes the index may call this.
+
+        :param whole: whether to exclude the names in which a typed word is only a prefix.
+        """
+        words = words_of(typed)
+        users = self._unerased(islice(self.words.with_prefixes(words), _WORD_MATCHES_MAX)) if words else ()
+        return {user for user in users if not whole or self.words.has_words(user, words)}
 
     def _unerased(self, users: Iterable[str]) -> tuple[str, ...]:
         return tuple(user for user in users if user not in self.erased)

@@ -2,12 +2,11 @@
 
 import re
 from collections.abc import Collection, Iterator
-from datetime import UTC, datetime
 from functools import cache, cached_property
-from math import inf
 from typing import Final
 
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.file_kinds import FileKind
 from bulletin.core.board.reading.search import (
     FILES_TERM,
     LINK_TERM,
@@ -15,11 +14,13 @@ from bulletin.core.board.reading.search import (
     FilterProblem,
     Filters,
     TypedFilter,
+    split_words,
 )
 from bulletin.core.board.settings import TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.server.reading.search_dates import DateFilters, user_zone
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.requests import Search
 
@@ -38,8 +39,13 @@ _FOLDED_CHANNELS_MAX: Final = 300
 _PORTUGUESE: Final = {"de": "from", "em": "in", "tem": "has", "antes": "before", "depois": "after"}
 _SELF: Final = frozenset({"me", "eu", "mim"})
 _CONTENTS: Final = {"link": LINK_TERM} | dict.fromkeys(("file", "attachment", "arquivo", "anexo"), FILES_TERM)
-_DAYS_AGO: Final = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
-_DAY: Final = 86_400
+_FILE_KINDS: Final = {
+    **dict.fromkeys(("photo", "image", "picture", "foto", "imagem", "imagen"), FileKind.IMAGE),
+    **dict.fromkeys(("audio", "voice", "voz"), FileKind.AUDIO),
+    "video": FileKind.VIDEO,
+    "pdf": FileKind.PDF,
+}
+"""The keys lack accents and a plural's final s, so "imagens" is "imagen"."""
 
 _KEYWORD: Final = rf"(?:{'|'.join([*_PORTUGUESE, *_PORTUGUESE.values()])})[:：]"
 _WORD: Final = rf"(?!{_KEYWORD})\S+"
@@ -88,25 +94,21 @@ class _FilterParser:
         self._authors, self._partners = _Authors(board, caller), _Authors(board, caller)
         self._channels = _Channels(board, readable)
         self._only_in = search.channel
-        self._now, self._utc_offset = request.time, 60 * (search.utc_offset or 0)
+        self._now, self._zone_name, self._utc_offset = request.time, search.time_zone, search.utc_offset or 0
         self._contents: set[str] = set()
-        self._period: tuple[float, float] | None = None
+        self._file_kinds: set[FileKind] = set()
+        self._dates: DateFilters | None = None
 
     def add(self, term: re.Match[str]) -> tuple[int, str]:
         """Apply a filter, and return where it ends and its problem, if any."""
         typed, value = term["keyword"][:-1].lower(), (term["quoted"] or term["word"] or "").lower()
         keyword = _PORTUGUESE.get(typed, typed)
         if keyword == "has":
-            if content := _CONTENTS.get(value.removesuffix("s")):
-                self._contents.add(content)
-            return term.end(), "" if content else FilterProblem.NO_SUCH_CONTENT
+            return term.end(), "" if self._add_content(value) else FilterProblem.NO_SUCH_CONTENT
         if keyword in {"before", "after"}:
-            day = self._start_of_day(value, is_day_first=typed in _PORTUGUESE)
-            if day is None:
-                return term.end(), FilterProblem.NO_DATE
-            first, end = self._period or (-inf, inf)
-            self._period = (first, min(end, day)) if keyword == "before" else (max(first, day + _DAY), end)
-            return term.end(), ""
+            self._dates = self._dates or DateFilters(self._now, user_zone(self._zone_name, self._utc_offset))
+            is_date = self._dates.add(value, is_before=keyword == "before", is_day_first=typed in _PORTUGUESE)
+            return term.end(), "" if is_date else FilterProblem.NO_DATE
         directory = self._authors if keyword == "from" else self._places(term)
         found, position, problem = _look_up(term, directory)
         directory.selected.update(found)
@@ -114,26 +116,26 @@ class _FilterParser:
             problem = FilterProblem.OTHER_CHANNEL
         return position, problem
 
+    def _add_content(self, typed: str) -> bool:
+        word = " ".join(split_words(typed[:_TYPED_LENGTH_MAX])).removesuffix("s")
+        if word in _FILE_KINDS:
+            self._file_kinds.add(_FILE_KINDS[word])
+            word = "file"
+        if word in _CONTENTS:
+            self._contents.add(_CONTENTS[word])
+        return word in _CONTENTS
+
     def _places(self, term: re.Match[str]) -> "_Authors | _Channels":
         has_at_sign = term[0].removeprefix(term["keyword"]).lstrip().startswith("@")
         is_channel = not has_at_sign or self._channels.is_readable(term["word"] or "")
         return self._channels if is_channel else self._partners
 
-    def _start_of_day(self, text: str, *, is_day_first: bool) -> float | None:
-        """Parse a date. In English, 03/04 may be in March or in April, so only Portuguese has that form."""
-        if text in _DAYS_AGO:
-            return ((self._now + self._utc_offset) // _DAY - _DAYS_AGO[text]) * _DAY - self._utc_offset
-        if is_day_first and "/" in text:
-            text = "-".join(reversed(text.split("/")))
-        try:
-            return datetime.strptime(text, "%Y-%m-%d").replace(tzinfo=UTC).timestamp() - self._utc_offset
-        except ValueError:
-            return None
-
     def result(self, typed: tuple[TypedFilter, ...]) -> Filters:
         authors, channels = frozenset(self._authors.selected), frozenset(self._channels.selected)
         partners = frozenset(self._partners.selected)
-        return Filters(authors, channels, typed, partners, frozenset(self._contents), self._period)
+        contents, kinds = frozenset(self._contents), frozenset(self._file_kinds)
+        period = self._dates.period() if self._dates else None
+        return Filters(authors, channels, typed, partners, contents, period, file_kinds=kinds)
 
 
 class _Authors:
@@ -156,8 +158,16 @@ class _Authors:
         users = board.names.called(name) or board.names.resembling(name)
         return users or [webhook.owner for webhook in board.names.webhooks.matching(name)]
 
-    def beginning_with(self, typed: str) -> set[str]:
-        return self._board.names.beginning_with(typed) | self._board.names.webhooks.beginning_with(typed)
+    def partly_called(self, typed: str) -> set[str]:
+        names = self._board.names
+        beginning = names.beginning_with(typed) | names.webhooks.beginning_with(typed)
+        whole = self.with_words(typed)
+        if whole and not whole & beginning:  # "Silva" means Rui Silva rather than Silvana
+            return whole
+        return beginning or names.with_words(typed, whole=False)
+
+    def with_words(self, typed: str) -> set[str]:
+        return self._board.names.with_words(typed, whole=True)
 
 
 class _Channels:
@@ -199,7 +209,7 @@ class _Channels:
         entries = (*names.channels.matching(name), *names.titles.matching(name))
         return {entry.owner for entry in entries if self.is_readable(entry.owner)}
 
-    def beginning_with(self, typed: str) -> set[str]:
+    def partly_called(self, typed: str) -> set[str]:
         if len(self._readable) > _FOLDED_CHANNELS_MAX:
             names = self._board.names
             return (
@@ -222,9 +232,14 @@ def _look_up(term: re.Match[str], directory: _Authors | _Channels) -> tuple[Coll
     for name, end in readings:
         if found := directory.called(name):
             return found, end, ""
+    if isinstance(directory, _Authors):
+        # In "from:Rui Prado", the surname is no search word, even if there is only one Rui.
+        for name, end in reversed(readings[1:]):
+            if name[-1].isalnum() and len(found := directory.with_words(name)) == 1:
+                return found, end, ""
     problem = directory.unknown
     for name, end in readings:
-        found = directory.beginning_with(name)
+        found = directory.partly_called(name)
         if len(found) == 1:
             return found, end, ""
         if not found:

@@ -78,7 +78,9 @@ export class Search {
     clearTimeout(this.due);
     const text = find('search-text').value.trim();
     const number = ++this.asked;
-    const query = text && { text, limit: PAGE, utc_offset: -new Date().getTimezoneOffset(), ...(find('search-here').checked && { channel: this.channel }) };
+    const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+    const zone = { utc_offset: -new Date().getTimezoneOffset(), time_zone: timeZone ?? '' };
+    const query = text && { text, limit: PAGE, ...zone, ...(find('search-here').checked && { channel: this.channel }) };
     let page = { messages: [], more: false };
     let problem = '';
     this.busy = true;
