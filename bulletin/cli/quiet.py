@@ -1,6 +1,5 @@
 """The ``quiet`` command, for quiet hours and pauses of notifications."""
 
-
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, format_time
 from bulletin.core.board.settings import PAUSE, QUIET_HOURS

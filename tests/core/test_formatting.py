@@ -22,6 +22,7 @@ TOKENS = [
     *("[label](https://b.example/c)", "](https://c.example/)", "[b.example", "[*x*"),
     *("\n- a", "\n  ", "\n\t", "* ", "• ", "▪\ufe0e ", "2) ", "：", "（", "،", "https://a.example/b_"),
     *("$", "$", "$$", "\\(", "\\)", "\\[", "\\]", "\\", "^", "$a *b* c$", "$$\n  a\n- b^2\n$$", "R$ 5", "$5 "),
+    *("|", "a|b\n-|-:\n", "\n|c|d|", "a\tb\n", "\nc\t7", '\t"a\nb"', "~a~", "~a/"),
 ]  # fmt: skip
 
 PAGE_SCRIPT = """
@@ -74,6 +75,7 @@ class FormattingTests(SynchronousTestCase):
             "- a\n\n  b\n",
             "_",
             "> a\n",
+            *("|", "-|-\n", '"\t', "~a/ "),
             " ",
         ):
             short = seconds(piece, MESSAGE_BYTES_MAX // 16)

@@ -3,11 +3,13 @@
 import re
 from collections.abc import Iterator
 from html import escape
-from itertools import groupby
+from itertools import groupby, zip_longest
 from typing import Final
 
 from bulletin.core.formatting.blocks import Block, Kind, blocks
+from bulletin.core.formatting.direction import direction
 from bulletin.core.formatting.spans import Span, spans
+from bulletin.core.formatting.tables import Table
 from bulletin.runtime.escape import escape_controls
 
 _STYLE_TAGS: Final = {"code": "code", "bold": "strong", "italic": "em", "struck": "s"}
@@ -52,11 +54,23 @@ def format_text(text: str) -> Iterator[Html]:
             yield from map(_block, group)
 
 
+def _table_rows(table: Table) -> Iterator[Html]:
+    for index, row in enumerate(table.rows):
+        name = "th" if table.has_header and index == 0 else "td"
+        cells = (
+            element(name if cell else "td", _block(Block(Kind.TEXT, cell)), class_=alignment)
+            for cell, alignment in zip_longest(row, table.alignments, fillvalue="")
+        )
+        yield element("tr", *cells)
+
+
 def _block(block: Block) -> Html:
+    if block.table:
+        return element("div", element("table", *_table_rows(block.table)), class_="table", tabindex="0")
     inside = Html("".join(map(_span, spans(block))))
     match block.kind:
         case Kind.QUOTE:
-            return element("blockquote", inside, dir="auto")
+            return element("blockquote", inside, dir=direction(block.text))
         case Kind.TYPED | Kind.FORMULA:
             return element("div", inside, class_="code", dir="auto")
         case Kind.CODE:
@@ -67,7 +81,12 @@ def _block(block: Block) -> Html:
             depth = min(_DEPTH_MAX, (block.depth + 1) // 2)
             kind = "dash" if block.mark.startswith("-") else "number"
             return element(
-                "li", element("span", block.mark), inside, class_=kind, style=f"--depth:{depth}", dir="auto"
+                "li",
+                element("span", block.mark),
+                inside,
+                class_=kind,
+                style=f"--depth:{depth}",
+                dir=direction(block.text),
             )
     return inside
 

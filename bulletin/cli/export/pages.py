@@ -19,6 +19,7 @@ from bulletin.client.attachments import format_size
 from bulletin.core.board.model import File, Poll
 from bulletin.core.board.text.reply_mention import reply_mention
 from bulletin.core.errors import N_, PORTUGUESE
+from bulletin.core.formatting.direction import direction
 from bulletin.core.formatting.names import delimited
 from bulletin.core.formatting.plain import plain_preview
 from bulletin.core.wire.publications import Published
@@ -98,7 +99,7 @@ class ConversationPage:
             "header",
             element("nav", element("a", self._show.translate(N_("All conversations")), href=f"../{INDEX}")),
             element("h1", *_heading(conversation)),
-            element("div", *format_text(conversation.topic), class_="text", dir="auto")
+            element("div", *format_text(conversation.topic), class_="text", dir=direction(conversation.topic))
             if conversation.topic
             else "",
         )
@@ -178,7 +179,7 @@ class ConversationPage:
             user, excerpt = self._excerpts.get(post.reply, ("", f"#{post.reply}"))
             author = element("b", self._name(user) or "↩")
             yield element("a", author, " ", excerpt, class_="reply", href=f"#{post.reply}")
-        yield element("div", *format_text(text), class_="text", dir="auto")
+        yield element("div", *format_text(text), class_="text", dir=direction(text))
         if post.poll:
             yield self._poll(post.poll)
         if post.files:

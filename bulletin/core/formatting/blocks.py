@@ -1,4 +1,4 @@
-"""Splits a text into blocks: paragraphs, quotes, list items and code."""
+"""Splits a text into blocks: paragraphs, quotes, list items, tables and code."""
 
 import re
 from collections.abc import Iterator
@@ -8,6 +8,7 @@ from typing import Final
 
 from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted
 from bulletin.core.formatting.formulas import split_formula_blocks
+from bulletin.core.formatting.tables import Table, split_tables
 from bulletin.core.value_class import value
 
 FENCE: Final = "```"
@@ -30,6 +31,7 @@ class Kind(StrEnum):
     TEXT = "text"
     QUOTE = "quote"
     ITEM = "item"
+    TABLE = "table"
     CODE = "code"
     """The lines between two fences."""
     FORMULA = "formula"
@@ -52,6 +54,7 @@ class Block:
     mark: str = ""
     depth: int = 0
     language: str = ""
+    table: Table | None = None
 
 
 def blocks(text: str) -> Iterator[Block]:
@@ -79,7 +82,15 @@ def _unfenced(text: str) -> Iterator[Block]:
         if index % 2:
             yield Block(Kind.FORMULA, piece)
         else:
-            yield from _lines(piece.lstrip(" ").removeprefix("\n") if index else piece)
+            yield from _with_tables(piece.lstrip(" ").removeprefix("\n") if index else piece)
+
+
+def _with_tables(text: str) -> Iterator[Block]:
+    for index, piece in enumerate(split_tables(text)):
+        if isinstance(piece, Table):
+            yield Block(Kind.TABLE, piece.source, table=piece)
+        else:
+            yield from _lines(piece.removeprefix("\n") if index else piece)
 
 
 def _lines(text: str) -> Iterator[Block]:

@@ -5,7 +5,7 @@ from typing import Final
 
 from bulletin.core.board.text.mentions import UNSPACED
 
-STYLES: Final = {"*": "bold", "**": "bold", "_": "italic", "~~": "struck"}
+STYLES: Final = {"*": "bold", "**": "bold", "_": "italic", "~": "struck", "~~": "struck"}
 """The style that each mark stands for."""
 
 WORD: Final = "a-zA-Z0-9\xc0-\u1fff\u2070-\u2fff\u3040-\ufeff\U00010000-\U0010ffff"
@@ -24,6 +24,9 @@ _OPENS: Final = re.compile(
 _CLOSES: Final = re.compile(
     rf"""[{WORD}][\s.,;:!?…)\]}}>"'”’»*_~{_PUNCTUATION}–—-]|[^\s{WORD}(\[{{</][\s.,;:!?…*_~{_PUNCTUATION}]"""
 )
+
+_LITERAL_TILDE: Final = re.compile(r"~(?:=|[a-z][a-z0-9_.-]{0,31}/[^\s~]*(?!\S))")
+"""Matches the operator ``~=`` and a home directory such as ``~ana/src``, which open no strikethrough."""
 
 _ITALICS_EDGE: Final = re.compile(
     rf"""((?:^|[\s(\[{{"'“‘«*~])_+(?=[{WORD}*~@#(\["“]|\Z))|_(?![{WORD}])|\n(?!_)"""
@@ -64,7 +67,7 @@ def find_marks(text: str) -> list[tuple[int, str]]:
                 for offsets in unclosed.values():
                     while offsets and offsets[-1] >= opening:
                         offsets.pop()
-            elif _OPENS.match(_outside(before, run) + after):
+            elif _OPENS.match(_outside(before, run) + after) and not _LITERAL_TILDE.match(text, start):
                 openings.append(start)
                 last_opening_end = end
         elif run[0] not in "*_~":

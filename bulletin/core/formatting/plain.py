@@ -4,6 +4,7 @@ from functools import lru_cache
 from typing import Final
 
 from bulletin.core.formatting.blocks import FENCE, blocks
+from bulletin.core.formatting.direction import with_direction_mark
 from bulletin.core.formatting.spans import spans
 
 PREVIEW_SOURCE_MAX: Final = 2048
@@ -20,7 +21,8 @@ def plain_preview(text: str) -> str:
 
 @lru_cache(maxsize=16)  # one post may be pushed to thousands of devices
 def _without_marks(text: str) -> str:
-    return "\n".join(
+    plain = "\n".join(
         ("• " if block.mark.startswith("-") else block.mark) + "".join(span.text for span in spans(block))
         for block in blocks(text)
     )
+    return with_direction_mark(plain)

@@ -46,6 +46,13 @@ def spans(block: Block) -> list[Span]:
     """Return what a block shows, without its marks."""
     if block.kind is Kind.CODE:
         return list(_with_links(block.text))
+    if block.table:
+        return [
+            span
+            for row in block.table.rows
+            for column, cell in enumerate(row)
+            for span in (Span(" | " if column else "\n"), *spans(Block(Kind.TEXT, cell)))
+        ][1:]
     if block.kind is Kind.FORMULA:
         return [Span(block.text, frozenset({"formula"}))]
     if block.kind is Kind.TYPED:

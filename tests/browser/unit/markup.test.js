@@ -31,7 +31,8 @@ function* randomTexts(count, tokens = TOKENS) {
 function rendered(text) {
   const asTyped = (href) => (text.includes(`](${href})`) ? href : href.replace('https://', '')); // www. gets a scheme
   const ofPart = ({ text: inside, href, host }) => inside + (host && href !== inside && href !== `https://${inside}` ? asTyped(href) : '');
-  return blocks(text).map((block) => (block.mark ?? block.language ?? '') + parts(block, 'ana', PEOPLE).map(ofPart).join('')).join('\n');
+  const cellsOf = (block) => block.rows?.flat().map((cell) => ({ text: cell })) ?? block;
+  return blocks(text).flatMap(cellsOf).map((block) => (block.mark ?? block.language ?? '') + parts(block, 'ana', PEOPLE).map(ofPart).join('')).join('\n');
 }
 
 /** Returns the characters of `whole` that `part` lacks, or null if `part` is not a subsequence of `whole`. */
@@ -72,9 +73,9 @@ test('names of Object.prototype properties are formatted as ordinary words', () 
   for (const word of INHERITED) assert.equal(tagged(`the ${word} of my_class is *new*`), `the ${word} of my_class is <bold new>`);
 });
 
-test('two tildes strike text through, and other tildes stay', () => {
-  assert.equal(tagged('~~old~~ new, ~~*both*~~ *~~both~~*'), '<struck old> new, <struck <bold both>> <struck <bold both>>');
-  for (const text of ['~/a and ~/b', '~5 to ~7', '~one~', '~~~a~~~', 'a~~b~~c', '~~ a ~~', '~~a\nb~~']) assert.equal(tagged(text), text);
+test('one or two tildes strike text through, and other tildes stay', () => {
+  assert.equal(tagged('~old~ new, ~~*both*~~ *~~both~~*'), '<struck old> new, <struck <bold both>> <struck <bold both>>');
+  for (const text of ['~/a and ~/b', '~5 to ~7', '~~~a~~~', 'a~~b~~c', '~~ a ~~', '~~a\nb~~']) assert.equal(tagged(text), text);
 });
 
 test('a labelled link shows its label and its host', () => {

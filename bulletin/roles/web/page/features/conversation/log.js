@@ -7,6 +7,7 @@ import { beginning, hue } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { isFolded, say as sayOfFolding, unfold } from '../../model/folding.js';
 import { linkChannels } from '../../model/formatting/channel-links.js';
+import { direction } from '../../model/formatting/direction.js';
 import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
@@ -21,6 +22,7 @@ import { avatar, botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
 import { importedTag } from '../../widgets/posts/imported.js';
 import { filesOf } from '../../widgets/posts/pictures.js';
+import { tableOf } from '../../widgets/posts/table.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { pollOf } from '../polls/view.js';
 import { Actions, DRAWINGS } from './actions.js';
@@ -311,7 +313,7 @@ function body(text, context, old) {
 }
 
 function formatted(text, context, isUnfolded) {
-  const result = element('div', { className: 'text', dir: 'auto', source: text, isUnfolded });
+  const result = element('div', { className: 'text', dir: direction(text), source: text, isUnfolded });
   const all = blocks(text);
   const short = isUnfolded ? all : shortened(all);
   result.append(...shown(short, context));
@@ -335,18 +337,22 @@ function shortened(all) {
   return [...all.slice(0, end), { ...last, text, whole: last.text }];
 }
 
-function shown(all, context) {
-  const parts = partsFor(context.me, context.people, context.withAll, context.named);
+function shown(all, context, parts = partsFor(context.me, context.people, context.withAll, context.named)) {
   const result = [];
   let list = null;
   for (const block of all) {
+    if (block.kind === 'table') {
+      result.push(tableOf(block, (text) => shown([{ kind: 'text', text }], context, parts)));
+      list = null;
+      continue;
+    }
     const isCode = block.kind === 'code' || block.kind === 'typed';
     const inside = parts(block).flatMap((part) => (isCode ? part : linkChannels(part, context.channels).flatMap(linkMailAddresses))).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'formula') result.push(element('div', {}, ...inside));
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
-    else if (block.kind === 'quote') result.push(element('blockquote', { dir: 'auto' }, ...inside));
+    else if (block.kind === 'quote') result.push(element('blockquote', { dir: direction(block.text) }, ...inside));
     else if (block.kind === 'code') result.push(program(block, inside));
     else {
       if (!list) result.push((list = element('ul')));
@@ -357,8 +363,8 @@ function shown(all, context) {
 }
 
 /** The mark of an item is text, so that it is copied with the rest. */
-function item({ mark, depth }, inside) {
-  const result = element('li', { className: mark[0] === '-' ? 'dash' : '', dir: 'auto' }, element('span', {}, mark), ...inside);
+function item({ mark, depth, text }, inside) {
+  const result = element('li', { className: mark[0] === '-' ? 'dash' : '', dir: direction(text) }, element('span', {}, mark), ...inside);
   result.style.setProperty('--depth', Math.min(4, Math.ceil(depth / 2)));
   return result;
 }

@@ -8,6 +8,7 @@ import { limitCombining } from './combining.js';
 import { splitFormulaBlocks, splitFormulas } from './formulas.js';
 import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode } from './indentation.js';
 import { isHonestLabel, labelStart } from './labels.js';
+import { splitTables } from './tables.js';
 
 /** Letters, digits and emoji, nearly. \p{L} would take some milliseconds before the first posts are on the screen. */
 const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
@@ -206,7 +207,9 @@ export const timesCalled = (text, me, people = /** @type {Iterable<string>} */ (
 
 // Emphasis
 
-const STYLES = { '*': 'bold', '**': 'bold', _: 'italic', '~~': 'struck' };
+const STYLES = { '*': 'bold', '**': 'bold', _: 'italic', '~': 'struck', '~~': 'struck' };
+/** The operator ~= and a home directory such as ~ana/src open no strikethrough. */
+const LITERAL_TILDE = /^~(?:=|[a-z][a-z\d_.-]{0,31}\/[^\s~]*(?!\S))/;
 const TOKENS = new RegExp(`\n|\\*+|_+|~+|[${WORD}]+`, 'g');
 /** The punctuation of other scripts. In Chinese and Japanese, it takes the place of a space on either side of a mark. */
 const PUNCTUATION = '，。、：；！？．،؛؟۔।॥։።（「『【《〈）」』】》〉';
@@ -236,7 +239,7 @@ function marks(text) {
       if (begun < word && opened !== index && CLOSES.test(before + outside(after, token))) {
         result.push([begun, token], [index, token]);
         for (const all of open.values()) while (all.at(-1) >= begun) all.pop();
-      } else if (OPENS.test(outside(before, token) + after)) {
+      } else if (OPENS.test(outside(before, token) + after) && !LITERAL_TILDE.test(text.slice(index))) {
         places.push(index);
         opened = end;
       }
@@ -307,9 +310,12 @@ function grouped(text) {
   return result;
 }
 
+const withTables = (text) => splitTables(text).flatMap((piece, index) =>
+  (index % 2 ? piece : lines(index ? piece.replace(/^\n/, '') : piece)));
+
 /** A formula of several lines is a block, so that its indentation and minus signs begin no code or list. */
 const unfenced = (text) => splitFormulaBlocks(text).flatMap((piece, index) =>
-  (index % 2 ? { kind: 'formula', text: piece } : lines(index ? piece.replace(/^ *\n?/, '') : piece)));
+  (index % 2 ? { kind: 'formula', text: piece } : withTables(index ? piece.replace(/^ *\n?/, '') : piece)));
 
 /** Extends a function that splits a text into parts with {text, formula: true}. */
 const withFormulas = (rest) => (text) =>
@@ -351,7 +357,11 @@ export const parts = (block, me, people = [], withAll = false) => partsFor(me, p
 /** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. Mentions of `others` get `named`. */
 export function partsFor(me, people, withAll, others) {
   const mentions = mentionsFor(me, people, withAll, others);
-  return ({ kind, text }) => {
+  return function partsOf({ kind, text, rows }) {
+    if (kind === 'table') {
+      const cellParts = (cell, column) => [{ text: column ? ' | ' : '\n' }, ...partsOf({ text: cell })];
+      return rows.flatMap((row) => row.flatMap(cellParts)).slice(1);
+    }
     if (kind === 'code') return links(text);
     if (kind === 'formula') return [{ text, formula: true }];
     if (kind === 'typed') return typedPieces(text, mentions);
@@ -363,5 +373,5 @@ export function partsFor(me, people, withAll, others) {
 export function isProgram(text) {
   const all = text.trimEnd().split('\n');
   const isCode = (line) => /^(?: {2}|\t)|[;{}=]|\d:\d\d/.test(line);
-  return all.length > 3 && all.filter(isCode).length > all.length / 3;
+  return all.length > 3 && all.filter(isCode).length > all.length / 3 && splitTables(text).length === 1;
 }

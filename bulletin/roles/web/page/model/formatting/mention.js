@@ -4,8 +4,8 @@
 import { hasUnknownUsers, knownUsers, namesOf } from '../names/directory.js';
 import { LIST_MARK } from './indentation.js';
 
-/** What has a meaning only at the start of a line: a quote, a block comment, a list item, or indentation. */
-const LINE_START = new RegExp(`^(?:\\s|> |/\\*|${LIST_MARK})`);
+/** What has a meaning only at the start of a line: a quote, a block comment, a list item, a table, or indentation. */
+const LINE_START = new RegExp(`^(?:\\s|> |/\\*|${LIST_MARK}|.*[|\\t][^|\\t\\n]*\\n)`);
 
 /**
  * Returns whether a text begins with a mention of somebody else whose name is longer than `name`, as '@ana maria' does for 'ana'.

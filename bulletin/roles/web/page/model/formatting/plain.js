@@ -4,6 +4,7 @@
 import { beginning } from '../../basics/text.js';
 import { inWords } from '../files.js';
 import { masked } from '../folding.js';
+import { withDirectionMark } from './direction.js';
 import { blocks, parts } from './markup.js';
 import { withoutMention } from './mention.js';
 
@@ -16,7 +17,7 @@ export function withoutMarks(text) {
     const words = parts(block, '').map((/** @type {{text: string}} */ part) => part.text).join('');
     return (block.mark?.replace(/^- +/, '• ') ?? '') + words;
   });
-  return lines.join('\n');
+  return withDirectionMark(lines.join('\n'));
 }
 
 /**
