@@ -1,0 +1,152 @@
+"""Converts TeX to MathML Core, the subset that all browsers implement. ``latex2mathml`` targets MathML 3."""
+
+import html
+import re
+import unicodedata
+from typing import Any, Final
+from xml.etree.ElementTree import Element
+
+from latex2mathml.converter import convert_to_element
+
+from bulletin.roles.rendering.allow_list import ARITIES, TOKENS, allowed_tree
+
+_REWRITES: Final = (
+    (r"(?<!\\)%", r"\\%"),  # in a chat it is a percentage, and a comment would hide the rest
+    (r"\\(begin|end)\{(?:align|aligned|split)\}", r"\\\1{align*}"),
+    (r"\\(begin|end)\{(?:gather|gathered|eqnarray)\*?\}", r"\\\1{matrix}"),
+    (r"\\begin\{[pbBvV]matrix\}", r"{\g<0>"),  # brackets stretch to the height of their group
+    (r"\\end\{[pbBvV]matrix\}", r"\g<0>}"),
+    (r"\\((?:arc)?(?:senh?|tgh?|cotg|cossec))(?![a-zA-Z])", r"\\operatorname{\1}"),  # Portuguese names
+    (r"(?<=\d)\{,\}(?=\d)", r"\\text{,}"),  # a decimal comma
+    (r"\\mathrm\{(\w)\}", r"{\\rm \1}"),  # a single letter would stay italic
+    (r"\\sim(?![a-zA-Z])", "∼"),
+)
+
+_SCRIPTS: Final = frozenset(ARITIES) - {"mfrac", "mroot"}
+_WITH_LIMITS: Final = re.compile(r"lim.*|max|min|sup|inf|[∑∏⋃⋂]")
+_ORDINARY_SYMBOLS: Final = frozenset("∞∂∇∅∀∃′″‴/|‖.…⋯⊤")
+_OPENING: Final = frozenset("([{⟨⌊⌈")
+_BRACKETS: Final = _OPENING | frozenset(")]}⟩⌋⌉|‖")
+_ACCENTS: Final = {"^": "ˆ", "~": "˜", "¯": "¯", "→": "→", "˙": "˙", "¨": "¨"}
+_UNSPACED: Final = {"lspace": "0em", "rspace": "0em"}
+_THIN: Final = "0.167em"
+
+
+def render_formula(source: str) -> list[Any]:
+    """Return the tree of a formula that is given with its delimiters. Invalid TeX raises any exception."""
+    display = "block" if source.startswith(("$$", "\\[")) else "inline"
+    tex = source[1:-1] if source[0] == "$" and display == "inline" else source[2:-2]
+    for pattern, replacement in _REWRITES:
+        tex = re.sub(pattern, replacement, tex)
+    root = convert_to_element(tex, display=display)
+    if root.find("mrow/mspace[@linebreak]") is not None:  # only tables have several lines
+        root = convert_to_element(rf"\begin{{matrix}}{tex}\end{{matrix}}", display=display)
+    _adapt(root)
+    if not "".join(root.itertext()).strip():
+        raise ValueError("the formula is empty")
+    return allowed_tree(root)
+
+
+def _adapt(element: Element) -> None:
+    element.attrib.pop("class", None)
+    for child in element:
+        _adapt(child)
+    if element.tag in TOKENS:
+        _adapt_token(element)
+    elif element.tag in _SCRIPTS:
+        _adapt_scripts(element)
+    elif element.tag == "mtable":
+        _adapt_table(element)
+    elif element.tag not in ARITIES:
+        if notation := element.get("notation"):
+            element.set("class", "tex-cancel" if "strike" in notation else "tex-box")
+        if element.tag in {"menclose", "mpadded"}:
+            element.tag = "mrow"
+        _space_row(element)
+
+
+def _adapt_token(token: Element) -> None:
+    text = re.sub(r"&#x\w+;", lambda reference: html.unescape(reference[0]), token.text or "")
+    text = re.sub(r"\\([{}$%&#_])", r"\1", text)
+    if re.search(r"\\[a-zA-Z]", text):
+        raise ValueError("unknown command")
+    if text in _ORDINARY_SYMBOLS:
+        token.tag = "mo"
+        token.attrib |= _UNSPACED
+    elif token.tag == "mi" and len(text) == 1:
+        if text in _BRACKETS or text in ":;" or unicodedata.category(text) == "Sm":
+            token.tag = "mo"
+            token.set("stretchy", "false")
+        elif "Α" <= text <= "Ω":
+            token.attrib.setdefault("mathvariant", "normal")
+    if "minsize" in token.attrib:
+        token.attrib |= {"stretchy": "true", "symmetric": "true"}
+    elif text in _BRACKETS and token.get("stretchy") != "false":
+        token.set("stretchy", "true")
+    variant = token.get("mathvariant")
+    token.text = "".join(_styled(character, variant) for character in text) if variant else text
+
+
+def _styled(character: str, variant: str) -> str:
+    """Return Unicode's bold, script or other form of a character, since Chromium ignores ``mathvariant``."""
+    style = re.sub(r"(?<=bold)-|-(?=italic)", " ", variant).upper()
+    name = re.sub(r"LATIN |GREEK |LETTER ", "", unicodedata.name(character, ""))
+    for candidate in (f"MATHEMATICAL {style} {name}", f"{style} {name}"):
+        try:
+            return unicodedata.lookup(candidate)
+        except KeyError:
+            continue
+    return character
+
+
+def _adapt_scripts(element: Element) -> None:
+    if (surplus := len(element) - ARITIES[element.tag]) > 0:  # the brackets of a binomial are not grouped
+        row = Element("mrow")
+        row.extend(element[: surplus + 1])
+        element[: surplus + 1] = [row]
+    base, mark = element[0], element[-1]
+    if element.tag in {"msub", "msubsup"} and _WITH_LIMITS.fullmatch(base.text or ""):
+        element.tag = "munder" if element.tag == "msub" else "munderover"
+        base.tag = "mo"
+        base.set("movablelimits", "true")
+    elif element.tag in {"mover", "munder"} and mark.text in {"―", "\u0332"}:
+        element.set("class", "tex-overline" if element.tag == "mover" else "tex-underline")
+        element.tag = "mrow"
+        element.remove(mark)
+    elif element.tag == "msup" and mark.text in {"′", "″", "‴"}:  # these glyphs are raised already
+        element.tag = "mrow"
+    elif element.tag == "mover" and mark.text in _ACCENTS:
+        mark.attrib |= _UNSPACED
+        mark.text = _ACCENTS[mark.text]
+        element.set("accent", "false" if mark.text == "→" else "true")  # an accent keeps its full size
+        mark.set("stretchy", "true" if len(base) > 1 else "false")
+
+
+def _adapt_table(table: Element) -> None:
+    if "columnspacing" in table.attrib and table.get("displaystyle") == "true":
+        table.set("class", "tex-aligned")
+    for row, below in zip(table, table.get("rowlines", "").split() + ["none"] * len(table), strict=False):
+        for cell, right in zip(row, table.get("columnlines", "").split() + ["none"] * len(row), strict=False):
+            rules = {"tex-rule-right": right, "tex-rule-below": below}
+            cell.set("class", " ".join(name for name, line in rules.items() if line != "none"))
+
+
+def _space_row(row: Element) -> None:
+    """Space function names and unary signs as TeX does. Browsers only consider the position in the row."""
+    for before, child, after in zip([None, *row], list(row), [*row[1:], None], strict=False):
+        base = child[0] if child.tag in _SCRIPTS else child
+        text = base.text or ""
+        follows_operand = before is not None and (
+            before.tag != "mo" or before.text in (_BRACKETS - _OPENING) | _ORDINARY_SYMBOLS | {"!"}
+        )
+        if base.tag in {"mi", "mo"} and len(text) > 1 and text[:2].isalpha():
+            base.tag = "mo"
+            base.set("lspace", _THIN if follows_operand else "0em")
+            base.set("rspace", "0em" if after is None or after.text in _OPENING else _THIN)
+        elif text in {"−", "+", "±"} and not follows_operand:
+            base.set("form", "prefix")
+        if child.tag in {"munder", "mover", "munderover"} and base.tag in {"mo", "mstyle"}:
+            # Firefox leaves such an operator's spacing out of the formula's width, which would clip the end.
+            next(base.iter("mo"), base).attrib.update(_UNSPACED)
+            index = list(row).index(child)
+            row[index : index + 1] = [Element("mspace", width=_THIN), child, Element("mspace", width=_THIN)]

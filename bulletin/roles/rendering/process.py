@@ -1,0 +1,100 @@
+"""Runs the rendering worker: starts it on demand, and kills it when it hangs or has been idle."""
+
+import json
+import os
+import signal
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any, Final
+
+from twisted.internet.defer import Deferred
+from twisted.internet.error import ProcessExitedAlready
+from twisted.internet.protocol import ProcessProtocol
+from twisted.python.failure import Failure
+
+COMMAND: Final = sys.executable, "-P", "-m", "bulletin.roles.rendering.worker"
+
+REPLY_TIMEOUT_SECONDS: Final = 20.0
+"""For a worker that is blocked. A busy one reaches its own limit of CPU time much sooner."""
+
+IDLE_SECONDS: Final = 600.0
+
+
+class WorkerFailed(Exception):
+    """The worker could not start, or died for a reason other than its input."""
+
+
+class _Child(ProcessProtocol):
+    """One run of the worker."""
+
+    transport: Any
+
+    def __init__(self, reactor: Any) -> None:
+        self.is_alive = True
+        self._output = self._errors = b""
+        self._reply: Deferred[bytes] | None = None
+        # The role's environment may hold secrets.
+        environment = {key: text for key, text in os.environ.items() if key.startswith(("PYTHON", "LD_"))}
+        environment["PYTHONPATH"] = os.pathsep.join(sys.path)
+        reactor.spawnProcess(self, COMMAND[0], COMMAND, environment)
+        self._timer: Final = reactor.callLater(IDLE_SECONDS, self.kill)
+
+    def ask(self, line: bytes) -> Deferred[bytes]:
+        self._reply = Deferred()
+        self._timer.reset(REPLY_TIMEOUT_SECONDS)
+        self.transport.write(line)
+        return self._reply
+
+    def kill(self) -> None:
+        self.is_alive = False
+        if self._timer.active():
+            self._timer.cancel()
+        with suppress(ProcessExitedAlready):
+            self.transport.signalProcess("KILL")
+
+    def outReceived(self, data: bytes) -> None:
+        self._output += data
+        if data.endswith(b"\n") and self._reply is not None and self.is_alive:
+            reply, line, self._reply, self._output = self._reply, self._output[:-1], None, b""
+            self._timer.reset(IDLE_SECONDS)
+            reply.callback(line)
+
+    def errReceived(self, data: bytes) -> None:
+        self._errors = (self._errors + data)[-1000:]
+
+    def processEnded(self, reason: Failure) -> None:
+        self.kill()
+        if self._reply is None:
+            return
+        if getattr(reason.value, "signal", None) == signal.SIGPROF:
+            self._reply.callback(b"null")
+        else:
+            self._reply.errback(WorkerFailed(self._errors.decode(errors="replace") or str(reason.value)))
+
+
+class WorkerProcess:
+    """Renders one source at a time in a child process.
+
+    :param reactor: returns the reactor, which a role has only once it has started.
+    """
+
+    def __init__(self, reactor: Callable[[], Any]) -> None:
+        self._reactor: Final = reactor
+        self._child: _Child | None = None
+
+    async def render(self, language: str, source: str) -> bytes:
+        """Return the result as JSON, which is ``null`` if the source is invalid or exceeds a limit.
+
+        :raises WorkerFailed: a retry may succeed.
+        """
+        if self._child is None or not self._child.is_alive:
+            try:
+                self._child = _Child(self._reactor())
+            except OSError as error:
+                raise WorkerFailed(str(error)) from error
+        return await self._child.ask(json.dumps([language, source]).encode() + b"\n")
+
+    def stop(self) -> None:
+        if self._child is not None:
+            self._child.kill()

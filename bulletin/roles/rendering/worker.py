@@ -1,0 +1,37 @@
+"""The rendering process, which answers each line of JSON on its standard input with one line."""
+
+import json
+import resource
+import signal
+import sys
+from typing import Final
+
+from bulletin.roles.rendering.mathml import render_formula
+from bulletin.roles.rendering.tokens import highlight
+
+CPU_SECONDS_MAX: Final = 1.0
+MEMORY_BYTES_MAX: Final = 256 * 1024 * 1024
+RESULT_BYTES_MAX: Final = 256 * 1024
+
+
+def render(language: str, source: str) -> str:
+    """Return the JSON for code, or for a formula if there is no language. It is ``null`` after a failure."""
+    try:
+        result = highlight(language, source) if language else render_formula(source)
+    except Exception:  # noqa: BLE001 - invalid input raises anything, and the page then keeps the source
+        return "null"
+    encoded = json.dumps(result, separators=(",", ":"))
+    return encoded if len(encoded) <= RESULT_BYTES_MAX else "null"
+
+
+def main() -> None:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C reaches the whole process group
+    resource.setrlimit(resource.RLIMIT_AS, (MEMORY_BYTES_MAX, MEMORY_BYTES_MAX))
+    for line in sys.stdin.buffer:
+        # SIGPROF kills the process, even inside C code or after its parent has died.
+        signal.setitimer(signal.ITIMER_PROF, CPU_SECONDS_MAX)
+        print(render(*json.loads(line)), flush=True)  # noqa: T201 - the protocol
+
+
+if __name__ == "__main__":
+    main()
