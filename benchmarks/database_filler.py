@@ -7,7 +7,6 @@ from itertools import count
 from random import Random
 
 from bulletin.core.board.commands import AuthMethod, Command, IdScope, encode
-from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
@@ -70,10 +69,10 @@ class DatabaseFiller:
             document = BootstrapDocument(os.urandom(16), members, level=level)
             opened = self.wait(lambda done: self.store.bootstrap(document, done))
         self.document = opened.document
-        self.board = StateMachine(opened.board)
+        self.board = opened.board
         self.raft_log = opened.raft_log
-        self._post_numbers = count(opened.board.applied_state.ordinal)
-        self._random = Random(opened.board.applied_state.ordinal)
+        self._post_numbers = count(opened.board.applied_state().ordinal)
+        self._random = Random(opened.board.applied_state().ordinal)
         self._pending_writes = 0
 
     def wait(self, start):

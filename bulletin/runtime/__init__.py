@@ -12,4 +12,5 @@
     private_files, linux_only             writing tokens and keys; what servers say on other systems
     clock, version                        the system's clocks; the installed version
     allocator, media_types                tuning malloc for files; guessing an attachment's type
+    garbage_collector                     short collection pauses in a server
 """

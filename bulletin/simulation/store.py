@@ -30,6 +30,7 @@ from bulletin.storage.sql import blob_tables, tables
 from bulletin.storage.sql.history import read_page
 from bulletin.storage.sql.inline_pieces import move_inline_pieces
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.sql.log_replay import load_state_machine
 from bulletin.storage.sql.parent_authors import with_parent_authors
 
 
@@ -107,8 +108,8 @@ class SimulatedStore:
         if document is None:
             return OpenedStore(disk.member)
         index, term = tables.read_last_applied(database)
-        board = tables.read_board(database, document, tables.read_applied_state(database), disk.window)
-        self._numbers = {stream.name: stream.number for stream in board.streams}
+        board = load_state_machine(database, disk.window)
+        self._numbers = {name: stream.number for name, stream in board.streams.by_name.items()}
         raft_log = None
         if self._has_raft_log:
             raft_log = self._raft_log = WriteAheadLog(disk.files)

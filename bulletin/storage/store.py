@@ -46,6 +46,7 @@ from bulletin.storage.indexes.search import Searcher
 from bulletin.storage.sql import blob_tables, database, inline_pieces
 from bulletin.storage.sql.history import read_page
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.sql.log_replay import load_state_machine
 from bulletin.storage.sql.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
 from bulletin.storage.sql.parent_authors import with_parent_authors
 from bulletin.storage.sql.snapshots import (
@@ -59,7 +60,6 @@ from bulletin.storage.sql.tables import (
     log_continues_from,
     needs_new_raft_log,
     read_applied_state,
-    read_board,
     read_bootstrap_document,
     read_last_applied,
     read_member,
@@ -114,6 +114,7 @@ class SqliteStore:
     :param name: the server's name, as shown to operators.
     :param failed: called in the reactor thread with an error after which the server must exit.
     :param notify: called in the reactor thread with notices for the operator.
+    :param free_memory: called in a worker thread before a snapshot is loaded, to free the old state machine.
     :param has_raft_log: False if the log is kept in etcd.
     :param bucket: where the contents of files are kept, if not in the data directory.
     """
@@ -126,6 +127,7 @@ class SqliteStore:
         call_from_thread: CallFromThread,
         failed: Callable[[StoreError], object],
         notify: Callable[[str], object] = lambda _: None,
+        free_memory: Callable[[], object] = lambda: None,
         tuning: StoreTuning | None = None,
         environment: StoreEnvironment | None = None,
         has_raft_log: bool = True,
@@ -138,6 +140,7 @@ class SqliteStore:
         self._call_from_thread: Final = call_from_thread
         self._failed: Final = failed
         self._notify: Final = notify
+        self._free_memory: Final = free_memory
         self._has_raft_log: Final = has_raft_log
         self._blob_directory: Final = BlobDirectory(
             directory / BLOBS_DIRECTORY, self._environment.files, BLOB_RESERVE_FACTOR * self._tuning.reserve
@@ -319,7 +322,7 @@ class SqliteStore:
         """Refuse to switch to a log in etcd while the local Raft log has entries not yet applied to the database."""
         if opened.document is None or opened.board is None:
             return
-        applied_state = opened.board.applied_state
+        applied_state = opened.board.applied_state()
         if Membership.from_stored(opened.document, applied_state.membership).voters:
             log = read_log(self._directory.path)
             if log.last > applied_state.applied:
@@ -368,13 +371,14 @@ class SqliteStore:
             return opened
         self.reusable_bytes = _reusable_bytes(connection)
         _, term = read_last_applied(connection)
-        board = read_board(connection, document, read_applied_state(connection), self._tuning.window)
+        board = load_state_machine(connection, self._tuning.window)
         return attrs.evolve(opened, document=document, board=board, term=term, raft_log=self._raft_log)
 
     def _on_opened(self, opened: OpenedStore) -> None:
         if opened.board is not None and opened.document is not None:
             self._stream_numbers.clear()
-            self._stream_numbers.update((stream.name, stream.number) for stream in opened.board.streams)
+            streams = opened.board.streams.by_name
+            self._stream_numbers.update((name, stream.number) for name, stream in streams.items())
             if self._bucket_blobs is not None:
                 self._bucket_blobs.begin(opened.document.cluster)
             if self._searcher is not None:
@@ -577,6 +581,7 @@ class SqliteStore:
         def reopen() -> OpenedStore:
             self._incoming.stage(self._member, self._name)
             finish_install(self._directory)
+            self._free_memory()
             return self._open()
 
         def stopped() -> None:

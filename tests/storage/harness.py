@@ -2,6 +2,7 @@
 
 import os
 import queue
+from contextlib import closing, nullcontext
 from pathlib import Path
 from random import Random
 
@@ -11,6 +12,8 @@ from bulletin.core.board.reading.search import SearchQuery
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from bulletin.storage.disk.environment import StoreEnvironment
 from bulletin.storage.disk.filesystem import SystemFiles
+from bulletin.storage.sql.database import open_reader
+from bulletin.storage.sql.tables import read_applied_state, read_board, read_bootstrap_document
 from bulletin.storage.store import SqliteStore, StoreTuning
 from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 from tests.support.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk
@@ -69,7 +72,7 @@ class Harness:
 
     def begin(self):
         """Start and bootstrap a server, and return a fake core for it."""
-        return FakeServerCore(self.bootstrap(self.start().member), self.window)
+        return FakeServerCore(self.bootstrap(self.start().member))
 
     def write(self, record=None, applied=None):
         """Write a log record, rows or both, and wait until they are synced and readable. Return False on failure."""
@@ -85,6 +88,16 @@ class Harness:
             self.call(self.store.write, applied, self.raft_log.term_of(applied.applied_state.applied))
             is not None
         )
+
+    def stored_state(self):
+        """Return the rows from which the store builds its state machine."""
+        with self.reading_tables() as connection:
+            document, applied = read_bootstrap_document(connection), read_applied_state(connection)
+            stored = read_board(connection, document, applied, self.window)
+            return attrs.evolve(stored, settings=tuple(stored.settings))
+
+    def reading_tables(self):
+        return closing(open_reader(self.directory / "board.sqlite", self.files))
 
     def page(self, query):
         return self.call(self.store.page, query)
@@ -112,6 +125,9 @@ class MemoryHarness(Harness):
 
     def make(self):
         return SimulatedStore(self.disk, self.loop.call_from_thread)
+
+    def reading_tables(self):
+        return nullcontext(self.disk.database)
 
 
 class SqliteHarness(Harness):
@@ -235,6 +251,7 @@ class SimulatedHarness(Harness):
             self.disk.stop_after(*self.crash)
             self.crash = None
         environment = self.loop.host.environment
+        self.files = environment.files
         return SqliteStore(
             self.directory,
             "server-1",

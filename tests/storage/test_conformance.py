@@ -6,7 +6,6 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
-from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.snapshots import SnapshotChunk
 from tests.storage.harness import MemoryHarness, SqliteHarness
@@ -52,13 +51,15 @@ class Conformance:
         bootstrapped = self.disk.bootstrap(opened.member)
         expected = bootstrap_document(opened.member, *self.disk.peer_ids)
         self.assertEqual(
-            (bootstrapped.document, bootstrapped.term, bootstrapped.board.applied_state.applied),
+            (bootstrapped.document, bootstrapped.term, bootstrapped.board.applied_state().applied),
             (expected, 1, 1),
         )
         raft_log = bootstrapped.raft_log
         self.assertEqual((raft_log.first, raft_log.last, raft_log.term), (2, 1, 1))
+        stored = self.disk.stored_state()
         again = self.reopen()
-        self.assertEqual((again.document, again.board), (expected, bootstrapped.board))
+        self.assertEqual((again.document, self.disk.stored_state()), (expected, stored))
+        self.assertEqual(again.board.applied_state(), bootstrapped.board.applied_state())
 
     # The log
 
@@ -97,8 +98,8 @@ class Conformance:
         self.disk.write(core.persist(commands[:3]), core.apply())
         self.disk.write(core.persist(commands[3:]), core.apply())
         opened = self.reopen()
-        self.assertEqual(opened.board.applied_state, core.board.applied_state())
-        again = StateMachine(opened.board)
+        self.assertEqual(opened.board.applied_state(), core.board.applied_state())
+        again = opened.board
         for kind in StreamKind:
             self.assertEqual(list(again.heads(kind)), list(core.board.heads(kind)))
         restarted_core = FakeServerCore(opened)
@@ -117,10 +118,10 @@ class Conformance:
             command = core.post("geral", "x", id_=f"{session}:{number}")
             self.disk.write(core.persist([command]), core.apply())
         opened = self.reopen()
-        self.assertEqual([block.number for block in opened.board.operations], [2])
-        (sessions,) = opened.board.sessions
+        self.assertEqual([block.number for block in self.disk.stored_state().operations], [2])
+        (sessions,) = self.disk.stored_state().sessions
         self.assertEqual(len(msgpack.unpackb(sessions.packed)), 16)
-        self.assertEqual(StateMachine(opened.board, 4).applied_state(), core.board.applied_state())
+        self.assertEqual(opened.board.applied_state(), core.board.applied_state())
 
     # Pages
 
@@ -171,7 +172,7 @@ class Conformance:
             self.assertEqual([post.seq for post in self.disk.page(channel("geral")).posts], [4, 5, 6, 7])
             self.disk.stop()
             opened = self.disk.start()
-            self.assertEqual(StateMachine(opened.board).settings.purged_seq("geral"), 3)
+            self.assertEqual(opened.board.settings.purged_seq("geral"), 3)
 
     def test_channel_keeps_its_last_seq_after_all_posts_are_removed(self):
         core = self.disk.begin()
@@ -180,7 +181,7 @@ class Conformance:
             commands = [core.post("geral", f"texto {number}"), core.remove("geral", number)]
             self.disk.write(core.persist(commands), core.apply())
             self.disk.stop()
-            board = StateMachine(self.disk.start().board)
+            board = self.disk.start().board
             head = board.head(StreamKind.CHANNEL, "geral")
             self.assertEqual(head, core.board.head(StreamKind.CHANNEL, "geral"))
             self.assertEqual(head.seq, number)
@@ -268,8 +269,8 @@ class Conformance:
             page = self.disk.page(inbox(names[0], name))
             self.assertEqual([post.user for post in page.posts], [name, name])
         opened = self.reopen()
-        self.assertEqual(sorted({row.user for row in opened.board.sessions}), sorted(names))
-        self.assertEqual([stream.name for stream in opened.board.streams], names)
+        self.assertEqual(sorted({row.user for row in self.disk.stored_state().sessions}), sorted(names))
+        self.assertEqual([stream.name for stream in opened.board.streams.by_name.values()], names)
 
     # Snapshots
 
@@ -294,15 +295,16 @@ class Conformance:
             chunk_count += 1
         self.assertGreater(chunk_count, 2)
         installed = other.call(other.store.install_snapshot)
-        self.assertEqual(StateMachine(installed.board).applied_state(), core.board.applied_state())
+        self.assertEqual(installed.board.applied_state(), core.board.applied_state())
         self.assertEqual(
             (installed.raft_log.first, installed.raft_log.last), (core.last_index + 1, core.last_index)
         )
         for query in (channel("geral"), inbox("ana", "ana"), inbox("ana")):
             self.assertEqual(other.page(query), self.disk.page(query))
+        stored = other.stored_state()
         other.stop()
         again = other.start()
-        self.assertEqual((again.member, again.board), (member, installed.board))
+        self.assertEqual((again.member, other.stored_state()), (member, stored))
 
     def test_snapshot_corrupted_in_transit_is_requested_again(self):
         core = self.disk.begin()
@@ -325,7 +327,7 @@ class Conformance:
             self.disk.store.write(core.apply(), 1, lambda n=number: done.append(n))
         opened = self.reopen()
         self.assertEqual(done, list(range(20)))
-        self.assertEqual(opened.board.applied_state.applied, 21)
+        self.assertEqual(opened.board.applied_state().applied, 21)
 
 
 class MemoryConformanceTests(Conformance, SynchronousTestCase):

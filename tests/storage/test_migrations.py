@@ -14,7 +14,6 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
-from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.store.errors import StoreError
 from bulletin.storage.disk.log_reader import read_entry
@@ -51,7 +50,7 @@ class UpgradeTests(SynchronousTestCase):
             self.assertEqual(opened.notes, ())
             raft_log = opened.raft_log
             self.assertEqual(
-                (opened.board.applied_state.applied, raft_log.first, raft_log.last), (23, 24, 24)
+                (opened.board.applied_state().applied, raft_log.first, raft_log.last), (23, 24, 24)
             )
             posts = disk.page(GENERAL).posts
             texts = [f"texto {number}" for number in range(11, 21)]
@@ -64,7 +63,7 @@ class UpgradeTests(SynchronousTestCase):
             self.assertEqual([post.message for post in disk.page(inbox).posts], texts)
             outro = attrs.evolve(GENERAL, stream="outro")
             self.assertEqual(len(disk.page(outro).posts), remaining)
-            board = StateMachine(opened.board, WINDOW)
+            board, stored = opened.board, disk.stored_state()
             apply_entry(board, read_entry(raft_log, 24))
             self.assertEqual(board.applied_state().digest.hex()[:16], digest)
             disk.stop()
@@ -72,7 +71,7 @@ class UpgradeTests(SynchronousTestCase):
             names = {path.name for path in disk.directory.iterdir()} - {"lock"}
             self.assertEqual({name.split("-")[0] for name in names}, {"board.sqlite", "log.1"})
             again = disk.start()
-            self.assertEqual((again.board, again.raft_log.last), (opened.board, 24))
+            self.assertEqual((disk.stored_state(), again.raft_log.last), (stored, 24))
             disk.stop()
             self.assertEqual(disk.failures, [])
 

@@ -8,7 +8,6 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
-from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreError
 from bulletin.storage.disk.log_reader import read_entry
 from bulletin.storage.sql.log_replay import apply_entry
@@ -19,10 +18,10 @@ from tests.support.simulated_disk.power_loss import everything, nothing, some
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 
 
-def replayed_state(opened, window=131_072):
+def replayed_state(opened):
     """Return the applied state after replaying the log on top of the tables that a store loaded."""
-    board = StateMachine(opened.board, window)
-    for index in range(opened.board.applied_state.applied + 1, opened.raft_log.last + 1):
+    board = opened.board
+    for index in range(opened.board.applied_state().applied + 1, opened.raft_log.last + 1):
         apply_entry(board, read_entry(opened.raft_log, index))
     return board.applied_state()
 
@@ -97,7 +96,7 @@ class PowerLossTests(SynchronousTestCase):
         def verify(harness, opened, where, _acknowledged):
             self.assertEqual(opened.member, member, where)
             opened = harness.bootstrap(member) if opened.document is None else opened
-            self.assertEqual((opened.raft_log.last, opened.board.applied_state.applied), (1, 1), where)
+            self.assertEqual((opened.raft_log.last, opened.board.applied_state().applied), (1, 1), where)
 
         self.assertGreater(self.check_every_crash_point(disk, lambda: disk.bootstrap(member), verify), 20)
 
@@ -141,7 +140,7 @@ class PowerLossTests(SynchronousTestCase):
                 self.assertEqual(opened.notes, (), where)
                 self.assertEqual((opened.raft_log.last, opened.raft_log.term), (last, term), where)
                 if digest is not None:
-                    self.assertEqual(replayed_state(opened, 40).digest.hex()[:16], digest, where)
+                    self.assertEqual(replayed_state(opened).digest.hex()[:16], digest, where)
 
             self.assertGreater(self.check_every_crash_point(disk, disk.start, verify), 60)
 

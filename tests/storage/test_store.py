@@ -258,4 +258,4 @@ class SwitchToEtcdTests(SynchronousTestCase):
         with self.assertRaisesRegex(StoreError, "--log"):
             harness.start()
         harness.has_raft_log = False
-        self.assertEqual(harness.start().board.applied_state.applied, core.last_index)
+        self.assertEqual(harness.start().board.applied_state().applied, core.last_index)

@@ -10,7 +10,6 @@ from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.settings import PURGED
-from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.write_ahead_log import pack_record
@@ -35,12 +34,12 @@ def bootstrap_document(*members, users_max=100_000):
 class FakeServerCore:
     """Builds commands, packs them into log entries, and applies them to produce rows for a store."""
 
-    def __init__(self, opened: OpenedStore, window: int = 131_072, seed: int = 0):
-        self.board = StateMachine(opened.board, window)
+    def __init__(self, opened: OpenedStore, seed: int = 0):
+        self.board = opened.board
         self.random = Random(seed)
         self.term = max(1, opened.term)
-        self.last_index = opened.board.applied_state.applied
-        self.clock = opened.board.applied_state.clock
+        self.last_index = opened.board.applied_state().applied
+        self.clock = opened.board.applied_state().clock
         self.unapplied = {}
         self.answers = []
         """This lists each applied command with its answer, in order."""

@@ -1,5 +1,6 @@
 """The rows that the state machine writes to the database, and the data from which it is restored."""
 
+from collections.abc import Iterable
 from typing import Any, Final, Self
 
 from bulletin.core.board.model import Post, StreamHead, StreamKind
@@ -159,7 +160,8 @@ class StoredState:
     :param operations: the recent operations that are remembered to detect duplicates, in blocks sorted by
         block number. The blocks may include operations that have already been evicted.
     :param sessions: the users' client sessions, in any order.
-    :param settings: the values of all settings, in any order.
+    :param settings: the values of all settings, in any order. There may be millions, so this may be an
+        iterator that reads them from the database.
     """
 
     applied_state: AppliedState
@@ -168,7 +170,7 @@ class StoredState:
     streams: tuple[StreamHead, ...]
     operations: tuple[OperationBlock, ...]
     sessions: tuple[SessionsRow, ...]
-    settings: tuple[SettingRow, ...] = ()
+    settings: Iterable[SettingRow] = ()
 
     @classmethod
     def empty(cls, users_max: int, channels_max: int) -> Self:

@@ -333,6 +333,9 @@ class EtcdNode:
     def barrier(self, done: Callable[[int], object]) -> None:
         self._barriers.append(done)
 
+    def cancel_barriers(self) -> None:
+        self._barriers, self._barriers_in_flight = [], []
+
     def turn_ended(self) -> None:
         if self._barriers and not self._barriers_in_flight and self._is_caught_up:
             self._barriers_in_flight, self._barriers, self._head = self._barriers, [], inf

@@ -182,6 +182,9 @@ class Log(Protocol):
         call.
         """
 
+    def cancel_barriers(self) -> None:
+        """Drop the callbacks of all pending barriers."""
+
     def change_membership(self, membership: Membership) -> bool:
         """Propose a new membership. Return False if the change is unsafe, or not possible at the moment."""
 

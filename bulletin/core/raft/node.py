@@ -112,6 +112,9 @@ class Node(Elector):
     def barrier(self, done: Callable[[int], object]) -> None:
         self._barriers.append(done)
 
+    def cancel_barriers(self) -> None:
+        self._barriers, self._barriers_in_flight = [], []
+
     def change_membership(self, membership: Membership) -> bool:
         return self.leading is not None and self.leading.change_membership(membership)
 

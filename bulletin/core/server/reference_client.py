@@ -48,6 +48,8 @@ class ReferenceClient:
         self._upgrades: Final = upgrades
         self._uses_etcd: Final = uses_etcd
         self.installed_version: str | None = None
+        self._log_state: LogState | None = None
+        """Kept while a snapshot is being installed, so that the server doesn't report that it is empty."""
         self._outbox: list[ReferenceMessage] = []
         """The requests to send to the reference at the end of this iteration of the event loop."""
 
@@ -95,8 +97,10 @@ class ReferenceClient:
         )
         if replica is not None:
             log, status = replica.log, replica.log.status()
-            state = LogState(log.term, status.last, status.commit, leader)
+            state = self._log_state = LogState(log.term, status.last, status.commit, leader)
             request = bootstrap.tick(now, state, condition, replica.membership if log.is_leader else None)
+        elif self._log_state is not None:
+            request = bootstrap.tick(now, attrs.evolve(self._log_state, leader=None), condition)
         elif self._uses_etcd:
             request = None  # The reference must not bootstrap a board.
         else:

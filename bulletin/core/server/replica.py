@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import WriteBatch
-from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import (
     KIB,
@@ -88,27 +87,26 @@ class Replica:
         install_snapshot: Callable[[], object],
         now: Instant,
     ) -> None:
-        document, tables = opened.document, opened.board
+        document, board = opened.document, opened.board
         assert document is not None
-        assert tables is not None
+        assert board is not None
+        stored = board.applied_state()
         self._context: Final = context
         self._etcd: Final = etcd
         self.cluster: Final = document.cluster
         self.peers: Final = Peers(document.cluster, context.member, context.addresses, context.notices)
-        self.membership = self._reported_membership = Membership.from_stored(
-            document, tables.applied_state.membership
-        )
-        self.applied = tables.applied_state.applied
+        self.membership = self._reported_membership = Membership.from_stored(document, stored.membership)
+        self.applied = stored.applied
         """The index of the last entry applied to the state machine."""
         self.written = self.applied
         """The index of the last log entry whose effects have been written to the database."""
         self.log: Final = self._open_log(opened, etcd)
-        self.board: Final = StateMachine(tables, context.settings.dedup_window)
+        self.board: Final = board
         self.journal: Final = Journal(
             self.board.streams,
             f"{document.cluster.hex()[:12]}{document.epoch}",
             self.applied,
-            tables.applied_state.clock,
+            stored.clock,
             self.board.settings,
         )
         self.reads: Final = Reads(self.log, self.board, context.finished)
@@ -153,7 +151,7 @@ class Replica:
         self._is_transferring_leadership = False
         """Whether the last attempt to transfer leadership found a successor."""
 
-        context.lamport.restore(tables.applied_state.clock)
+        context.lamport.restore(stored.clock)
         self.log.barrier(self._set_catch_up_index)
         self.peers.membership = self.membership
         context.addresses.update_from_membership(self.membership)
@@ -186,6 +184,7 @@ class Replica:
     def close(self) -> None:
         """Refuse pending reads and forwarded admin requests, because a snapshot is replacing this replica's data."""
         self._is_closed = True
+        self.log.cancel_barriers()  # The log outlives this replica, and must not keep it in memory.
         self.reads.abandon()
         self.table_barriers.settle(self.written)
         self.membership_manager.expire_forwarded()

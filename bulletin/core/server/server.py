@@ -243,12 +243,6 @@ class ServerCore:
 
         It is None until the board has been bootstrapped, and also while a snapshot is being installed.
         """
-        self._last_replica: Replica | None = None
-        """The last value of ``replica`` other than None.
-
-        While a snapshot is being installed, ``replica`` is None, and the log state that the server reports to
-        the reference service comes from here.
-        """
         if opened.board is not None:
             self._open_replica(opened)
 
@@ -538,7 +532,7 @@ class ServerCore:
         if self.replica is not None:
             self._provider_keys.tick(self.replica.board.settings.provider)
             self._tick_replica(self.replica)
-        self._reference.tick(self._last_replica, self.leader, self.not_ready_reason(), self.now)
+        self._reference.tick(self.replica, self.leader, self.not_ready_reason(), self.now)
 
     def _tick_etcd(self, etcd: "EtcdBackend") -> None:
         member = Member(self.member, self.settings.name, self.bootstrap.endpoint, self.bootstrap.rank or 1)
@@ -596,7 +590,7 @@ class ServerCore:
 
     def _open_replica(self, opened: OpenedStore) -> Replica:
         replica = Replica(self._context, opened, self._etcd, self._install_snapshot, self.now)
-        self.replica = self.router.replica = self._last_replica = replica
+        self.replica = self.router.replica = replica
         self.requests.board = replica.board
         self.brokers.identify(replica.cluster, self.bootstrap.verdict(self.now))
         self.blobs.use_replica(replica)
@@ -604,8 +598,8 @@ class ServerCore:
         return replica
 
     def _journal(self) -> Journal:
-        assert self._last_replica is not None, "requests start only once there is a board"
-        return self._last_replica.journal
+        assert self.replica is not None, "requests run only while there is a board"
+        return self.replica.journal
 
     def _store_bootstrap_document(self) -> None:
         document = self.bootstrap.pop_document()
@@ -630,7 +624,8 @@ class ServerCore:
         """
         replica = self.replica
         assert replica is not None
-        self.replica = self.router.replica = None
+        # Two state machines may not fit into memory, so nothing may keep the old one.
+        self.replica = self.router.replica = self.requests.board = None
         self.blobs.use_replica(None)
         self._status.is_installing_snapshot = True
         self.router.abandon_writes()

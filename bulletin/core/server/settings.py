@@ -6,7 +6,6 @@ import attrs
 
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import (
-    DEDUP_WINDOW_OPERATIONS,
     ENTRIES_RETAINED,
     LOG_RETENTION_SECONDS,
     MEMBERS_MAX,
@@ -35,7 +34,6 @@ class ServerSettings:
     :param retain_seconds: how long the log keeps the entries that an absent server lacks.
     :param free_bytes_min: the free disk space in bytes below which the server refuses writes.
     :param version: the program's version, which is reported to the reference.
-    :param dedup_window: the size of the deduplication window, in operations. It must be the same on all servers; simulations use small ones.
     :param retention_scan_seconds: the interval between two scans for expired posts.
     :param blob_pin_seconds: how long a new blob is kept although no file has it. It must be the same on all servers.
     :param blob_location: names the shared store for blobs, if there is one. It should be the same on all servers.
@@ -57,7 +55,6 @@ class ServerSettings:
     retain_seconds: float = LOG_RETENTION_SECONDS
     free_bytes_min: int = 64 * MIB
     version: str = "(unknown)"
-    dedup_window: int = DEDUP_WINDOW_OPERATIONS
     retention_scan_seconds: float = SCAN_INTERVAL_SECONDS
     blob_pin_seconds: float = 15.0
     blob_location: str = ""

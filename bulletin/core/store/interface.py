@@ -11,7 +11,8 @@ import attrs
 
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.rows import StoredState, WriteBatch
+from bulletin.core.board.rows import WriteBatch
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
 from bulletin.core.store.blobs import BlobStore, BlobUsers
@@ -28,7 +29,8 @@ class OpenedStore:
     :param member: this server's id, 16 random bytes that are generated with the data directory.
     :param document: the bootstrap document. It is None until the server has joined a cluster, and so are
         ``board`` and ``raft_log``.
-    :param board: the state restored from the tables.
+    :param board: the state machine, restored from the tables. The store builds it, because on a large board
+        that takes too long for the reactor.
     :param raft_log: the write-ahead log, which continues from the tables. It is also None if the log is in
         etcd.
     :param term: the term of the last entry in the tables.
@@ -37,7 +39,7 @@ class OpenedStore:
 
     member: bytes
     document: BootstrapDocument | None = None
-    board: StoredState | None = None
+    board: StateMachine | None = None
     raft_log: WriteAheadLog | None = None
     term: int = 0
     notes: tuple[str, ...] = ()

@@ -4,12 +4,12 @@ If the disk fails, an invariant is violated or its state diverges from the major
 sending, prints an error message and exits with status 1.
 """
 
-import gc
 import sys
 from typing import TYPE_CHECKING
 
 from bulletin.roles.server.options import Options
 from bulletin.runtime.allocator import reuse_large_buffers
+from bulletin.runtime.garbage_collector import limit_collection_pauses
 
 if TYPE_CHECKING:
     from bulletin.runtime.process import Process
@@ -27,8 +27,7 @@ def makeService(options: Options) -> "Process":
 
     # With the default of 5 ms, the writer thread waits longer for the GIL than for the disk.
     sys.setswitchinterval(0.0005)
-    # A busy server allocates many objects but hardly any cycles, so frequent collections only cost time.
-    gc.set_threshold(20_000, 50, 100)
+    limit_collection_pauses()
     reuse_large_buffers()
     server = ServerRole(options)
     process = make_process_service(server, options)

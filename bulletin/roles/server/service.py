@@ -43,6 +43,7 @@ from bulletin.roles.server.self_check import SelfCheck
 from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.garbage_collector import collect_everything
 from bulletin.runtime.service import Role, StartError, waiting_for
 from bulletin.runtime.version import installed_version, version
 from bulletin.storage.blobs.s3_bucket import Bucket
@@ -430,6 +431,7 @@ class ServerRole(Role):
             call_from_thread=call_from_thread,
             failed=failed,
             notify=_warn,
+            free_memory=collect_everything,
             tuning=StoreTuning(reserve=2 * options["ballast"] * MIB),
             has_raft_log=options["log"] is None,
             bucket=self.bucket,

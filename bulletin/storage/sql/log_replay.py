@@ -1,4 +1,4 @@
-"""Loads the state machine from a server's database and applies log entries to it, for offline tools."""
+"""Loads the state machine from a server's database, and applies log entries to it for offline tools."""
 
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
@@ -59,16 +59,14 @@ def summarise_posts(
     return PostSummary(sum(head.seq for head in heads), time)
 
 
-def load_state_machine(connection: apsw.Connection) -> StateMachine:
+def load_state_machine(connection: apsw.Connection, window: int = DEDUP_WINDOW_OPERATIONS) -> StateMachine:
     """Rebuild the state machine from a server's database, which must record the initial cluster members.
 
     :raises RowDamaged: a row is damaged or missing.
     """
     document = read_bootstrap_document(connection)
     assert document is not None
-    return StateMachine(
-        read_board(connection, document, read_applied_state(connection), DEDUP_WINDOW_OPERATIONS)
-    )
+    return StateMachine(read_board(connection, document, read_applied_state(connection), window), window)
 
 
 def apply_entry(board: StateMachine, entry: Entry) -> list[Outcome]:

@@ -30,10 +30,10 @@ An edited or deleted post keeps the hash of its original text in place of the sa
 """
 
 import json
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from itertools import groupby
+from itertools import groupby, starmap
 from typing import Any, Final
 
 import apsw
@@ -402,6 +402,8 @@ def read_board(
 ) -> StoredState:
     """Read everything that is needed to rebuild the state machine.
 
+    The settings are read and verified lazily. Exhaust them before using the connection for a write.
+
     :param window: how many recent operations are kept for duplicate detection.
     :raises RowDamaged: a row is damaged or missing.
     """
@@ -422,7 +424,7 @@ def read_board(
     has_settings = (
         connection.pragma("user_version") != 4
     )  # offline commands read old formats without migrating them
-    settings = tuple(decode_setting(*row) for row in _rows(connection, "settings")) if has_settings else ()
+    settings = starmap(decode_setting, _rows(connection, "settings")) if has_settings else ()
     return StoredState(
         applied_state, document.users_max, document.channels_max, streams, operations, sessions, settings
     )
@@ -517,8 +519,10 @@ def verify_tables(
         raise RowDamaged("invalid bootstrap document")
     read_member(connection)
     read_last_applied(connection)
+    stored = read_board(connection, document, applied_state, window)
+    deque(stored.settings, maxlen=0)  # Reading verifies each row, and none is kept.
     posts = private = pieces = 0
-    for stream in read_board(connection, document, applied_state, window).streams:
+    for stream in stored.streams:
         seq, chain = read_removed(connection, stream.number)
         chain = chain or chain_start(stream.kind, stream.name)
         rows: Any = connection.execute(

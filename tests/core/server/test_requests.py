@@ -93,6 +93,13 @@ class RequestsTests(SynchronousTestCase):
         assert isinstance(result, LoggedIn)
         self.assertTrue(result.token)
 
+    def test_request_is_refused_if_a_snapshot_replaces_the_board_between_its_steps(self) -> None:
+        request = self.open("login", user="ana", password="segredo")
+        self.assertIsInstance(self.requests.begin(request, NOW), Derive)
+        self.requests.board = None
+        refusal = self.requests.resume(request, bytes(64))
+        self.assertEqual(self.requests.reply(request, refusal, NOW).result, broker.RETRY_ELSEWHERE)
+
     def test_write_is_identified_by_user_and_request_id_or_by_the_brokers_id_if_the_client_sent_none(
         self,
     ) -> None:

@@ -49,7 +49,7 @@ class FailingDiskTests(SynchronousTestCase):
         self.disk.store.write(self.core.apply(), 1, self.fail)
         self.disk.stop()
         opened = self.disk.start()
-        self.assertEqual((opened.board.applied_state.applied, opened.raft_log.last), (2, 3))
+        self.assertEqual((opened.board.applied_state().applied, opened.raft_log.last), (2, 3))
         self.assertEqual([post.message for post in self.disk.page(QUERY).posts], ["antes"])
         self.disk.stop()
 

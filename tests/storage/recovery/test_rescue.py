@@ -68,7 +68,9 @@ class RescueTests(SynchronousTestCase):
         self.assertEqual(find_server_directories(self.data), [self.data / "two"])
         disk = SqliteHarness.unsynced(self, self.data / "two")
         opened = disk.start()
-        self.assertEqual([stream.seq for stream in opened.board.streams if stream.name == "geral"], [9])
+        self.assertEqual(
+            [stream.seq for stream in opened.board.streams.by_name.values() if stream.name == "geral"], [9]
+        )
         self.assertEqual(len(opened.document.members), 1)
         disk.stop()
         self.assertEqual(len(self.rescue()[0]), 2)  # a second rescue works although "two.old" exists

@@ -80,19 +80,20 @@ class InstallTests(SynchronousTestCase):
         raft_log.dispatch = lambda *call: late.append(call)
         raft_log.trim(raft_log.last, erased=raft_log.last)
         raft_log.sync()
-        installed = self.disk.call(self.disk.store.install_snapshot)
+        self.disk.call(self.disk.store.install_snapshot)
+        installed = self.disk.stored_state()
         ((function, *arguments),) = late
         function(*arguments)
         self.disk.stop()
         self.assertEqual(self.disk.failures, [])
         reopened = self.disk.start()
-        self.assertEqual((reopened.notes, reopened.board), ((), installed.board))
+        self.assertEqual((reopened.notes, self.disk.stored_state()), ((), installed))
 
     def test_close_waits_for_a_snapshot_installation(self):
         self.receive()
         self.disk.store.install_snapshot(self.fail)
         self.disk.stop()
-        self.assertEqual(self.disk.start().board.applied_state.applied, self.source_core.last_index)
+        self.assertEqual(self.disk.start().board.applied_state().applied, self.source_core.last_index)
 
     def test_failed_snapshot_installation_returns_none_and_keeps_the_old_database(self):
         self.receive()
@@ -103,7 +104,7 @@ class InstallTests(SynchronousTestCase):
         self.patch(self.disk.files, "rename", fail)
         self.assertIsNone(self.disk.call(self.disk.store.install_snapshot))
         self.disk.stop()
-        self.assertEqual(self.disk.start().board.applied_state.applied, self.receiver_core.last_index)
+        self.assertEqual(self.disk.start().board.applied_state().applied, self.receiver_core.last_index)
 
     def test_log_corruption_found_during_a_snapshot_installation_is_reported_as_damage(self):
         self.receive()
@@ -152,7 +153,7 @@ class InstallTests(SynchronousTestCase):
         self.disk.stop()
         partial = self.disk.directory / "incoming.sqlite"
         self.patch(self.disk.files, "free", lambda _path: 0 if partial.exists() else 2**30)
-        self.assertEqual(self.disk.start().board.applied_state.applied, self.receiver_core.last_index)
+        self.assertEqual(self.disk.start().board.applied_state().applied, self.receiver_core.last_index)
 
     def test_snapshot_files_are_readable_only_by_their_owner(self):
         self.receive()

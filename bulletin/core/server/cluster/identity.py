@@ -13,7 +13,7 @@ def check_identity(opened: OpenedStore, name: str) -> str | None:
     """
     if opened.document is None or opened.board is None:
         return None
-    membership = Membership.from_stored(opened.document, opened.board.applied_state.membership)
+    membership = Membership.from_stored(opened.document, opened.board.applied_state().membership)
     own = membership.find(opened.member)
     if own is not None and own.name != name:
         return f"The data directory belongs to server {own.name!r}. Use that as --name, or choose another --data."

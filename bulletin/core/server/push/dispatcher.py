@@ -68,6 +68,8 @@ class Dispatcher:
 
     def send_ready(self) -> None:
         """Start as many pushes as the services' limits allow."""
+        if self._requests.board is None:  # They wait until a snapshot is installed.
+            return
         for push in self.outbox.take(self._context.clock().monotonic, self._is_wanted):
             self.gateway.send(self._request(push), partial(self._context.dispatch, self._on_response, push))
 

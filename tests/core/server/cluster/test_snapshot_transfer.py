@@ -1,5 +1,9 @@
 """Tests of servers that need a snapshot because the log no longer has their next entry."""
 
+import gc
+import weakref
+
+from bulletin.core.etcd import keys
 from bulletin.core.limits import MIB
 from bulletin.core.server import replica
 from bulletin.core.server.cluster import snapshot_transfer
@@ -7,6 +11,7 @@ from bulletin.core.server.cluster.membership_messages import Answer, ListServers
 from bulletin.simulation import store
 from tests.core.server.case import BoardTestCase, CatchUpCase
 from tests.support.memory_cluster import MemoryCluster, MemoryServer
+from tests.support.memory_etcd_cluster import EtcdCluster
 
 
 class SnapshotRecoveryTests(BoardTestCase):
@@ -51,6 +56,25 @@ class SnapshotRecoveryTests(BoardTestCase):
         self.assertEqual([post["seq"] for post in page["messages"]], list(range(1, 34)))
         again = cluster.ask("publish", channel="geral", user="ana", message="away 7", id="away7")
         self.assertEqual((again["status"], again["seq"]), ("OK", 8))
+
+    def test_old_state_machine_is_garbage_before_the_snapshot_is_loaded(self) -> None:
+        self.patch(keys, "LATE_AFTER_ENTRIES", 8)
+        gc.freeze()  # Collecting other tests' objects would only cost time.
+        self.addCleanup(gc.unfreeze)
+        for make_cluster in MemoryCluster, EtcdCluster:
+            cluster = make_cluster(1, retained=self.retained)
+            cluster.form()
+            victim = self.kill_follower(cluster)
+            for number in range(30):
+                cluster.ask("login", user=f"user{number}")
+            cluster.run(15.0)
+            victim.start()
+            old, installations = weakref.ref(victim.replica.board.settings), []
+            self.patch(victim.store, "install_snapshot", installations.append)
+            cluster.until(installations.__len__)
+            cluster.run(1.0)
+            gc.collect()
+            self.assertIsNone(old(), make_cluster)
 
     def test_snapshot_transfer_completes_while_posts_are_being_deleted(self) -> None:
         """Deleted texts are trimmed from the log early, but not the entries that follow a snapshot in transfer."""

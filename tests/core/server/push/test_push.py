@@ -227,6 +227,14 @@ class AnswerTests(PushCase):
         self.assertGreaterEqual(second - first, 20)
         self.assertEqual(self.failures(), {})
 
+    def test_queued_push_waits_while_a_snapshot_replaces_the_board(self):
+        core = self.cluster.leader.core
+        dispatcher, board = core.pusher.dispatcher, core.requests.board
+        dispatcher.enqueue("ana", *dispatcher.devices_of("ana"), None)
+        for core.requests.board, sent in (None, 0), (board, 1):
+            dispatcher.send_ready()
+            self.assertEqual(len(self.gateway.sent["phone"]), sent)
+
     def test_throttling_by_microsoft_is_retried(self):
         self.gateway.answers["phone"].append(PushResponse(406, retry_after=40))
         self.post("@ana")
