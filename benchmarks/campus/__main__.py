@@ -10,6 +10,8 @@ posts and 200,000 reactions. The parts are:
     costs     the CPU time of a person's actions, against that smaller board
     crowd     the delay of posts at thousands of simulated pages, also while a web role dies
     sync      the time that a registrar's file of 2,000 spaces takes, and the delay of posts meanwhile
+    maintenance
+              memory, elections and watchdog gaps during a snapshot, a backup and restarts; only with --only
 
 To measure a deployment of your own, restore a backup of a filled board into it, and give --web-ports. The
 benchmark writes to it, but leaves out what needs its processes: CPU times, the erasure, the kill and the
@@ -33,6 +35,7 @@ from benchmarks.campus.crowd import Crowd
 from benchmarks.campus.deployment import Deployment, start_copy
 from benchmarks.campus.enrolment import measure_sync
 from benchmarks.campus.filler import fill
+from benchmarks.campus.maintenance import check_maintenance
 from benchmarks.campus.population import COURSE_SIZE, MANIFEST, Population
 
 PARTS = ("fill", "browser", "costs", "crowd", "sync")
@@ -45,7 +48,7 @@ def parse_options():
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     add = parser.add_argument
-    add("--only", nargs="+", choices=PARTS, default=PARTS, metavar="PART")
+    add("--only", nargs="+", choices=(*PARTS, "maintenance"), default=PARTS, metavar="PART")
     add(
         "--boards",
         type=Path,
@@ -108,9 +111,11 @@ def main():
     with ExitStack() as stack:
         options.boards = options.boards or Path(stack.enter_context(tempfile.TemporaryDirectory()))
         folder = filled_board(options, options.people)
+        if "maintenance" in options.only:
+            check_maintenance(folder)
         if options.web_ports:
             measure(options, Deployment(Population.load(folder), options.web_ports))
-        elif set(options.only) != {"fill"}:
+        elif set(options.only) - {"fill", "maintenance"}:
             measure(options, stack.enter_context(start_copy(folder)))
 
 

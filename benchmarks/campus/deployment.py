@@ -54,7 +54,7 @@ def _web_role(cluster: ProcessCluster, name: str, port: int) -> RoleProcess:
     return RoleProcess(name, arguments, port + 1, cluster.folder)
 
 
-def _peak_mib(role: RoleProcess) -> int:
+def peak_mib(role: RoleProcess) -> int:
     status = Path(f"/proc/{role.running.pid}/status").read_text()
     return int(status.partition("VmHWM:")[2].split()[0]) // 1024
 
@@ -76,7 +76,7 @@ def start_copy(filled: Path):
             deployment = Deployment(population, ports, cluster, web_roles)
             print(
                 f"{population.people:,} people: a server starts in {max(deployment.cpu().values()):.1f} s of "
-                f"CPU time, with {max(map(_peak_mib, cluster.servers))} MiB"
+                f"CPU time, with {max(map(peak_mib, cluster.servers))} MiB"
             )
             yield deployment
         finally:
