@@ -70,11 +70,23 @@ class Page:
         head = (
             self._head("POST", operation) if write else self._head("GET", f"{operation}?{urlencode(fields)}")
         )
+        return json.loads(await self._send(operation, head, body.encode()))
+
+    async def upload(self, contents):
+        """Store an attachment, and return its id."""
+        head = self._head("PUT", f"files/anexo.bin?{urlencode({'user': self.user})}")
+        return json.loads(await self._send("upload", head, contents))["id"]
+
+    async def download(self, file):
+        head = self._head("GET", f"file/{file}/anexo.bin?{urlencode({'user': self.user})}")
+        return await self._send("download", head, b"")
+
+    async def _send(self, operation, head, body):
         for failures in range(100):
             self.requests[operation] += 1
             with contextlib.suppress(OSError, asyncio.IncompleteReadError):  # the web role is down
                 status, answer = await self._exchange(
-                    f"{head}Content-Length: {len(body)}\r\n\r\n{body}".encode()
+                    f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body
                 )
                 if status < 500:
                     assert status == 200, answer
@@ -94,7 +106,7 @@ class Page:
             head = await reader.readuntil(b"\r\n\r\n")
             body = await reader.readexactly(int(re.search(rb"(?i)content-length: (\d+)", head)[1]))
             self._idle.append((reader, writer))
-            return int(head[9:12]), json.loads(body)
+            return int(head[9:12]), body
 
     async def log_in(self, invitation):
         """Create an account with an invitation, or else take a name without a password."""

@@ -43,10 +43,13 @@ class Crowd:
 
             await self._part(f"{len(self._pages):,} pages open", *map(open_page, self._pages))
             await self._part(f"{self._rate:g} posts a second", self._post_steadily())
-            if self._deployment.web_roles:
-                await self._part("a web role dies", self._post_steadily(), self._kill_web_role())
+            await self._inject_faults()
             for task in tasks:
                 task.cancel()
+
+    async def _inject_faults(self):
+        if self._deployment.web_roles:
+            await self._part("a web role dies", self._post_steadily(), self._kill_web_role())
 
     async def _part(self, label, *jobs):
         print(label)
@@ -58,13 +61,17 @@ class Crowd:
         print(f"    requests in {seconds:.0f} s: {dict(self._requests)}")
         print(f"    of a core: {', '.join(f'{name} {cpu / seconds:.0%}' for name, cpu in used.items())}")
 
+    async def _publish(self, author, course, message, **fields):
+        """Return the ``seq`` of a new post, once it is acknowledged."""
+        fields |= {"channel": course, "message": message, "id": random.randbytes(16).hex()}
+        return (await author.ask("publish", write=True, **fields))["seq"]
+
     async def _post(self, delay):
         """Post in a course, and return the delay at each member's page. The run fails if one lacks it."""
         await asyncio.sleep(delay)
         author, started = random.choice(self._pages), time.monotonic()
         course = random.choice(self._courses[author.user])
-        fields = {"channel": course, "message": "aviso " * 15, "id": random.randbytes(16).hex()}
-        post = course, (await author.ask("publish", write=True, **fields))["seq"]
+        post = course, await self._publish(author, course, "aviso " * 15)
         while missing := [page.user for page in self._audience[course] if post not in page.arrivals]:
             assert time.monotonic() - started < DELIVERY_SECONDS_MAX, f"{missing} lack {post}"
             await asyncio.sleep(0.5)
@@ -77,6 +84,7 @@ class Crowd:
             f"    {len(delays):,} deliveries: median {delays[len(delays) // 2]:.2f} s, "
             f"99 % within {delays[len(delays) * 99 // 100]:.2f} s, all within {delays[-1]:.2f} s"
         )
+        return delays[-1]
 
     async def _kill_web_role(self):
         """Kill the last web role, and send its pages to the others, as a load balancer would."""

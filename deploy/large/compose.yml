@@ -20,6 +20,9 @@ x-storage-client: &storage-client
     AWS_SESSION_TOKEN:
   networks: [servers, trial, site]
 
+# Each check starts a process, which adds up with this many containers.
+x-healthcheck: &healthcheck {interval: 10s}
+
 x-certificates: &certificates ./certs:/certs:ro
 x-backups: &backups ${BULLETIN_BACKUPS:-./backups}:/var/backups/bulletin
 x-caddyfile: &caddyfile ./Caddyfile:/etc/caddy/Caddyfile:ro
@@ -45,25 +48,30 @@ x-etcd: &etcd
     - --initial-cluster=1=http://trial-etcd1:2380,2=http://trial-etcd2:2380,3=http://trial-etcd3:2380
     - --auto-compaction-retention=1h
   # Unlike "endpoint health", this passes while etcd is full, so the servers can still start.
-  healthcheck: {test: [CMD, etcdctl, get, health], interval: 5s, timeout: 10s, retries: 12}
+  healthcheck: {test: [CMD, etcdctl, get, health], interval: 10s, timeout: 10s, retries: 12}
   networks: [trial]
 
 services:
   broker:
     extends: {file: *base, service: broker}
+    healthcheck: *healthcheck
 
   proxy:
     extends: {file: *base, service: proxy}
+    healthcheck: *healthcheck
 
   referencia:
     extends: {file: *base, service: referencia}
+    healthcheck: *healthcheck
 
   push:
     extends: {file: *base, service: push}
+    healthcheck: *healthcheck
 
   servidor:
     <<: *storage-client
     extends: {file: *base, service: servidor}
+    healthcheck: *healthcheck
     deploy: {replicas: "${SERVERS:-3}"}
     volumes: [*certificates]
     depends_on:
@@ -74,6 +82,7 @@ services:
 
   web:
     extends: {file: *base, service: web}
+    healthcheck: *healthcheck
     deploy: {replicas: "${WEB_ROLES:-2}"}
     ports: !reset []
 
