@@ -18,8 +18,9 @@ async def call_on_expected_board(
     """Call an operation, unless the request's header names another board."""
     fields, expected = request_fields(request, name), header(request, BOARD_HEADER)
     if expected and not feed.confirms_board(expected):
-        credentials = {key: fields[key] for key in fields.keys() & {"user", *SECRET_FIELDS}}
-        response = await call_operation(link, "changes", request, credentials)
+        # The check of a local read is local too, so it needs no quorum either.
+        inherited = fields.keys() & {"user", "leitura", "consistency", *SECRET_FIELDS}
+        response = await call_operation(link, "changes", request, {key: fields[key] for key in inherited})
         if response.status != 200:
             return response
         if board_of(json.loads(response.body)["cursor"]) != expected:

@@ -167,3 +167,41 @@ test('without a password, a new browser starts at the end of each channel except
   await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
   assert.deepEqual(channels.map((channel) => store.unread.count(`#${channel}`)), [0, 3]);
 });
+
+test('while etcd is full, a page loads from local reads, and later loads again', async (t) => {
+  const { Unavailable, read, write } = await import(`${page}api/ask.js`);
+  let [isFull, channels] = [true, ['old']];
+  const answers = {
+    settings: () => ({ settings: { canais: {} } }),
+    channels: () => ({ channels, seqs: [1] }),
+    find_people: () => ({ people: [] }),
+    unread: () => ({ conversations: [] }),
+    history: () => ({ messages: [post(1)] }),
+  };
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.method(globalThis, 'fetch', async (url, { body = '{}' }) => {
+    const { pathname, searchParams } = new URL(url, 'http://board/');
+    const ok = !isFull || (searchParams.get('leitura') ?? JSON.parse(body).leitura) === 'local';
+    const answer = ok
+      ? { status: 'OK', ...answers[pathname.replace('/api/', '')]?.() }
+      : { status: 'erro', erro: 'disco_cheio', motivo: 'etcd_cheio', description: 'full' };
+    return { ok, status: ok ? 200 : 503, headers: new Headers(), json: async () => answer };
+  });
+  const store = new Store('cris');
+  const { follower } = new Loader(store, assert.fail);
+  await assert.rejects(read('changes'), Unavailable);
+  await assert.rejects(write('publish', {}), Unavailable);
+  await settled();
+  assert.deepEqual([store.exists('#old'), store.isLoaded], [true, false]);
+
+  // In the second round, the page has a cursor, and no event brings the channel.
+  for (const channel of ['new', 'newer']) {
+    isFull = true;
+    assert.deepEqual((await read('history', { channel: 'geral' })).messages, [post(1)]);
+    [isFull, channels] = [false, [channel]];
+    await follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
+    t.mock.timers.tick(3000);
+    await settled();
+    assert.deepEqual([store.exists(`#${channel}`), store.isLoaded], [true, true]);
+  }
+});

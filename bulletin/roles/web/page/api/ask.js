@@ -14,6 +14,9 @@ export class Unavailable extends Error {
   }
 }
 
+/** The board's etcd is full, so only local reads work. */
+class EtcdFull extends Unavailable {}
+
 /** A final answer: sending the request again won't help. */
 export class Refused extends Error {
   constructor(answer) {
@@ -117,10 +120,31 @@ async function ask(name, request, id) {
   const removed = answer.erro === 'usuario_removido' && answer.campo === 'user';
   const doubtsLogin = (response.status === 401 || removed) && name !== 'login';
   if (doubtsLogin) doubted();
+  if (answer.motivo === 'etcd_cheio') throw new EtcdFull(answer.tente_em || 1, answer.erro);
   if (('tente_em' in answer && answer.erro !== 'muitas_tentativas') || [502, 503, 504].includes(response.status)) throw new Unavailable(answer.tente_em || 1, answer.erro);
   throw Object.assign(new Refused(answer), { doubtsLogin, isOtherBoard: response.status === 412 });
 }
 
+let noteEtcdFull = () => {};
+
+/** From now on, `hook()` is called whenever a read finds etcd full. Replies may then be stale. */
+export function onEtcdFull(hook) {
+  noteEtcdFull = hook;
+}
+
+/** Calls `send(moreFields)`, and retries it as a local read if etcd is full. */
+async function withLocalFallback(name, send) {
+  try {
+    return await send({});
+  } catch (error) {
+    if (!(error instanceof EtcdFull)) throw error;
+    noteEtcdFull();
+    if (name === 'changes') throw error; // a lagging server's cursor would look like a restored board
+    return send({ leitura: 'local' });
+  }
+}
+
+const POSTED_READS = ['find_people', 'search', 'settings', 'unread'];
 const WITH_SUMMARIES = ['files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads'];
 const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, summary_for: me };
 
@@ -129,13 +153,19 @@ export function read(name, fields = {}, { allNames = false } = {}) {
   const reader = me && { user: me, ...(!allNames && summaryFields(name)) };
   // On a large board, other people's private channels would be most of these lists.
   const scope = ['settings', 'channels'].includes(name) && !fields.which && !fields.channel && { mine: true };
-  const send = () => ask(`${name}?${new URLSearchParams({ ...reader, ...scope, ...fields })}`, {});
+  const get = (more) => ask(`${name}?${new URLSearchParams({ ...reader, ...scope, ...fields, ...more })}`, {});
+  const send = () => withLocalFallback(name, get);
   return readsHeld ? readsHeld.then(send) : send();
 }
 
 const REQUEST_MAX = 1024 * 1024; // bytes
 
-export async function write(name, fields, { board = expectedBoard, keepalive = false } = {}) {
+export function write(name, fields, options) {
+  const send = (more) => post(name, { ...fields, ...more }, options);
+  return POSTED_READS.includes(name) ? withLocalFallback(name, send) : send({});
+}
+
+async function post(name, fields, { board = expectedBoard, keepalive = false } = {}) {
   const body = JSON.stringify({ ...summaryFields(name), ...fields }); // a search is posted
   // A server may close the connection while such a body is being sent, which looks like an outage: the outbox would retry for ever.
   if (fields.message && new Blob([body]).size > REQUEST_MAX) throw new Refused({ erro: 'grande_demais', description: say('textTooLong') });

@@ -22,6 +22,8 @@ function isAhead(cursor, other) {
 export class Follower {
   /** The store has all changes up to this cursor. Empty until it is loaded. */
   cursor = '';
+  /** @type {(() => unknown) | undefined} Called once, when the next batch has been queued. */
+  afterNextBatch;
   /** @type {Promise<unknown>} */
   #queue = Promise.resolve();
 
@@ -51,7 +53,10 @@ export class Follower {
 
   /** @param {Batch} batch */
   receive(batch) {
-    return this.inTurn(() => this.#apply(batch));
+    const applied = this.inTurn(() => this.#apply(batch));
+    this.afterNextBatch?.();
+    this.afterNextBatch = undefined;
+    return applied;
   }
 
   /** @param {Batch} batch */

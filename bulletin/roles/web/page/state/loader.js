@@ -1,7 +1,7 @@
 // @ts-check
 // The requests that fill the store: all of them at the start, and later only those that an event calls for.
 
-import { beforeReply, expectBoard, holdReads, ignoreRefusal, insist, read } from '../api/ask.js';
+import { beforeReply, expectBoard, holdReads, ignoreRefusal, insist, onEtcdFull, read } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
 import { spread } from '../basics/spread.js';
 import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
@@ -28,6 +28,8 @@ export class Loader {
   #hasOwnGap = false;
   /** @type {(() => void) | undefined} Set while reads wait for the first cursor. */
   #releaseReads;
+  /** @type {Promise<unknown> | undefined} The load from local reads, which has no cursor. */
+  #localLoad;
 
   /**
    * @param {import('./store.js').Store} store
@@ -51,6 +53,16 @@ export class Loader {
     lookUpNamesWith(lookup);
     beforeReply((/** @type {object} */ reply) => lookup.loadNamedIn(reply));
     store.onChange((change) => this.#follow(change));
+    onEtcdFull(() => this.#loadLocally());
+  }
+
+  /** Shows the board while no cursor can arrive. `isLoaded` stays false, so no read position is saved. */
+  #loadLocally() {
+    const { store, follower } = this;
+    follower.afterNextBatch = this.reloadSoon; // no event repairs a stale reply
+    this.#localLoad ??= follower
+      .inTurn(async () => store.isLoaded || Promise.all([this.#loadLists(), loadNearPeople(store)]))
+      .catch(ignoreRefusal);
   }
 
   /** Makes reads wait briefly for the first cursor, since whatever is read before it must be read again. */
