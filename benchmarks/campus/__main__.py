@@ -12,6 +12,8 @@ posts and 200,000 reactions. The parts are:
     sync      the time that a registrar's file of 2,000 spaces takes, and the delay of posts meanwhile
     maintenance
               memory, elections and watchdog gaps during a snapshot, a backup and restarts; only with --only
+    failover  the crowd against deploy/large while an etcd member, a server and a web role die: checks that
+              nothing acknowledged is lost, and prints the longest pause; needs Docker; only with --only
 
 To measure a deployment of your own, restore a backup of a filled board into it, and give --web-ports. The
 benchmark writes to it, but leaves out what needs its processes: CPU times, the erasure, the kill and the
@@ -34,6 +36,7 @@ from benchmarks.campus.costs import compare_costs
 from benchmarks.campus.crowd import Crowd
 from benchmarks.campus.deployment import Deployment, start_copy
 from benchmarks.campus.enrolment import measure_sync
+from benchmarks.campus.failover import check_failover
 from benchmarks.campus.filler import fill
 from benchmarks.campus.maintenance import check_maintenance
 from benchmarks.campus.population import COURSE_SIZE, MANIFEST, Population
@@ -48,7 +51,7 @@ def parse_options():
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     add = parser.add_argument
-    add("--only", nargs="+", choices=(*PARTS, "maintenance"), default=PARTS, metavar="PART")
+    add("--only", nargs="+", choices=(*PARTS, "maintenance", "failover"), default=PARTS, metavar="PART")
     add(
         "--boards",
         type=Path,
@@ -113,9 +116,11 @@ def main():
         folder = filled_board(options, options.people)
         if "maintenance" in options.only:
             check_maintenance(folder)
+        if "failover" in options.only:
+            check_failover(folder, options.pages, options.rate, options.seconds)
         if options.web_ports:
             measure(options, Deployment(Population.load(folder), options.web_ports))
-        elif set(options.only) - {"fill", "maintenance"}:
+        elif set(options.only) - {"fill", "maintenance", "failover"}:
             measure(options, stack.enter_context(start_copy(folder)))
 
 
