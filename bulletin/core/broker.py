@@ -279,7 +279,8 @@ class Dispatcher:
                 request.turn = request.turn or self._first_turn(request, ready)
                 shares[(request.turn + request.attempt) % len(ready)].append(request)
             for server, share in zip(ready, shares, strict=True):
-                self._dispatch(server, share)
+                if share:
+                    self._dispatch(server, share)
 
     def _first_turn(self, request: PendingRequest, ready: list[ServerConnection]) -> int:
         """Return the turn that selects a new request's server: the leader's, or the current one."""

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from http import HTTPStatus
-from tempfile import SpooledTemporaryFile
+from io import BytesIO
 from typing import Any, Final
 
 from twisted.internet.interfaces import IReactorTime
@@ -36,7 +36,7 @@ class BoundedRequest(Request):
 
     def gotLength(self, _length: int | None) -> None:  # noqa: N802 - Twisted's name
         """Buffer the body in memory, whereas Twisted would write a large body to a temporary file."""
-        self.content = SpooledTemporaryFile(REQUEST_BYTES_MAX)  # noqa: SIM115 - closed with the request
+        self.content = BytesIO()
 
     def handleContentChunk(self, data: bytes) -> None:  # noqa: N802 - Twisted's name
         """Append a chunk to the body, unless the body has exceeded the size limit."""

@@ -24,7 +24,8 @@ class SteadyClock:
         """Return the seconds since an arbitrary origin. The value never decreases."""
         # If the process is preempted between these two reads, the difference is too small, never too large.
         slept = self._read(time.CLOCK_BOOTTIME) - self._read(time.CLOCK_MONOTONIC)
-        self._slept = max(self._slept, slept)
+        if slept > self._slept:  # noqa: PLR1730 - faster than max()
+            self._slept = slept
         return self._read(time.CLOCK_MONOTONIC_RAW) + self._slept
 
 

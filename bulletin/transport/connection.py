@@ -146,7 +146,7 @@ class Transport(ZmqFactory):
                 due, self._pending_calls = self._pending_calls, {}
                 for function in due:
                     self.call_guarded(function)
-                if self.is_turn_expired or not (self._pending_reads or self._pending_calls):
+                if not (self._pending_reads or self._pending_calls) or self.is_turn_expired:
                     break
         finally:
             self._is_in_turn = False

@@ -27,7 +27,7 @@ from bulletin.core.server.requests import Requests
 from bulletin.core.wire import broker as broker_wire
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests, TrafficHandover
-from bulletin.core.wire.replies import Result
+from bulletin.core.wire.replies import Reply, Result
 from bulletin.core.wire.request_codec import read as read_request
 
 NO_LEADER_TIMEOUT_SECONDS: Final = 1.5
@@ -224,12 +224,14 @@ class RequestRouter:
         If ``step`` is a result or a refusal instead, send it as the request's reply.
         """
         match step:
-            case Propose(command):
+            case Propose():
                 if len(self._proposals.queued) < QUEUED_COMMANDS_MAX:
-                    self._proposals.queued.append((request, command))
+                    self._proposals.queued.append((request, step.command))
                     self._context.schedule_turn()
                 else:
                     self._finished.append((request, request.refusal(Code.OVERLOADED)))
+            case Reply():  # The usual result comes early, because class patterns are slow.
+                self._answer(request, step, now)
             case Read():
                 self._start_read(request, step, now)
             case ReplicateBlobs() | LoadBlobs() | UseBlobs():
@@ -320,7 +322,8 @@ class RequestRouter:
         seconds = now.monotonic
         unexpired = [(deadline, raw) for deadline, raw in held if deadline > seconds]
         requests = [
-            raw._replace(milliseconds_left=int(1000 * (deadline - seconds))) for deadline, raw in unexpired
+            broker_wire.ForwardedRequest(raw.id, raw.attempt, int(1000 * (deadline - seconds)), raw.body)
+            for deadline, raw in unexpired
         ]
         batch = next(broker_wire.batches(requests), ())
         if batch:

@@ -44,6 +44,7 @@ from bulletin.core.wire.webhook_requests import CreateWebhook
 
 _LOGINS: Final = (Login, PasswordLogin, SetUp)
 _CREATIONS: Final = (CreateChannel, CreateWebhook, SetUp, AddBot)
+_ALWAYS_CAREFUL: Final = (SetSetting, AddBot, CreateSpace)
 
 
 def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
@@ -98,7 +99,7 @@ def _check_setting(board: StateMachine, request: SetSetting, text: str) -> Refus
 
 def _check_stream_names(board: StateMachine, request: Write) -> Refusal | None:
     """Check the names of the users and channels that a write creates or addresses."""
-    careful = getattr(request, "careful", isinstance(request, SetSetting | AddBot | CreateSpace))
+    careful = getattr(request, "careful", isinstance(request, _ALWAYS_CAREFUL))
     if not careful and not isinstance(request, _CREATIONS) and board.has_inbox(request.user):
         return None  # This is the common case: the write creates no name.
     for kind, name, field, creates in _names_in(request):

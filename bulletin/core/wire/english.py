@@ -113,6 +113,11 @@ VALUES: Final[dict[str, dict[str, str]]] = {
 }
 """The English values of a field or a setting, by its wire name."""
 
+_WIRE_VALUES: Final = {
+    name: {english: wire for wire, english in reversed(values.items())} for name, values in VALUES.items()
+}
+"""The inverse of :data:`VALUES`. Of several wire values with one translation, the first wins."""
+
 
 def _english_value(name: str, value: Any) -> Any:
     if name not in VALUES:
@@ -124,7 +129,7 @@ def _english_value(name: str, value: Any) -> Any:
 
 def wire_value(name: str, value: Any) -> Any:
     """Return the wire's form of a field's or a setting's value, which may be in either language."""
-    return next((wire for wire, english in VALUES.get(name, {}).items() if english == value), value)
+    return _WIRE_VALUES[name].get(value, value) if name in VALUES and isinstance(value, str) else value
 
 
 def wire_setting(setting: str, value: Any) -> tuple[str, Any]:

@@ -11,7 +11,7 @@
 
 from collections.abc import Callable, Mapping
 from enum import Enum
-from functools import partial
+from functools import cache, partial
 from typing import Any, Final, Generic, TypeVar
 
 import attrs
@@ -121,18 +121,16 @@ def text_or_bytes(raw: object, field: str) -> str | bytes:
 Schema = tuple[tuple[str, Field], ...]
 """The wire fields of a class, as pairs of attribute name and field."""
 
-_SCHEMAS: Final[dict[type, Schema]] = {}
+
+def _declared_fields(cls: type) -> Schema:
+    annotated = (
+        (attribute.name, getattr(attribute.type, "__metadata__", ())) for attribute in attrs.fields(cls)
+    )
+    return tuple((name, metadata[0]) for name, metadata in annotated if metadata)
 
 
-def fields_of(cls: type) -> Schema:
-    """Return the wire fields that a class declares in its annotations. The result is cached."""
-    schema = _SCHEMAS.get(cls)
-    if schema is None:
-        annotated = (
-            (attribute.name, getattr(attribute.type, "__metadata__", ())) for attribute in attrs.fields(cls)
-        )
-        schema = _SCHEMAS[cls] = tuple((name, metadata[0]) for name, metadata in annotated if metadata)
-    return schema
+fields_of: Final[Callable[[type], Schema]] = cache(_declared_fields)
+"""Returns the wire fields that a class declares in its annotations."""
 
 
 def from_fields(cls: type[T], fields: Fields) -> T:
@@ -334,9 +332,8 @@ class MessageCodec(Generic[Message]):
         if cls is None:
             raise Refusal(Code.UNKNOWN_OPERATION)
         schema = fields_of(cls)
-        if len(parts) > len(schema) + 1 or not all(
-            field.is_extension for _, field in schema[len(parts) - 1 :]
-        ):
+        omitted = len(schema) + 1 - len(parts)
+        if omitted and (omitted < 0 or not all(field.is_extension for _, field in schema[-omitted:])):
             raise Refusal(Code.MALFORMED)
         return cls(
             *[field.check(part, field.name) for (_, field), part in zip(schema, parts[1:], strict=False)]

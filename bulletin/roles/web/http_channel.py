@@ -92,7 +92,7 @@ class StreamingChannel(http.HTTPChannel):
             super().dataReceived(data)
 
     def lineReceived(self, line: bytes) -> None:
-        if not self._head_bytes:  # the request line
+        if not self._head_bytes and line.translate(None, _ASCII):  # a request line with unescaped bytes
             line = quote_from_bytes(line, safe=_ASCII).encode()
         self._head_bytes += len(line)
         if self._head_bytes > self.totalHeadersSize:

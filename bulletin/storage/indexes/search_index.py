@@ -10,16 +10,19 @@ import os
 import unicodedata
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
+from operator import attrgetter
 from pathlib import Path
-from typing import Any, Concatenate, Final, NamedTuple, ParamSpec, Self, TypeVar
+from typing import Any, Concatenate, Final, ParamSpec, Self, TypeVar
 
 import apsw
 
 from bulletin.core.store.records import SEQ_BITS, post_key
+from bulletin.core.value_class import value
 from bulletin.storage.disk.filesystem import Files
 from bulletin.storage.disk.server_directory import JOURNAL_SUFFIXES
 from bulletin.storage.indexes import recipient_index, thread_index
 from bulletin.storage.indexes.root_cache import RootCache
+from bulletin.storage.sql.bulk_insert import insert_rows
 from bulletin.storage.sql.database import close_on_failure
 from bulletin.storage.sql.tables import transaction
 
@@ -55,7 +58,8 @@ _VOCABULARY: Final = (
 )
 
 
-class IndexEntry(NamedTuple):
+@value
+class IndexEntry:
     """What the index stores about a post.
 
     :param places: the result of :func:`bulletin.core.board.reading.search.index_terms`.
@@ -149,23 +153,26 @@ class SearchIndex:
         :raises IndexUnusable: the index is damaged, or the disk is full.
         """
         # FTS5 writes a separate segment for each row that is out of order, and a reply needs its parent's root.
-        ordered = sorted(entries, key=lambda entry: entry.clock)
+        ordered = sorted(entries, key=attrgetter("clock"))
         connection = self._connection
         self._roots.invalidate(entry.key for entry in ordered)
         with _translate_errors(), transaction(connection):
-            self.has_deleted_words = self.has_deleted_words or self._has_any(entry.key for entry in ordered)
+            replaces = self._has_any([entry.key for entry in ordered])
+            self.has_deleted_words |= replaces
             _put_rows(
                 connection,
                 "posts (rowid, key, places, words)",
                 [(entry.clock, entry.key, entry.places, entry.words) for entry in ordered],
             )
-            _put_rows(
+            insert_rows(
                 connection,
-                "clocks",
+                "INSERT OR REPLACE INTO clocks",
                 [(one.key, one.clock, one.deleted, one.author, one.time, bool(one.reply)) for one in ordered],
             )
             thread_index.put(connection, [entry.reply for entry in ordered if entry.reply is not None])
-            recipient_index.put(connection, {entry.key: entry.recipients for entry in ordered})
+            recipient_index.put(
+                connection, {one.key: one.recipients for one in ordered if replaces or one.recipients}
+            )
             connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", last_indexed.items())
 
     def _has_any(self, keys: Iterable[int]) -> bool:
@@ -307,7 +314,7 @@ class SearchIndex:
 
 
 def _put_rows(connection: apsw.Connection, table: str, rows: Sequence[Sequence[object]]) -> None:
-    """Add or replace rows in one statement. One for each row would take the GIL from the reactor as often."""
+    """Add or replace rows in one statement. With `insert_rows`, FTS5 would write a segment for each."""
     if rows:
         columns = ", ".join(f"value ->> {number}" for number in range(len(rows[0])))
         statement = f"INSERT OR REPLACE INTO {table} SELECT {columns} FROM jsonb_each(?)"

@@ -241,12 +241,14 @@ def index_terms(post: Post, *, has_files: bool, has_link: bool = False) -> str:
     """
     if post.deleted:
         return ""
-    terms = [_ANY_TERM, _term(_AUTHOR, post.user), *[FILES_TERM] * has_files, *[LINK_TERM] * has_link]
+    terms = f"{_ANY_TERM} {_term(_AUTHOR, post.user)}"
+    if has_files:
+        terms += f" {FILES_TERM}"
+    if has_link:
+        terms += f" {LINK_TERM}"
     if post.kind is StreamKind.INBOX:
-        return " ".join(
-            [*terms, _PRIVATE_TERM, _term(_PARTICIPANT, post.stream), _term(_PARTICIPANT, post.user)]
-        )
-    return " ".join([*terms, _term(_CHANNEL, post.stream)])
+        return f"{terms} {_PRIVATE_TERM} {_term(_PARTICIPANT, post.stream)} {_term(_PARTICIPANT, post.user)}"
+    return f"{terms} {_term(_CHANNEL, post.stream)}"
 
 
 _PRIVATE_TERM: Final = "private"

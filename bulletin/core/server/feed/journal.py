@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections import OrderedDict, deque
-from enum import Enum, auto
+from enum import IntEnum, auto
 from itertools import takewhile
 from typing import Final, NamedTuple
 
@@ -50,7 +50,7 @@ COUNTED_POSTS_MAX: Final = 100
 _CHANNEL: Final = StreamKind.CHANNEL
 
 
-class Kind(Enum):
+class Kind(IntEnum):  # A plain Enum computes its hash in Python.
     """The kinds of things that change. The comments say what a `Change` holds as its ``name`` and ``detail``."""
 
     MESSAGE = auto()  # the inbox; the sender
@@ -122,7 +122,7 @@ class Journal:
             if indexes is None:
                 indexes = self._post_indexes[post.stream] = deque(maxlen=COUNTED_POSTS_MAX)
             indexes.append(index)
-            if not is_private(self._settings, post.stream):
+            if post.user not in self.public_authors and not is_private(self._settings, post.stream):
                 self.public_authors.add(post.user)
             self._post_indexes.move_to_end(post.stream)
             if type(rows[0]) is not StreamRow and type(rows[0]) is not SettingRow:
@@ -134,7 +134,7 @@ class Journal:
     def _record_rows(self, index: int, outcome: Outcome) -> None:
         rows = outcome.rows
         # A post takes its reactions with it. There may be more of them than the journal holds.
-        removes_posts = any(isinstance(row, EditRow | PurgeRow) for row in rows)
+        removes_posts = not {EditRow, PurgeRow}.isdisjoint(map(type, rows))
         # The settings that an account or a channel starts with are part of its creation.
         created = [row.name for row in rows if isinstance(row, StreamRow)]
         initial = {Change(kind, name) for name in created for kind in (Kind.PERSON, Kind.LISTING)}
