@@ -4,9 +4,9 @@ from collections.abc import Set as AbstractSet
 from typing import Any, Final
 
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.board.settings import BLOCKED, NOTIFY, WEBHOOK, WEBHOOK_CREATOR
+from bulletin.core.board.settings import BLOCKED, NOTIFY, QUIET_HOURS, WEBHOOK, WEBHOOK_CREATOR
 
-INDEXED_SETTINGS: Final = frozenset({BLOCKED, NOTIFY, WEBHOOK, WEBHOOK_CREATOR})
+INDEXED_SETTINGS: Final = frozenset({BLOCKED, NOTIFY, QUIET_HOURS, WEBHOOK, WEBHOOK_CREATOR})
 
 
 class _Multimap:
@@ -26,6 +26,9 @@ class _Multimap:
     def __getitem__(self, key: str) -> AbstractSet[Any]:
         return self._counts.get(key, {}).keys()
 
+    def keys(self) -> AbstractSet[str]:
+        return self._counts.keys()
+
 
 class AttentionIndex:
     """The indexes. Their results are live views."""
@@ -35,6 +38,8 @@ class AttentionIndex:
         """By the blocked user."""
         self.users_with_level: Final = _Multimap()
         """Those who have chosen a notification level, by channel."""
+        self.users_with_quiet_hours: Final = _Multimap()
+        """By the stored interval."""
         self.webhooks: Final = _Multimap()
         """Pairs of a channel and a name, by creator. Revoked webhooks are included."""
         self.webhook_creators: Final = _Multimap()
@@ -49,6 +54,8 @@ class AttentionIndex:
                 self.blockers.add(row.which, row.subject, step)
             elif row.setting == NOTIFY:
                 self.users_with_level.add(row.which, row.subject, step)
+            elif row.setting == QUIET_HOURS:
+                self.users_with_quiet_hours.add(value, row.subject, step)
             else:
                 name, creator, *_ = value
                 self.webhooks.add(creator, (row.subject, name), step)

@@ -1,7 +1,6 @@
 """Applies the rule of :mod:`bulletin.core.board.attention` to users' settings, and selects whom to push."""
 
 from collections.abc import Iterable, Set as AbstractSet
-from functools import cache
 
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks, possible_blockers
 from bulletin.core.board.access.permissions import is_private, may_read
@@ -59,29 +58,38 @@ def subscriptions(settings: SettingsStore, user: str, time: float) -> list[Store
     ]
 
 
-def quiet_users(settings: SettingsStore, among: AbstractSet[str], *times: float) -> set[str]:
-    """Return those of some users whose quiet hours or pause cover any of these times.
+def is_quiet(settings: SettingsStore, user: str, *times: float) -> bool:
+    """Return whether a user's quiet hours or pause cover any of these times.
 
     Pass both a post's time and the present, so that the night's posts don't notify in the morning.
     """
-    hours, pauses, first = settings.by_subject(QUIET_HOURS), settings.by_subject(PAUSE), int(min(times))
-    quiet = {user for user in pauses.keys() & among if pauses[user][""] > first}
-    minutes = {int(time // 60) for time in times}
-    is_covered = cache(lambda interval: any(covers(interval, minute) for minute in minutes))
-    quiet.update([user for user in hours.keys() & among if is_covered(hours[user][""])])
-    return quiet
+    hours = settings.get(QUIET_HOURS, user)
+    return _is_paused(settings, user, times) or (hours is not None and _covers_any(hours, times))
 
 
-def is_quiet(settings: SettingsStore, user: str, *times: float) -> bool:
-    """Like `quiet_users`, for one user."""
-    has_any = user in settings.by_subject(QUIET_HOURS) or user in settings.by_subject(PAUSE)
-    return has_any and bool(quiet_users(settings, {user}, *times))
+def quiet_users(settings: SettingsStore, among: AbstractSet[str], *times: float) -> set[str]:
+    """Return those of some users for whom `is_quiet` holds."""
+    by_hours = settings.attention.users_with_quiet_hours
+    intervals = by_hours.keys()
+    if len(among) <= len(intervals):
+        return {user for user in among if is_quiet(settings, user, *times)}
+    paused = {user for user in settings.by_subject(PAUSE).keys() & among if _is_paused(settings, user, times)}
+    return paused.union(*[by_hours[hours] & among for hours in intervals if _covers_any(hours, times)])
+
+
+def _is_paused(settings: SettingsStore, user: str, times: Iterable[float]) -> bool:
+    until = settings.get(PAUSE, user)
+    return until is not None and until > int(min(times))
+
+
+def _covers_any(hours: str, times: Iterable[float]) -> bool:
+    return any(covers(hours, int(time // 60)) for time in times)
 
 
 def viewer_of(board: StateMachine, user: str, *times: float, channels: Iterable[str] = ()) -> Viewer:
     """Return the rule's inputs for a user, who need not be registered, and for posts in some channels.
 
-    :param times: see `quiet_users`.
+    :param times: see `is_quiet`.
     """
     settings, inbox = board.settings, board.head(StreamKind.INBOX, user)
     blocked = blocked_authors(settings, user)

@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING, Final
 
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.rows import WriteBatch
+from bulletin.core.board.rows import OperationRow, SessionsRow, SettingRow, WriteBatch
+from bulletin.core.board.settings import REACTION, READ_POSITION, THREAD_READ, VOTE
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import (
     KIB,
@@ -56,6 +57,11 @@ COMMANDS_PER_TURN: Final = 1000
 WRITE_DELAY_SECONDS: Final = 0.1
 """How long new rows are buffered so that they are written in batches. They need no fsync, because the log has their commands."""
 
+SMALL_WRITE_DELAY_SECONDS: Final = 1.0
+"""The delay for read positions, reactions and votes, which queries take from memory."""
+
+_SMALL_SETTINGS: Final = frozenset({READ_POSITION, THREAD_READ, REACTION, VOTE})
+
 WRITE_BATCH_BYTES: Final = 256 * KIB
 
 BACKLOG_BYTES_MAX: Final = 64 * MIB
@@ -69,6 +75,14 @@ RETAINED_BYTES: Final = 64 * MIB
 
 A smaller log also keeps a number of recent entries, in case an absent server returns.
 """
+
+
+def _is_small_write(outcome: Outcome) -> bool:
+    """Return whether a command has stored a read position, a reaction or a vote, and changed no post."""
+    rows = outcome.rows
+    return set(map(type, rows)) <= {SettingRow, OperationRow, SessionsRow} and any(
+        type(row) is SettingRow and row.setting in _SMALL_SETTINGS and row.value is not None for row in rows
+    )
 
 
 class Replica:
@@ -137,6 +151,7 @@ class Replica:
         self._unwritten: list[Outcome] = []
         self._unwritten_bytes = 0
         self._unwritten_since: float | None = None
+        self._has_only_small_writes = True
         self._trimmed_at = -inf
         self._synced_index = 0
         """The last log index that was synced to the database at the previous log compaction.
@@ -250,7 +265,9 @@ class Replica:
         for entry in self.log.drain_committed():
             if entry.kind is EntryKind.OPERATIONS:
                 budget -= self._apply_commands(entry, now)
-            elif entry.kind is EntryKind.MEMBERSHIP:
+            else:
+                self._has_only_small_writes = False
+            if entry.kind is EntryKind.MEMBERSHIP:
                 self.board.store_membership(entry.body)
             self.applied, self._applied_term = entry.index, entry.term
             self.board.finish_entry(entry.index)
@@ -279,6 +296,7 @@ class Replica:
             position += 1
             outcome = self.board.apply(position, entry.term, command)
             self._unwritten.append(outcome)
+            self._has_only_small_writes = self._has_only_small_writes and _is_small_write(outcome)
             self.journal.record(entry.index, outcome)
             if outcome.post is not None:
                 publisher.record_head(outcome.post, now)
@@ -334,14 +352,16 @@ class Replica:
     def _write(self, now: Instant) -> None:
         """Write buffered rows to the database if a read needs them, or if the buffer is old or large enough."""
         since = self._unwritten_since
+        may_linger = self._has_only_small_writes and not self.table_barriers.waiting
         if since is None or not (
             self.reads.waits_for_tables
-            or now.monotonic - since >= WRITE_DELAY_SECONDS
+            or now.monotonic - since >= (SMALL_WRITE_DELAY_SECONDS if may_linger else WRITE_DELAY_SECONDS)
             or self._unwritten_bytes >= WRITE_BATCH_BYTES
         ):
             return
         applied = self.board.write_batch(self._unwritten)
         self._unwritten, self._unwritten_bytes, self._unwritten_since = [], 0, None
+        self._has_only_small_writes = True
         done = partial(self._context.dispatch, self._on_written, applied)
         self._context.store.write(applied, self._applied_term, done)
 

@@ -8,7 +8,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
-from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, object_of, of_type, string, to_fields
+from bulletin.core.wire.fields import FLAG, Field, list_of, object_of, of_type, string, to_fields
 from bulletin.core.wire.operations import Query, operation
 from bulletin.core.wire.replies import Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, is_true, number_field
@@ -40,6 +40,15 @@ def _users(raw: object, field: str) -> tuple[str | None, ...]:
     return tuple(users)
 
 
+def _positions(raw: object, field: str) -> tuple[int, ...]:
+    positions = of_type(list, raw, field)
+    if not set(map(type, positions)) <= {int}:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
+    if positions and not 0 <= min(positions) <= max(positions) < LISTENERS_MAX:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
+    return tuple(positions)
+
+
 @value
 class Delivery:
     """Events, and who may see them.
@@ -50,7 +59,7 @@ class Delivery:
     events: Annotated[
         tuple[dict[str, Any], ...], Field("events", list_of(lambda raw, name: of_type(dict, raw, name)))
     ]
-    to: Annotated[tuple[int, ...] | None, Field("to", list_of(Integer(0, LISTENERS_MAX - 1)), None)] = None
+    to: Annotated[tuple[int, ...] | None, Field("to", _positions, None)] = None
 
 
 @value

@@ -1,5 +1,6 @@
 """The Twisted service that runs one server."""
 
+import contextlib
 import hashlib
 import shutil
 from collections.abc import Callable, Iterable
@@ -59,7 +60,7 @@ if TYPE_CHECKING:
     from bulletin.roles.server.etcd_client import EtcdClient
 
 DISK_CHECK_INTERVAL_SECONDS: Final = 5.0
-"""How often the installed version is read, and how often startup is retried while the disk is full."""
+"""How often the installed version and the data size are read, and startup is retried on a full disk."""
 
 FREE_SPACE_INTERVAL_SECONDS: Final = 0.2
 """A flood writes tens of megabytes a second, and must not use up the reserve between two measurements."""
@@ -267,7 +268,9 @@ class ServerRole(Role):
         if not options["trace"]:
             self._log_trace_hint(1 if options["data-pool"] is None else TRACE_HINTS)
         self._last_tick = self.now().monotonic
-        self.every(FREE_SPACE_INTERVAL_SECONDS, self._measure_disk)
+        self._directory_bytes = 0
+        self.every(DISK_CHECK_INTERVAL_SECONDS, self._measure_directory)
+        self.every(FREE_SPACE_INTERVAL_SECONDS, self._measure_free_space)
         self.every(DISK_CHECK_INTERVAL_SECONDS, lambda: server.update_installed_version(installed_version()))
         self.every(TICK_SECONDS, self._tick)
 
@@ -398,14 +401,14 @@ class ServerRole(Role):
         except OSError as error:  # a server must also run on a full disk
             _warn(f"Cannot record --log in the data directory ({error.strerror}). Check the disk.")
 
-    def _measure_disk(self) -> None:
+    def _measure_directory(self) -> None:
+        with contextlib.suppress(OSError):  # a file was removed while the directory was being listed
+            self._directory_bytes = sum(path.stat().st_size for path in self.options["data"].iterdir())
+
+    def _measure_free_space(self) -> None:
         assert self.core is not None
-        data = self.options["data"]
-        try:
-            used = sum(path.stat().st_size for path in data.iterdir())
-            self.core.update_disk_space(shutil.disk_usage(data).free, used)
-        except OSError:  # a file was removed while the directory was being listed
-            return
+        with contextlib.suppress(OSError):  # the store reports a failed disk
+            self.core.update_disk_space(shutil.disk_usage(self.options["data"]).free, self._directory_bytes)
 
     def _derive_in_thread(self, password: bytes, salt: bytes, done: Callable[[bytes | None], object]) -> None:
         def finished(key: Future[bytes]) -> None:

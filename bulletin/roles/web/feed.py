@@ -131,7 +131,7 @@ class ChangeFeed:
         subscription.cursor = self._cursor
         if subscription.consumer is None:
             self._page_credentials[subscription.credential] += 1
-            self._send(subscription, self._cursor, b"")
+            self._send(subscription, self._cursor, b"", self._seconds())
         self._poll_at(self._seconds())  # to announce its user
 
     def remove(self, subscription: Subscription) -> None:
@@ -273,11 +273,11 @@ class ChangeFeed:
                 ]
                 consumer(batch if is_complete else None)
             elif not changes.is_complete:
-                self._send(subscription, changes.cursor, b"")  # the page sees the gap
+                self._send(subscription, changes.cursor, b"", now)  # the page sees the gap
             elif (body := join(own)) or now - subscription.written_at >= CURSOR_SECONDS:
-                self._send(subscription, subscription.cursor, body)
+                self._send(subscription, subscription.cursor, body, now)
 
-    def _send(self, subscription: Subscription, since: str, events: bytes) -> None:
+    def _send(self, subscription: Subscription, since: str, events: bytes, now: float) -> None:
         """Send all events of a page between the cursor ``since`` and the current one."""
-        subscription.cursor, subscription.written_at = self._cursor, self._seconds()
+        subscription.cursor, subscription.written_at = self._cursor, now
         subscription.stream.write(_event_head(since, self._cursor), events, b"]}\n\n")

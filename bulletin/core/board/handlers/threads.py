@@ -56,7 +56,7 @@ def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str,
 def thread_followers(settings: SettingsStore, key: str, among: Iterable[str]) -> dict[str, int]:
     """Return the :data:`FOLLOWING` value of each of these users who has one for a thread."""
     following = settings.by_subject(FOLLOWING)
-    return {user: following[user][key][0] for user in among if key in following.get(user, ())}
+    return {user: own[key][0] for user in among if (own := following.get(user)) and key in own}
 
 
 def is_read_in_thread(settings: SettingsStore, user: str, post: Post, *, is_for_user: bool) -> bool:

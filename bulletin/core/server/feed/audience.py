@@ -1,7 +1,7 @@
 """Decides which listeners of a ``changes`` request are admitted, and which of them may see something."""
 
 from collections.abc import Iterable, Sequence, Set as AbstractSet
-from itertools import chain
+from itertools import chain, compress, count
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
@@ -23,7 +23,14 @@ class Listeners:
 
     def __init__(self, settings: SettingsStore, credentials: Sequence[str], time: float) -> None:
         self._settings: Final = settings
-        self.users: Final = tuple([self._admit(credential, time) for credential in credentials])
+        self.users: Final = tuple(
+            [
+                self._admit_name(one[1:])
+                if one[:1] == NAME_PREFIX
+                else settings.login_owner(token_id(one), time)
+                for one in credentials
+            ]
+        )
         """The name of each listener, which may be empty; or None if the listener is refused."""
         self._positions: Final[dict[str, list[int]]] = {}
         """A name with a password is here only by its token, so a position has all permissions of its name."""
@@ -33,12 +40,8 @@ class Listeners:
             if user is not None:
                 self._positions.setdefault(user, []).append(position)
 
-    def _admit(self, credential: str, time: float) -> str | None:
-        settings = self._settings
-        if not credential.startswith(NAME_PREFIX):
-            return settings.login_owner(token_id(credential), time)
-        name = credential.removeprefix(NAME_PREFIX)
-        return None if is_read_restricted(settings, StreamKind.INBOX, name) else name
+    def _admit_name(self, name: str) -> str | None:
+        return None if is_read_restricted(self._settings, StreamKind.INBOX, name) else name
 
     def __bool__(self) -> bool:
         return bool(self._positions)
@@ -47,7 +50,10 @@ class Listeners:
         return user in self._positions
 
     def of_users(self, users: Iterable[str]) -> tuple[int, ...]:
-        return tuple(sorted(chain.from_iterable(filter(None, map(self._positions.get, frozenset(users))))))
+        names = frozenset(users)
+        if len(names) > len(self.users) // 8:  # One pass over all listeners is then faster than sorting.
+            return tuple(compress(count(), map(names.__contains__, self.users)))
+        return tuple(sorted(chain.from_iterable(filter(None, map(self._positions.get, names)))))
 
     def readers_of(self, channel: str) -> AbstractSet[str]:
         """Return the names of the listeners who may read a channel."""

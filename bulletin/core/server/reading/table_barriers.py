@@ -27,16 +27,16 @@ class TableBarriers:
 
     def __init__(self, log: Log) -> None:
         self._log: Final = log
-        self._waiting: list[_Barrier] = []
+        self.waiting: list[_Barrier] = []
 
     def begin(self, done: Callable[[bool], object], now: Instant) -> None:
         """Call ``done`` with True once the tables are current, or with False after the timeout."""
         barrier = _Barrier(done, now.monotonic + BARRIER_TIMEOUT_SECONDS)
-        self._waiting.append(barrier)
+        self.waiting.append(barrier)
         self._log.barrier(partial(setattr, barrier, "index"))
 
     def settle(self, written: int, now: float = inf) -> None:
         """Answer the barriers that the tables have reached, and those that time out by ``now``: by default, all."""
-        for barrier in [each for each in self._waiting if each.index <= written or each.deadline <= now]:
-            self._waiting.remove(barrier)
+        for barrier in [each for each in self.waiting if each.index <= written or each.deadline <= now]:
+            self.waiting.remove(barrier)
             barrier.done(barrier.index <= written)
