@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.attention import FOR_USER
+from bulletin.core.board.notifications import quiet_users
 from bulletin.core.board.quiet_hours import covers, normalize_quiet_hours
 from bulletin.core.errors import Refusal
 from bulletin.core.server.push.gateway import PushResponse
@@ -65,6 +66,19 @@ class DeliveryTests(PushCase):
         start, stop = (datetime.fromtimestamp(time, UTC) for time in (end + 600, end))  # across midnight
         self.done("set", setting="sossego", value=f"{start:%H:%M}-{stop:%H:%M} UTC", **self.ana)
         self.check_silence_until(end)
+
+    def test_crowd_and_single_listener_agree_after_each_change(self):
+        settings = self.cluster.leader.replica.board.settings
+        for setting, value, quiet_at_midnight in (
+            ("sossego", "22:00-07:00 UTC", {"ana"}),
+            ("sossego", "13:00-14:00 UTC", set()),
+            ("sossego", "23:00-01:00 UTC", {"ana"}),
+            ("sossego", None, set()),
+            ("pausa", 3600, {"ana"}),
+        ):
+            self.done("set", setting=setting, value=value, **self.ana)
+            for among in ({"ana"}, {"ana", "bia"}, {"bia", "caio"}):
+                self.assertEqual(quiet_users(settings, among, 0.0), quiet_at_midnight & among, (value, among))
 
     def test_pause_ends_without_a_burst(self):
         self.done("set", setting="pausa", value=20, **self.ana)

@@ -2,6 +2,7 @@
 
 from bulletin.core.errors import Code
 from bulletin.core.group_commit import CONTENTION_SECONDS, LOOP_SECONDS, PENDING_MAX
+from bulletin.core.server.replica import SMALL_WRITE_DELAY_SECONDS
 from tests.core.server.case import AccountsTestCase
 
 COMMIT_SECONDS = 0.045
@@ -46,6 +47,21 @@ class GroupCommitTests(AccountsTestCase):
                 self.cluster.run(0.02)
             self.seconds_for(*calls)
             self.assertLessEqual(self.cluster.leader.replica.applied - before, entries_max, write)
+
+    def test_rows_of_small_writes_linger_until_something_needs_the_tables(self):
+        leader = self.cluster.leader
+        for write, flush in (
+            (VOTE, lambda: self.cluster.run(SMALL_WRITE_DELAY_SECONDS / 2)),
+            (POSITION, lambda: self.send(POST)),
+            (REACTION, lambda: leader.input(leader.core.await_tables, self.assertTrue)),
+        ):
+            self.cluster.run(2 * SMALL_WRITE_DELAY_SECONDS)
+            self.seconds_for(self.send(write, 1))
+            self.cluster.run(0.45)
+            self.assertLess(leader.replica.written, leader.replica.applied, write)
+            flush()
+            self.cluster.run(0.45)
+            self.assertEqual(leader.replica.written, leader.replica.applied, write)
 
     def test_most_urgent_write_bounds_the_wait_of_all(self):
         for write, delay in ((POSITION, 0.25), (VOTE, 0.05), (REACTION, 0.05), (POST, 0)):
