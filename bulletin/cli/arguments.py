@@ -14,6 +14,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_MAX
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
+from bulletin.runtime.short_codes import expand_short_codes
 from bulletin.transport.endpoints import quote_input
 
 COUNT_MAX: Final = 10**9
@@ -28,6 +29,7 @@ NUMBER: Final = Argument(
 
 
 def _parse_emoji(text: str) -> str:
+    text = expand_short_codes(text)
     if text.isascii():
         raise UsageError(N_("{given} is not an emoji, such as 👍"), given=quote_input(text))
     return text

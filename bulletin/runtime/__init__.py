@@ -9,6 +9,7 @@
     web_options                           the options for the public address, the setup and Web Push
     help_text, errors                     the layout of ``--help``; usage errors
     text_input, escape                    decoding users' text; escaping control characters
+    short_codes                           emoji short codes
     private_files, linux_only             writing tokens and keys; what servers say on other systems
     clock, version                        the system's clocks; the installed version
     allocator, media_types                tuning malloc for files; guessing an attachment's type

@@ -20,6 +20,7 @@ from bulletin.core.errors import N_, PORTUGUESE
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import OptionType
+from bulletin.runtime.short_codes import expand_short_codes
 
 OPTIONAL_CHANNEL: Final = attrs.evolve(CHANNEL, optional=True)
 OPTIONAL_USER: Final = attrs.evolve(USER, optional=True)
@@ -198,6 +199,18 @@ def _split_path(text: str) -> tuple[str, str]:
     if match := _SHELL_WORD.match(text):
         return shlex.split(match[1])[0], text[match.end() :]
     return _split_name(text, is_last=False)
+
+
+def with_emoji(parsed: ParsedCommand | str | None) -> ParsedCommand | str | None:
+    """Expand the emoji short codes in a post, or in the text argument of a command."""
+    if not isinstance(parsed, ParsedCommand):
+        return parsed and expand_short_codes(parsed)
+    texts = {
+        argument.key: expand_short_codes(parsed.values[argument.key])
+        for argument in parsed.command.arguments
+        if argument.is_text and parsed.values.get(argument.key)
+    }
+    return ParsedCommand(parsed.command, {**parsed.values, **texts})
 
 
 def split_words(text: str) -> list[str]:

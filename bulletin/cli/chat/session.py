@@ -21,6 +21,7 @@ from bulletin.cli.chat.line_parser import (
     name_at_cursor,
     parse_line,
     split_pasted,
+    with_emoji,
 )
 from bulletin.cli.chat.local_state import LocalState, QueuedRequest
 from bulletin.cli.chat.outbox import Outbox
@@ -273,6 +274,8 @@ class Session:
         try:
             text.encode()
             parsed = parse_line(text, self.show.language)
+            if self.is_interactive:  # a script's text is posted verbatim
+                parsed = with_emoji(parsed)
         except UnicodeEncodeError:
             self.show.error(N_("That line is not valid UTF-8."))
         except UserError as error:

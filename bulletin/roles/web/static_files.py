@@ -24,12 +24,12 @@ from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.page_builds import Build
 from bulletin.runtime.version import version
 
-_VERSION_PREFIX: Final = re.compile(r"^/assets/[0-9a-f]{16}(?=/.+\.(?:js|css)$)")
+_VERSION_PREFIX: Final = re.compile(r"^/assets/[0-9a-f]{16}(?=/.+(?:\.js|\.css|/table\.json)$)")
 _ASSET_REFERENCE: Final = re.compile(rb'\b((?:src|href)=")(?=[\w/.-]+\.(?:js|css)")')
 
 
 def without_version(url_path: str) -> str:
-    """Return a script's or stylesheet's path without its version, and any other path unchanged.
+    """Return an asset's path without its version, and any other path unchanged.
 
     Every version is accepted, because a tab that was opened before an upgrade may still import modules.
     """

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import test from 'node:test';
 
 import './navigator.js';
-import { closedShortCode, suggest } from '../../../bulletin/roles/web/page/features/composer/suggestions.js';
+import { closedShortCode, expandShortCodes, suggest } from '../../../bulletin/roles/web/page/features/composer/suggestions.js';
 import { excerpt } from '../../../bulletin/roles/web/page/model/formatting/plain.js';
 import { setDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
+import { addShortCodes } from '../../../bulletin/roles/web/page/widgets/emoji/table.js';
 import { initials } from '../../../bulletin/roles/web/page/model/names/initials.js';
 import { fromFirstHit, highlighted, searchTerms } from '../../../bulletin/roles/web/page/model/formatting/highlight.js';
 import { splitMention, withMention } from '../../../bulletin/roles/web/page/model/formatting/mention.js';
@@ -12,6 +14,9 @@ import { splitMention, withMention } from '../../../bulletin/roles/web/page/mode
 setDisplayNames({ jp: 'João Pedro' });
 const SOURCES = { people: () => ['ana', 'jp'], recent: () => [], mayMentionAll: () => false, channels: () => ['geral', 'Turma A'] };
 const offered = (before) => suggest(before, SOURCES).suggestions.map(({ text }) => text);
+
+const TABLE = new URL('../../../bulletin/roles/web/page/widgets/emoji/table.json', import.meta.url);
+addShortCodes(JSON.parse(readFileSync(TABLE, 'utf8')));
 
 test('a person is found by either name, and mentioned by the display name', () => {
   for (const typed of ['@jp', 'oi @joao', '(@Ped']) assert.deepEqual(offered(typed), ['@João Pedro']);
@@ -34,6 +39,11 @@ test('channels and emoji are completed', () => {
   assert.deepEqual(offered('done :tad'), ['🎉']);
   assert.deepEqual(offered(':thumbs'), ['👍', '👎']);
   assert.deepEqual(closedShortCode('done :tada:'), { typed: ':tada:', emoji: '🎉' });
+});
+
+test('pasted short codes are expanded outside code and links', () => {
+  const literal = '`:x:` a[:100:] 1:100: https://a.example/:x:/b :our_logo:\n    :tada:';
+  assert.equal(expandShortCodes(`:thinking_face: :coração::tada: ${literal}`), `🤔 ❤️🎉 ${literal}`);
 });
 
 test('times, smileys, unknown codes and code are not taken for emoji', () => {

@@ -262,8 +262,15 @@ class ReplyReactionAndFileTests(AuthenticatedTestCase):
             self.type("/react 1 👍", seconds=1)
             self.assertEqual(self.board.posts[GERAL][0].reactions, reactions)
             self.assertEqual("👍" in self.lines[-1], bool(reactions))
-        self.type("/react 1 :+1:", "/react 👍", seconds=1)
+        self.type("/react 1 :our_logo:", "/react 👍", seconds=1)
         self.assertEqual(len(self.errors), 2)
+
+    def test_short_codes_become_emoji_outside_code_and_links(self):
+        literal = "`:x:` a[:100:] 1:100: https://a.example/:x:/b :our_logo:"
+        self.type("/react 1 :+1:", f":thinking_face: {literal}", "/reply 1 :festa::tada:", seconds=1)
+        first, *others = self.board.posts[GERAL]
+        self.assertEqual(first.reactions, (("👍", ("ana",)),))
+        self.assertEqual([post.message for post in others], [f"🤔 {literal}", "🎉🎉"])
 
     def test_file_is_posted_with_its_text_and_missing_files_are_reported(self):
         file = self.folder / "o plano.txt"

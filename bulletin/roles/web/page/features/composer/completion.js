@@ -2,13 +2,16 @@
 // The list of suggestions above the composer's text field.
 
 import { element } from '../../basics/dom.js';
+import { isProgram } from '../../model/formatting/markup.js';
 import { PeopleSearch } from '../../state/people-search.js';
+import { EMOJI, loadRows } from '../../widgets/emoji/table.js';
 import { avatar } from '../../widgets/people/avatar.js';
-import { closedShortCode, suggest } from './suggestions.js';
+import { closedShortCode, expandShortCodes, mayHaveShortCodes, suggest } from './suggestions.js';
 
 /** @typedef {import('./suggestions.js').Suggestion} Suggestion */
 
 const FOUND_PEOPLE = 12;
+const EMOJI_WAIT_MS = 3000; // after this, a post is sent with its short codes as typed
 
 export class Completion {
   /** @type {Suggestion[]} */
@@ -16,6 +19,8 @@ export class Completion {
   #typed = '';
   #selected = 0;
   #search;
+  /** @type {Promise<unknown> | null} Set while short codes in the field wait for the emoji table. */
+  pending = null;
 
   /**
    * @param {HTMLTextAreaElement} field
@@ -32,10 +37,34 @@ export class Completion {
     this.changed = changed;
     field.addEventListener('blur', () => this.#close());
     field.addEventListener('click', () => this.update());
-    field.addEventListener('input', (event) => {
-      const closed = /** @type {InputEvent} */ (event).data?.endsWith(':') && closedShortCode(this.#before());
-      if (closed) this.#replace(closed.typed, closed.emoji);
+    field.addEventListener('input', (event) => this.#onInput(/** @type {InputEvent} */ (event)));
+  }
+
+  /** @param {InputEvent} event */
+  #onInput({ data, inputType }) {
+    const closed = data?.endsWith(':') && closedShortCode(this.#before());
+    if (closed) this.#replace(closed.typed, closed.emoji);
+    if (inputType === 'insertFromPaste') this.#expandAll();
+    const hasCodes = !EMOJI.size && mayHaveShortCodes(this.field.value);
+    if (EMOJI.size || !(hasCodes || /(?:^|[\s(]):\S{0,60}$/.test(this.#before()))) return;
+    const loaded = loadRows().then((rows) => {
+      this.#expandAll();
+      if (rows && document.activeElement === this.field) this.update();
     });
+    if (!hasCodes || this.pending) return;
+    const expired = new Promise((resolve) => setTimeout(resolve, EMOJI_WAIT_MS));
+    this.pending = Promise.race([loaded, expired]).then(() => (this.pending = null));
+  }
+
+  /** Expands the short codes that were pasted, or typed before the emoji table arrived. */
+  #expandAll() {
+    const { field } = this;
+    const expanded = expandShortCodes(field.value);
+    if (expanded === field.value || isProgram(field.value)) return;
+    const cursor = expandShortCodes(this.#before()).length;
+    field.value = expanded;
+    field.setSelectionRange(cursor, cursor);
+    this.changed();
   }
 
   /** Offers what fits the text before the cursor. */

@@ -4,7 +4,7 @@
 import { complete, fold } from '../../basics/text.js';
 import { timesCalled } from '../../model/formatting/markup.js';
 import { displayName, everyoneWords, namesOf } from '../../model/names/directory.js';
-import { EMOJI } from '../../widgets/emoji/short-codes.js';
+import { EMOJI } from '../../widgets/emoji/table.js';
 import { say } from '../inbox/sentences.js';
 
 const MOST = 6;
@@ -87,7 +87,7 @@ const SUGGESTERS = {
   },
   ':': (typed) => {
     const wanted = fold(typed);
-    const codes = [...EMOJI.keys()];
+    const codes = [...EMOJI.keys()].sort((a, b) => a.length - b.length); // the common emoji have short names
     const ranked = [
       ...codes.filter((code) => code === wanted),
       ...codes.filter((code) => code.startsWith(wanted)),
@@ -123,7 +123,22 @@ export function suggest(before, sources) {
  * @param {string} before The text before the cursor.
  */
 export function closedShortCode(before) {
-  const [, typed = '', code = ''] = before.slice(-100).match(/(?:^|[^\p{L}\p{N}:])(:([\p{L}\d_+-]{1,40}):)$/u) ?? [];
+  const [, typed = '', code = ''] = before.slice(-100).match(/(?:^|[^\p{L}\p{N}:/])(:([\p{L}\d_+-]{1,60}):)$/u) ?? [];
   const emoji = EMOJI.get(fold(code));
   return emoji && !endsInCode(before) ? { typed, emoji } : null;
 }
+
+const SHORT_CODES = /:\/\/\S+|(^|[^\p{L}\p{N}:/])((?::[\p{L}\d_+-]{1,60}:){1,50})(?![\p{L}\p{N}])/gu;
+
+/** @param {string} text */
+export const mayHaveShortCodes = (text) => [...text.matchAll(SHORT_CODES)].some((match) => match[2]);
+
+/**
+ * Replaces the known short codes outside code and URLs.
+ * @param {string} text
+ */
+export const expandShortCodes = (text) => text.replace(SHORT_CODES, (all, before, codes, index) => {
+  if (!codes) return all;
+  const expanded = `${codes}`.replace(/:(.+?):/g, (typed, code) => EMOJI.get(fold(code)) ?? typed);
+  return expanded === codes || endsInCode(text.slice(0, index) + before) ? all : before + expanded;
+});

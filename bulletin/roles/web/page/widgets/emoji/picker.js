@@ -6,8 +6,7 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 import { local } from '../../basics/storage.js';
 import { fold } from '../../basics/text.js';
 import { showOnce } from '../panel.js';
-import { EMOJI } from './short-codes.js';
-import { findEmoji, loadEmoji } from './table.js';
+import { EMOJI, findEmoji, loadEmoji } from './table.js';
 
 const say = sentenceTable({
   title: 'Choose an emoji', search: 'Search emoji', tone: 'Skin tone', common: 'Common', found: 'Results',

@@ -11,13 +11,37 @@ const OLDEST_DOUBTFUL_VERSION = 13;
 
 /**
  * @typedef {[emoji: string, group: number, version: number, english: string, portuguese: string,
- *   keywords: string, withLightestSkin: string]} Row
+ *   keywords: string, withLightestSkin: string, shortCodes: string]} Row
  * @typedef {{emoji: string, group: number, label: string, names: string, words: string, lightest: string}}
  *   Emoji
  */
 
 /** @type {Emoji[] | undefined} */
 let table;
+/** @type {Promise<Row[] | undefined> | undefined} */
+let loading;
+
+/** @type {Map<string, string>} The emoji of each short code. It is empty until `loadRows` has succeeded. */
+export const EMOJI = new Map();
+
+/** @param {Row[]} rows */
+export function addShortCodes(rows) {
+  for (const { 0: emoji, 7: codes } of rows) for (const code of codes.match(/\S+/g) ?? []) EMOJI.set(code, emoji);
+  return rows;
+}
+
+/** Fetches the table once, or again after a failure. Its versioned URL stays cached for use offline. */
+export function loadRows() {
+  const [assets = ''] = import.meta.url.match(/.*\/assets\/[^/]+\//) ?? [];
+  loading ??= fetch(`${assets}widgets/emoji/table.json`, { signal: timeout(TIMEOUT_MS) })
+    .then((response) => (response.ok ? response.json() : Promise.reject(new Error(`HTTP ${response.status}`))))
+    .then(addShortCodes)
+    .catch((error) => {
+      console.warn(error);
+      return (loading = undefined);
+    });
+  return loading;
+}
 
 /** @param {string} text */
 const asWords = (text) => ` ${fold(text).replace(/[\s\p{P}]+/gu, ' ').trim()}`;
@@ -25,11 +49,7 @@ const asWords = (text) => ` ${fold(text).replace(/[\s\p{P}]+/gu, ' ').trim()}`;
 /** @returns {Promise<Emoji[] | undefined>} Nothing if the board doesn't answer. */
 export async function loadEmoji() {
   if (table) return table;
-  const request = fetch('widgets/emoji/table.json', { signal: timeout(TIMEOUT_MS) });
-  /** @type {Row[] | undefined} */
-  const rows = await request
-    .then((response) => (response.ok ? response.json() : undefined))
-    .catch(console.warn);
+  const rows = await loadRows();
   const context = document.createElement('canvas').getContext('2d');
   // A missing emoji is drawn as a box, or as its parts, with another width.
   const widthOf = (/** @type {string} */ text) => context?.measureText(text).width;
