@@ -15,6 +15,7 @@ import attrs
 
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.reading.file_kinds import FileKind, file_kind
 from bulletin.core.board.reading.history import (
     QUOTES_MAX,
     HistoryPage,
@@ -59,6 +60,7 @@ from bulletin.storage.sql.history import add_quoted, unread_by_sender
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
 from bulletin.storage.sql.people import run_people_query
 from bulletin.storage.sql.tables import (
+    read_attachments,
     read_posts,
     read_searchable_text,
     read_stream,
@@ -221,8 +223,13 @@ def _matching_posts(
                 is_in_search_scope(query, post)
                 and not post.deleted
                 and (not phrases or text_matches(phrases, read_searchable_text(tables, post)))
+                and (not filters.file_kinds or filters.file_kinds <= _file_kinds(tables, post))
             ):
                 yield post
+
+
+def _file_kinds(tables: apsw.Connection, post: Post) -> set[FileKind | None]:
+    return {file_kind(file.name, file.type) for file in read_attachments(tables, post).values()}
 
 
 def _thread_keys(index: SearchIndex, selection: Thread, limit: int) -> Iterator[int]:

@@ -493,13 +493,22 @@ def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
 
     :raises RowDamaged: a row is damaged.
     """
+    files = read_attachments(connection, post)
+    return searchable_text(post.message, [(id_, file.name) for id_, file in files.items()])
+
+
+def read_attachments(connection: apsw.Connection, post: Post) -> dict[str, StoredFile]:
+    """Return a post's attachments by their ids.
+
+    :raises RowDamaged: a row is damaged.
+    """
     rows: Any = connection.execute(
         """SELECT key, body FROM attachments JOIN settings ON key = ? || char(10) || id || char(10)
         WHERE stream = ? AND seq = ?""",
         (FILE, post.stream, post.seq),
     )
     files = [decode_setting(key, body) for key, body in rows]
-    return searchable_text(post.message, [(file.subject, StoredFile(*file.value).name) for file in files])
+    return {file.subject: StoredFile(*file.value) for file in files}
 
 
 def verify_tables(

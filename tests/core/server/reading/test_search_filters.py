@@ -1,5 +1,12 @@
 """Tests of the search filters for oneself, contents, dates and private conversations."""
 
+from datetime import UTC, datetime
+from math import isinf
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.settings import DISPLAY_NAME
+from bulletin.core.server.reading.search_dates import DateFilters, user_zone
 from tests.core.server.set_up_case import SetUpBoardTestCase
 
 LINK = "prova https://example.org"
@@ -26,8 +33,20 @@ class FilterTests(SetUpBoardTestCase):
                 ("prova before:2023-11-15", "prova depois:13/11/2023", "prova after:yesterday"),
                 ["prova", LINK],
             ),
-            (("before:2023-11-14", "depois:hoje", "after:2023-11-14"), []),
-            (("antes:2024-1-1",), ["caio>bia", "bia>ana", "ana>bia", "prova", LINK]),
+            (
+                (
+                    "before:2023-11-14",
+                    "depois:hoje",
+                    "after:9999-12-31",
+                    "before:0001-01-01",
+                    "after:2023-11-14",
+                ),
+                [],
+            ),
+            (
+                ("antes:2024-1-1", "antes:31/12", "before:12/31", "antes:1º.1.24"),
+                ["caio>bia", "bia>ana", "ana>bia", "prova", LINK],
+            ),
         ):
             for text in texts:
                 page = self.done("search", **self.bia, text=text)
@@ -39,6 +58,31 @@ class FilterTests(SetUpBoardTestCase):
             found = self.listed("search", self.bia, text="prova after:2023-11-14", utc_offset=offset)
             self.assertEqual(len(found), count)
 
+    def test_known_zone_name_replaces_the_offset(self):
+        for zone, count in (("America/Sao_Paulo", 0), ("Mars/Olympus", 2)):
+            found = self.listed("search", self.bia, text="prova depois:14/11", utc_offset=180, time_zone=zone)
+            self.assertEqual(len(found), count)
+
+    def test_author_is_found_by_any_part_of_the_name(self):
+        self.change(self.ana, DISPLAY_NAME, "Rita Lima Prado")
+        self.change(self.bia, DISPLAY_NAME, "Pradolina Lima Conceição")
+        for name, text in (("Prado", LINK), ("Rita Prado", LINK), ("lima prado", LINK), ("conceic", "prova")):
+            self.assertEqual(self.listed("search", self.bia, text=f"de:{name} prova"), [text], name)
+        self.assertEqual(self.done("search", **self.bia, text="de:Lima")["filtros"][0]["problema"], "ambiguo")
+
+    def test_attachments_are_selected_by_kind(self):
+        files = {
+            "tem:fotos": ("a.JPG", "application/octet-stream"),
+            "tem:áudio": ("a.webm", "audio/webm"),
+            "has:video": ("a.webm", "video/webm"),
+            "has:pdf": ("png.pdf", "application/pdf"),
+        }
+        for number, (text, (name, type_)) in enumerate(files.items()):
+            self.upload(f"{number:032}", **self.ana)
+            self.say(self.ana, text, files=[{"id": f"{number:032}", "name": name, "type": type_}])
+        for text in files:
+            self.assertEqual(self.listed("search", self.bia, text=text), [text])
+
     def test_visitor_finds_no_private_message(self):
         self.assertEqual(self.listed("search", {}, text="in:@bia"), [])
 
@@ -46,3 +90,32 @@ class FilterTests(SetUpBoardTestCase):
         page = self.done("search", **self.bia, text="has:cat before:03/04/2024 antes:31/02/2024")
         problems = [each["problema"] for each in page["filtros"]]
         self.assertEqual(problems, ["conteudo_desconhecido", "data_invalida", "data_invalida"])
+
+
+class DateTests(SynchronousTestCase):
+    def period(self, today, after, before, zone="UTC"):
+        dates = DateFilters(datetime.fromisoformat(f"{today}T12:00Z").timestamp(), user_zone(zone, 0))
+        dates.add(before, is_before=True, is_day_first=True)
+        dates.add(after, is_before=False, is_day_first=True)
+        return [f"{datetime.fromtimestamp(end, UTC):%F %H}" for end in dates.period() if not isinf(end)]
+
+    def test_missing_year_is_inferred(self):
+        for today, after, before, expected in (
+            ("2026-12-30", "", "31/12", ["2026-12-31 00"]),
+            ("2027-01-05", "", "31/12", ["2026-12-31 00"]),
+            ("2026-11-05", "", "1/3", ["2026-03-01 00"]),
+            ("2026-04-05", "1/3", "31/12", ["2026-03-02 00", "2026-12-31 00"]),
+            ("2026-12-30", "20/12", "10/01", ["2026-12-21 00", "2027-01-10 00"]),
+            ("2026-12-30", "1/3", "1/4/2024", ["2024-03-02 00", "2024-04-01 00"]),
+            ("2026-12-30", "29/02", "", ["2024-03-01 00"]),
+        ):
+            self.assertEqual(self.period(today, after, before), expected)
+
+    def test_each_day_has_its_own_utc_offset(self):
+        for zone, after, before, expected in (
+            ("Europe/Lisbon", "15/01", "15/07", ["2026-01-16 00", "2026-07-14 23"]),
+            ("Europe/Lisbon", "29/03", "26/10", ["2026-03-29 23", "2026-10-26 00"]),
+            # 4 November began at 01:00.
+            ("America/Sao_Paulo", "3/11/2018", "5/11/2018", ["2018-11-04 03", "2018-11-05 02"]),
+        ):
+            self.assertEqual(self.period("2026-12-30", after, before, zone), expected)
