@@ -14,7 +14,7 @@ _FILTER_PROBLEMS: Final[dict[str, str]] = {
     FilterProblem.NO_NAME: N_("{filter} needs a name after the colon."),
     FilterProblem.NO_DATE: N_("{filter} has no date, so it was searched as text. Write it like 2026-03-31."),
     FilterProblem.NO_SUCH_CONTENT: N_(
-        "{filter} is unknown, so it was searched as text. Use has:link or has:file."
+        "{filter} is unknown, so it was searched as text. Use has:link, file, photo, video, audio or pdf."
     ),
     FilterProblem.NO_SUCH_USER: N_("{filter} matches nobody, so it was searched as text. Check the name."),
     FilterProblem.NO_SUCH_CHANNEL: N_(

@@ -57,6 +57,10 @@ class UnusualTextTests(BrowserCase):
             reader.find_all("#people [href='#@alerts']"), []
         )  # webhooks cannot receive private messages
 
+        reader.send_posts("@valueOf שלום :thinking_face:")  # sent before the emoji table has loaded
+        reader.wait_for_posts(["@valueOf שלום 🤔"])
+        self.assertEqual(reader.find_all(".post .text")[-1].value_of_css_property("direction"), "rtl")
+
         reader.run(BREAK_ELEMENT, "s")
         seq = publish("~~fails to render~~")
         self.page.write("react", user="valueOf", channel="constructor", seq=seq, emoji="🎉")
