@@ -1,6 +1,6 @@
 """A minimal HTTP client for health endpoints and control sockets.
 
-Twisted's own client would add its imports, including pyOpenSSL, to every board and administration command.
+Twisted's own client would slow the start of every administration command, and load pyOpenSSL if installed.
 ``http.client`` would need threads, which are unsafe in the forking supervisor.
 """
 

@@ -4,6 +4,7 @@ import re
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.server.cluster.brokers import PAUSE_TIMEOUT_SECONDS
 from bulletin.torture.waiting import until
 from tests.deployment import push_probe
 from tests.deployment.docker_engine import (
@@ -158,3 +159,17 @@ class SystemdUnitTests(SynchronousTestCase):
                 ("inactive", "success"),
                 unit,
             )
+        self.check_board_unit()
+
+    def check_board_unit(self):
+        """Check the metrics address and the journal's priorities of the unit that runs all roles."""
+        journal = "journalctl --output cat --unit bulletin-board"
+        self.sh("systemctl start bulletin-board")
+        until(lambda: "#setup=" in self.sh(journal), "the setup link", every=0.5)
+        metrics = self.sh(READ_HISTORY.replace("5559/api/history?channel=geral", "9110/metrics"))
+        self.assertIn('bulletin_ready{process="server1"}', metrics)
+        self.assertIn("127.0.0.1:9110", self.sh("ss -ltn"))
+        server = re.search(r"server1 +(\d+)", self.sh(journal))[1]
+        self.sh(f"kill -STOP {server}; sleep {2 * PAUSE_TIMEOUT_SECONDS}; kill -CONT {server}")
+        until(lambda: "server1: " in self.sh(f"{journal} -p warning"), "the server's warning", every=0.5)
+        self.assertNotIn("#setup=", self.sh(f"{journal} -p warning"))

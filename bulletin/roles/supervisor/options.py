@@ -403,3 +403,10 @@ class Options(ProgramOptions):
         if web is None and not is_joining:
             default = base + layout.WEB_PORT_OFFSET
             self["web-port"] = default if is_port_free(default) else layout.free_port()
+        # Not a usage error: the systemd unit sets this option, also for boards that already use its port.
+        if self["metrics"] and self["metrics"].port in {self["web-port"], *(port for _, port in wanted)}:
+            shutdown.print_error(
+                f"Cannot serve metrics at {self['metrics']}, because one of the board's services has that "
+                "port. Change --metrics (BULLETIN_METRICS)."
+            )
+            self["metrics"] = None

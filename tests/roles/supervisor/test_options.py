@@ -286,6 +286,13 @@ class OptionsTests(SynchronousTestCase):
             self.assertIn(str(port), message)
             self.assertIn("--http-base-port", message)
 
+    def test_metrics_never_take_the_port_of_a_role(self):
+        for offset, is_served in ((0, False), (4, False), (20, True)):
+            self.stderr.clear()
+            options = self.parse_with_base_port("--metrics", f"*:{self.base + offset}")
+            options.release()
+            self.assertEqual((bool(options["metrics"]), not self.stderr), (is_served, is_served))
+
     def test_ports_above_65535_are_refused(self):
         self.assertIn("65535", self.usage_error("--base-port", 65530))
         self.assertIn("65535", self.usage_error("--base-port", self.base, "--http-base-port", 65531))

@@ -97,15 +97,13 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
 
 def largest_usage(settings: SettingsStore, share: str) -> int:
     """Return the most that an invitation, or an account that is not removed, has used of a share."""
-    usages = ((*key.split(" ", 1), used) for key, used in settings.get_all(USAGE).items())
-    return max(
-        (
-            used
-            for name, holder, used in usages
-            if name == share and holder and not settings.is_banned(holder)
-        ),
-        default=0,
-    )
+    prefix, largest = f"{share} ", 0
+    for key, used in settings.get_all(USAGE).items():  # several keys per account, so cheap tests come first
+        if used > largest and key.startswith(prefix):
+            holder = key.removeprefix(prefix)
+            if holder and not settings.is_banned(holder):
+                largest = used
+    return largest
 
 
 def _user_of(row: SettingRow) -> str:
