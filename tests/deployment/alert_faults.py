@@ -202,7 +202,8 @@ class FaultTests(AlertCase):
         symptoms = {"ClientsRefused", "RoleNotReady", "NoLeader"}
         self.expect("EtcdFull", tolerated=symptoms)
         self.restart()
-        self.expect("EtcdFull", tolerated=symptoms)
+        # A restarted reference sets no clock until a leader has reported the members.
+        self.expect("EtcdFull", tolerated=symptoms | {"ClockUncertain"})
 
     def test_frozen_broker_and_restart(self):
         self.start()
