@@ -111,6 +111,8 @@ class Person:
             "disable-sync",
             "no-first-run",
             "disable-extensions",
+            "use-fake-device-for-media-stream",
+            "use-fake-ui-for-media-stream",
             # These start renderers for the browser's own interface, which take a quarter of its startup time.
             "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
             f"accept-lang={language}",

@@ -246,13 +246,13 @@ class AttachmentTests(BrowserCase):
     def check_audio_only_video_can_be_played_and_saved(self):
         """A browser treats a video whose codec it lacks as audio only."""
         self.post_by_script("clip.webm", silent_wav())
-        self.ana.find(".post:last-child audio")
+        self.ana.find(".post:last-child .player")
         self.assertIn("clip.webm", self.ana.find(".post:last-child .file").text)
 
     def check_reaction_does_not_detach_the_player(self):
         """A player that is briefly detached from the DOM would lose the focus and leave full screen."""
         ana = self.ana
-        player = ana.find(".post:last-child audio")
+        player = ana.find(".post:last-child .player .toggle")
         ana.run("arguments[0].focus()", player)
         self.page.write("react", user="bia", channel="geral", seq=self.newest_post()["seq"], emoji="🎉")
         ana.find(".post:last-child .reactions")

@@ -45,6 +45,8 @@ class FirefoxPerson(Person):
         options.binary_location = FIREFOX.path
         options.add_argument("-headless")
         options.set_preference("intl.accept_languages", language)
+        options.set_preference("media.navigator.streams.fake", True)
+        options.set_preference("media.navigator.permission.disabled", True)
         return webdriver.Firefox(options, webdriver.FirefoxService(GECKODRIVER.path))
 
     def set_viewport(self, width, height):

@@ -41,10 +41,11 @@ function copyWithSelection(text) {
   field.remove();
 }
 
-/** By the second click, the next row's button or the opposite action may be under the pointer. Only pictures are paged through that fast. */
+/** By the second click, the next row's button or the opposite action may be under the pointer. Only pictures and playback speeds are paged through that fast. */
 export function ignoreDoubleClicks() {
   addEventListener('click', (event) => {
-    if (event.detail < 2 || !event.target.closest('button') || event.target.closest('dialog.large')) return;
+    const { detail, target } = event;
+    if (detail < 2 || !target.closest('button') || target.closest('dialog.large, .speed')) return;
     event.preventDefault();
     event.stopImmediatePropagation();
   }, true);

@@ -27,7 +27,7 @@ export function onLongPress(area, pressed) {
   area.addEventListener('touchstart', ({ touches, target }) => {
     cancel();
     fired = false;
-    if (touches.length > 1 || !(target instanceof Element) || target.closest('.text a, video, audio')) return;
+    if (touches.length > 1 || !(target instanceof Element) || target.closest('.text a, video, .player input')) return;
     [start] = touches;
     timer = setTimeout(fire, DURATION);
   }, { passive: true });

@@ -68,10 +68,11 @@ export class Attachments {
 
   #item = (place, file, isPhoto = false) => ({ key: random(16), place, file, isPhoto, whole: find('whole').checked });
 
+  /** Returns whether all of them were added. */
   add(files, place = this.here()) {
     if (place === this.here() && !find('editing').hidden) {
       toast(say('noFilesInEdit'));
-      return;
+      return false;
     }
     this.waiting.delete(place); // these files were not there when the person pressed Send
     const room = MOST - this.#of(place).length;
@@ -80,6 +81,7 @@ export class Attachments {
     this.#send();
     this.show();
     this.changed();
+    return files.length <= room;
   }
 
   /** The files of a post that the board refused. `expired`: it has dropped one of them, so all that this page can still read are uploaded again. */

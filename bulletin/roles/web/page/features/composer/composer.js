@@ -13,6 +13,7 @@ import { Answers } from '../../state/writing/answers.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { question } from '../../widgets/question.js';
 import { DRAWINGS } from '../conversation/actions.js';
 import { Attachments } from './attachments.js';
@@ -53,6 +54,7 @@ export class Composer {
     for (const id of ['send', 'names', 'block']) find(id).onpointerdown = (event) => event.preventDefault();
     find('emoji-open').append(icon(DRAWINGS.react));
     find('emoji-open').onclick = () => chooseEmoji(find('field'), (emoji) => this.completion.insert(emoji));
+    find('record').onclick = () => this.#record(sender.board);
     find('editing-cancel').onclick = () => this.#endEdit();
     find('answering-cancel').onclick = () => this.answer(null);
   }
@@ -73,7 +75,22 @@ export class Composer {
     this.drafts.giveBack(draftOf(this.name, root), this.drafts.get(this.draft));
     this.drafts.set(this.draft, '');
     this.attachments.move(this.draft, draftOf(this.name, root));
+    this.voice?.move(this.draft, draftOf(this.name, root));
     this.open(this.name, root);
+  }
+
+  async #record(board) {
+    const { draft } = this;
+    const module = await orOfferReload(import('../voice/drafts.js'));
+    if (!module || draft !== this.draft) return;
+    this.voice ??= new module.VoiceDrafts({
+      draft: () => this.draft,
+      bytesMax: () => board.settings.arquivo_max,
+      attach: (file) => this.attachments.add([file]),
+      submit: () => this.#submit(),
+      focus: () => this.focus(),
+    });
+    await this.voice.start();
   }
 
   /** There is no API for it. Some browsers drop it when the value changes, others when the field leaves the document. */
@@ -90,6 +107,7 @@ export class Composer {
     find('editing').hidden = !this.editing;
     this.text.value = this.editing?.text ?? this.drafts.get(this.draft);
     this.attachments.show();
+    this.voice?.show();
     this.showAnswered();
     this.#changed();
     if (takesFocus) this.focus();
@@ -181,6 +199,7 @@ export class Composer {
   #submit() {
     const text = this.text.value; // as it is: program text begins with blanks
     const { name, draft, editing } = this;
+    if (!editing && this.voice && !this.voice.attach()) return;
     if (!text.trim() && !(editing ? editing.files.length : this.attachments.any())) return;
     if (editing) {
       this.#endEdit();

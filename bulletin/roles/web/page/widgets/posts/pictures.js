@@ -5,6 +5,8 @@ import { say } from '../../basics/sentences.js';
 import { overflowOf } from '../../model/dimensions.js';
 import { path, size } from '../../model/files.js';
 import { readable } from '../../model/names/readable.js';
+import { durationInName } from '../../model/recordings.js';
+import { audioPlayer } from './audio-player.js';
 import { queueLoad, queuePicture } from './load-queue.js';
 import { onSwipe } from './swipe.js';
 
@@ -37,15 +39,18 @@ export function filesOf(files, user, waiting) {
 }
 
 function player(kind, file, href) {
-  const media = element(kind, { src: href, controls: true, preload: 'none', 'aria-label': file.nome });
-  queueLoad(media, () => {
+  const controls = kind === 'video';
+  const media = element(kind, { src: href, controls, preload: 'none', 'aria-label': file.nome });
+  const shown = controls ? media : audioPlayer(media, file.nome);
+  const preload = () => {
     media.preload = 'metadata';
     if (media.paused && !media.readyState) media.load(); // WebKit ignores a change of `preload`
-  });
-  media.onerror = () => showInstead(media, kind, chip(file, href), () => player(kind, file, href));
+  };
+  if (controls || !durationInName(file.nome)) queueLoad(media, preload, { anchor: shown });
+  media.onerror = () => showInstead(shown, kind, chip(file, href), () => player(kind, file, href));
   // A browser that knows only the codec of the sound, as many do for an iPhone's HEVC, reports no error and shows a black box.
   media.onloadedmetadata = () => media.videoWidth === 0 && media.replaceWith(player('audio', file, href), chip(file, href, say('soundOnly')));
-  return media;
+  return shown;
 }
 
 /** Its place is reserved, so that nothing moves when it comes. */

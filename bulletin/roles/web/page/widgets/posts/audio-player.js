@@ -1,0 +1,73 @@
+// @ts-check
+// Controls for an audio element. The native ones hide the speed, and show no length before a download.
+
+import { SAVE, element, icon } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { language, say as sayCommon } from '../../basics/sentences.js';
+import { durationInName, formatDuration } from '../../model/recordings.js';
+
+const say = sentenceTable(
+  { play: 'Play', pause: 'Pause', position: 'Position', speed: 'Speed' },
+  { play: 'Ouvir', pause: 'Pausar', position: 'Posição', speed: 'Velocidade' },
+);
+
+const ICONS = { play: 'M7 4.5v11l8.5-5.5z', pause: 'M6 5h1.5v10H6zM12.5 5H14v10h-1.5z' };
+const SPEEDS = [1, 1.5, 2];
+
+/**
+ * @param {HTMLAudioElement} audio It becomes a child of the player, so removing the player stops it.
+ * @param {string} name The file's name.
+ * @returns {HTMLElement}
+ */
+export function audioPlayer(audio, name) {
+  const toggle = element('button', { type: 'button', className: 'plain icon toggle' }, icon(ICONS.play));
+  const position = element('input', { type: 'range', value: 0, 'aria-label': say('position') });
+  const time = element('small', { className: 'muted' });
+  const speed = element('button', { type: 'button', className: 'plain speed', title: say('speed') });
+  const save = element('a', { className: 'icon', href: audio.src, download: name }, icon(SAVE));
+  save.title = sayCommon('saveFile');
+  let isDragging = false;
+
+  function show() {
+    // Some recorders write no duration. Browsers then report infinity, or as much as they have read.
+    const reported = Number.isFinite(audio.duration) ? Math.round(audio.duration) : 0;
+    const length = Math.max(durationInName(name), reported);
+    const action = audio.paused ? 'play' : 'pause';
+    toggle.title = say(action);
+    toggle.querySelector('path').setAttribute('d', ICONS[action]);
+    const seconds = isDragging ? position.valueAsNumber : audio.ended ? 0 : audio.currentTime;
+    position.max = length;
+    position.value = Math.floor(seconds);
+    time.textContent = `${formatDuration(seconds)} / ${length ? formatDuration(length) : '–:––'}`;
+    position.setAttribute('aria-valuetext', time.textContent);
+    speed.textContent = `${audio.playbackRate.toLocaleString(language)}×`;
+  }
+
+  // A file that can't be played also fires `error`, which the caller handles.
+  toggle.onclick = () => (audio.paused ? audio.play().catch(console.warn) : audio.pause());
+  position.oninput = () => {
+    isDragging = true;
+    show();
+  };
+  position.onchange = () => {
+    isDragging = false;
+    audio.currentTime = position.valueAsNumber;
+  };
+  // A drag that ends where it began fires no `change`.
+  position.onpointerup = position.onpointercancel = () => setTimeout(() => (isDragging = false));
+  speed.onclick = () => {
+    const next = SPEEDS[SPEEDS.indexOf(audio.playbackRate) + 1] ?? 1;
+    audio.playbackRate = audio.defaultPlaybackRate = next; // loading resets the rate to the default
+    show();
+  };
+  audio.onplay = () => pauseAudio(audio);
+  for (const event of ['play', 'pause', 'timeupdate', 'durationchange']) audio.addEventListener(event, show);
+  show();
+  return element('div', { className: 'player', role: 'group', 'aria-label': name },
+    audio, toggle, element('span', {}, position, time), speed, save);
+}
+
+/** @param {HTMLAudioElement} [except] */
+export function pauseAudio(except) {
+  for (const audio of document.querySelectorAll('audio')) if (audio !== except) audio.pause();
+}

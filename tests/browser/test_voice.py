@@ -1,0 +1,67 @@
+"""Voice messages, with Chromium's fake microphone. `voice_playback` tries them in the other browsers."""
+
+from tests.browser.base import BrowserCase
+
+WATCH_MICROPHONE = """
+    const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
+    window.tracks = [];
+    navigator.mediaDevices.getUserMedia = async (constraints) => {
+      const stream = await open(constraints);
+      tracks.push(...stream.getTracks());
+      return stream;
+    };
+"""
+IS_RELEASED = "return tracks.length > 0 && tracks.every((track) => track.readyState === 'ended')"
+NO_MICROPHONE = """
+    navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('', 'NotFoundError'));
+"""
+REQUESTED_URLS = "return performance.getEntriesByType('resource').map((each) => each.name).join()"
+
+
+class VoiceTests(BrowserCase):
+    def record(self, person):
+        person.find("#record").click()
+        person.find("#voice .recording")
+        person.wait_until(lambda: person.find("#voice [role=timer]").text >= "0:01", "a second of sound")
+
+    def play(self, person, place):
+        person.find(f"{place} .toggle").click()
+        has_played = f"return document.querySelector('{place} audio').currentTime > 0"
+        person.wait_until(lambda: person.run(has_played), "playback")
+
+    def test_recording_stays_in_its_draft_until_it_is_sent_or_discarded(self):
+        for channel in ("geral", "outro"):
+            self.page.write("channel", channel=channel)
+        ana = self.person("ana")
+        ana.log_in("/#geral")
+        ana.set_viewport(360, 640)
+        ana.run(WATCH_MICROPHONE)
+
+        self.record(ana)
+        self.check_screen(ana, "voice-recording")
+        ana.run("location.hash = '#outro'")
+        ana.wait_until_gone("#voice *")
+        self.assertTrue(ana.run(IS_RELEASED))
+        ana.run("location.hash = '#geral'")
+        self.play(ana, "#voice")
+        self.check_screen(ana, "voice-recorded")
+        ana.find("#voice .discard").click()
+        self.assertNotRegex(ana.run(REQUESTED_URLS), "api/(upload|file)")
+
+        self.record(ana)
+        ana.send_posts("ouçam")
+        self.assertTrue(ana.run(IS_RELEASED))
+        self.assertRegex(ana.find(".post .player").text, r"0:00 / 0:(?!00)\d\d")
+        self.assertNotIn("api/file/", ana.run(REQUESTED_URLS))
+        (post,) = self.page.write("history", channel="geral")["messages"]
+        self.assertEqual([file["tipo"] for file in post["arquivos"]], ["audio/webm"])
+        self.assertEqual(ana.post_texts(), ["ouçam"])
+        ana.find(".post .speed").click()
+        self.play(ana, ".post")
+        self.assertEqual(ana.run("return document.querySelector('audio').playbackRate"), 1.5)
+
+        ana.run(NO_MICROPHONE)
+        ana.find("#record").click()
+        ana.find("#voice [role=alert]")
+        self.check_screen(ana, "voice-sent")
+        self.assertEqual(ana.console_errors(), [])

@@ -1,0 +1,78 @@
+import './navigator.js';
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { durationLimit, record } from '../../../bulletin/roles/web/page/features/voice/recorder.js';
+import { durationInName, formatDuration, recordingName }
+  from '../../../bulletin/roles/web/page/model/recordings.js';
+
+/** Starts a recording in a fake browser. `ready` resolves once it runs. */
+function start({ types = ['audio/webm'], isSecure = true, refusal, sound = 'opus', secondsMax = 300 } = {}) {
+  const track = { isLive: false, stop: () => (track.isLive = false) };
+  globalThis.isSecureContext = isSecure;
+  navigator.mediaDevices = {
+    async getUserMedia() {
+      if (refusal) throw new DOMException('', refusal);
+      track.isLive = true;
+      return { getTracks: () => [track] };
+    },
+  };
+  globalThis.MediaRecorder = class {
+    static isTypeSupported = (type) => types.includes(type);
+    start = () => (this.state = 'recording');
+    stop = () => setTimeout(() => {
+      this.ondataavailable({ data: new Blob([sound]) });
+      this.onstop();
+    });
+  };
+  const stopper = new AbortController();
+  let started;
+  const ready = new Promise((resolve) => (started = resolve));
+  return { track, stopper, ready, done: record({ signal: stopper.signal, secondsMax, started }) };
+}
+
+test('a name gives the length back, and other names give none', () => {
+  for (let seconds = 1; seconds <= 300; seconds += 1) {
+    assert.equal(durationInName(recordingName('Voz', seconds, 'ogg')), seconds);
+  }
+  assert.equal(durationInName('aula (2).ogg'), 0);
+  assert.deepEqual([0, 59.9, 600, 3661].map(formatDuration), ['0:00', '0:59', '10:00', '1:01:01']);
+});
+
+test('the microphone is released before the file is ready, and Ogg is preferred', async () => {
+  const { track, stopper, ready, done } = start({ types: ['audio/webm', 'audio/ogg'] });
+  await ready;
+  assert.ok(track.isLive);
+  stopper.abort();
+  assert.ok(!track.isLive);
+  assert.equal((await done).type, 'audio/ogg');
+});
+
+test('a microphone that is granted after a cancellation is released', async () => {
+  const { track, stopper, done } = start();
+  stopper.abort();
+  assert.deepEqual([await done, track.isLive], [null, false]);
+});
+
+test('a recording ends at its limit, which a low limit for files shortens', async () => {
+  const { track, done } = start({ secondsMax: 0.001 });
+  assert.deepEqual([await (await done).text(), track.isLive], ['opus', false]);
+  assert.deepEqual([undefined, 25e6, 1e6, 0].map((bytes) => durationLimit(bytes)), [300, 300, 200, 0]);
+});
+
+test('each failure names its cause', async () => {
+  for (const [code, browser] of Object.entries({
+    insecure: { isSecure: false },
+    unsupported: { types: [] },
+    noFiles: { secondsMax: 0 },
+    denied: { refusal: 'NotAllowedError' },
+    missing: { refusal: 'NotFoundError' },
+    failed: { refusal: 'NotReadableError' },
+    empty: { sound: '', secondsMax: 0.001 },
+  })) {
+    const { track, done } = start(browser);
+    await assert.rejects(done, { code });
+    assert.ok(!track.isLive);
+  }
+});
