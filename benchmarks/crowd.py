@@ -1,6 +1,6 @@
 """Measure what a lecture hall of open pages costs a board with three servers.
 
-    python -m benchmarks.crowd [--pages 1000] [--policy invite|open] [--posts 300000] [--browser]
+    python -m benchmarks.crowd [--pages 1000] [--policy invite|open] [--posts 300000] [--browser] [--formulas]
 
 Times are the processor time of all roles together. Every page must get every post, reaction and vote, or the run fails. With ``--browser``,
 a real Chromium has the board open too, and its requests in each part are printed: the simulated pages must make the same.
@@ -107,7 +107,10 @@ class Hall:
         self.pages, self.tasks, self.browser = [], [], None
 
     def cpu(self):
-        return {role.running.pid: cpu_seconds(role.running.pid) for role in self.board.roles if role.alive}
+        web = self.web.role.running.pid
+        workers = map(int, Path(f"/proc/{web}/task/{web}/children").read_text().split())
+        roles = (role.running.pid for role in self.board.roles if role.alive)
+        return {pid: cpu_seconds(pid) for pid in (*roles, *workers)}
 
     @contextlib.contextmanager
     def part(self, name):
@@ -150,7 +153,8 @@ class Hall:
         await self.teacher.ask("set", write=True, setting="anuncios", channel=CHANNEL, value=True)
         await self.announce()
         fill(self.board, self.options.posts, self.teacher.token)
-        fill_threads(self.board, self.teacher.token)
+        if not self.options.formulas:
+            fill_threads(self.board, self.teacher.token)
         await self.wait_for_idle_servers()
         if self.options.browser:
             self.browser = Person(self.web, "real")
@@ -169,8 +173,8 @@ class Hall:
             await asyncio.sleep(6)  # the indexer pauses for up to 5 s
             used = sum(self.cpu().values()) - before
 
-    async def announce(self):
-        return (await self.teacher.ask("publish", write=True, channel=CHANNEL, message="aviso " * 20))["seq"]
+    async def announce(self, text="aviso " * 20):
+        return (await self.teacher.ask("publish", write=True, channel=CHANNEL, message=text))["seq"]
 
     async def join(self, count, seconds, *, copies=False):
         """Open more pages, evenly over some time. Copies are further pages of the people who are in."""
@@ -199,6 +203,14 @@ class Hall:
 
     async def measure(self):
         await self.set_up()
+        if self.options.formulas:
+            await self.join(30, 5)
+            await self.join(self.options.pages - 30, 40, copies=True)
+            await asyncio.sleep(3)
+            with self.part(f"{len(self.pages)} pages are idle"):
+                await asyncio.sleep(30)
+            await self.measure_formulas(self.used / 30)
+            return
         with self.part("60 s without pages"):
             await asyncio.sleep(60 * self.options.idle)
         baseline = self.used
@@ -215,6 +227,7 @@ class Hall:
             f"    {(self.used - baseline) / self.options.idle / len(self.pages) * 1000:.2f} ms for each page and minute"
         )
         await self.measure_posts(idle_rate)
+        await self.measure_formulas(idle_rate)
         await self.measure_reactions()
         await self.measure_votes()
         await self.measure_threads()
@@ -239,6 +252,25 @@ class Hall:
         if self.options.policy == "invite":
             with self.part("every page saves its read position"):
                 await self.spread(self.pages, 30, Page.save_read_position)
+
+    async def measure_formulas(self, idle_rate):
+        """Alternate plain posts and posts with a new formula. The first formula starts the worker."""
+
+        async def cost(text, has_formula):
+            before, started = sum(self.cpu().values()), time.monotonic()
+            expected = self.pages[0].renderings + has_formula
+            seq = await self.announce(text)
+            await self.until(lambda page: seq in page.arrivals and page.renderings == expected)
+            await asyncio.sleep(0.3)
+            return sum(self.cpu().values()) - before - idle_rate * (time.monotonic() - started)
+
+        with self.part("30 plain posts and 31 with a formula") as notes:
+            first, plain, formula = await cost("$x^2$", True), 0, 0
+            for number in range(30):
+                plain += await cost("aviso " * 20, False) / 30
+                formula += await cost(rf"Como resolvo $\frac{{x^2-{number}}}{{x-1}}$?", True) / 30
+            notes.append(f"beyond idling, {plain:.3f} s for a plain post, and {formula:.3f} s for a formula")
+            notes.append(f"{formula / plain:.1f} times as much; {first:.2f} s for the first formula")
 
     async def spread(self, pages, seconds, act):
         async def one(page):
@@ -319,6 +351,7 @@ def main():
     parser.add_argument("--posts", type=int, default=0, help="the board's history")
     parser.add_argument("--idle", type=float, default=1.0, help="the minutes of each idle part")
     parser.add_argument("--browser", action="store_true")
+    parser.add_argument("--formulas", action="store_true", help="only compare formulas with plain posts")
     options = parser.parse_args()
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 65_536), hard))

@@ -50,7 +50,7 @@ class Page:
         self.cursor = ""
         self.arrivals = {}
         self.reactions = set()
-        self.voters = 0
+        self.voters = self.renderings = 0
         self.replies = set()
         self.is_current = asyncio.Event()
         self._idle, self._slots = [], asyncio.Semaphore(CONNECTIONS_MAX)
@@ -136,6 +136,7 @@ class Page:
             while data := await read_chunk(reader):
                 lasted = lasted or b"event: alive" in data
                 complete, separator, rest = (rest + data).rpartition(b"\n\n")
+                self.renderings += complete.count(b"event: rendered\ndata: [[")
                 for since, cursor, events in BATCH.findall(complete + separator):
                     await self._receive(since.decode(), cursor.decode(), events)
         except asyncio.IncompleteReadError:  # the web role has died

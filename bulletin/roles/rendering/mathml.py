@@ -10,6 +10,9 @@ from latex2mathml.converter import convert_to_element
 
 from bulletin.roles.rendering.allow_list import ARITIES, TOKENS, allowed_tree
 
+EXPANSION_MAX: Final = 16
+"""Elements and characters for each character of the source, so that a short post stays cheap to lay out."""
+
 _REWRITES: Final = (
     (r"(?<!\\)%", r"\\%"),  # in a chat it is a percentage, and a comment would hide the rest
     (r"\\(begin|end)\{(?:align|aligned|split)\}", r"\\\1{align*}"),
@@ -41,6 +44,8 @@ def render_formula(source: str) -> list[Any]:
     root = convert_to_element(tex, display=display)
     if root.find("mrow/mspace[@linebreak]") is not None:  # only tables have several lines
         root = convert_to_element(rf"\begin{{matrix}}{tex}\end{{matrix}}", display=display)
+    if sum(1 + len(each.text or "") for each in root.iter()) > EXPANSION_MAX * len(source):
+        raise ValueError("the formula's macros expand too far")
     _adapt(root)
     if not "".join(root.itertext()).strip():
         raise ValueError("the formula is empty")

@@ -22,8 +22,8 @@ _IMPORT: Final = re.compile(r"\nimport (\{[^}]*\}) from '(\.[^']+)';")
 _EXPORT: Final = re.compile(r"\nexport ((?:const|class|(?:async )?function\*?) ([\w$]+))")
 _LAZY_IMPORT: Final = re.compile(r"import\('(\.[^']+)'\)(?!\.[A-Z])")
 """A capital after it marks a type in a JSDoc comment."""
-_JSDOC: Final = re.compile(r"\n */\*\*[^*]*(?:\*(?!/)[^*]*)*\*/(?=\n)")
-"""A JSDoc comment on lines of its own. These would be a sixth of a compressed bundle."""
+_COMMENT: Final = re.compile(r"\n */(?:\*\*[^*]*(?:\*(?!/)[^*]*)*\*/|/ .*)(?=\n)")
+"""A comment on lines of its own, which bundles omit. No line of a template literal may look like one."""
 _UNSUPPORTED: Final = re.compile(r"\n(?:import|export)[ {].*")
 
 _REGISTRY: Final = "const $modules = (globalThis[Symbol.for('modules')] ??= {});\n"
@@ -99,7 +99,7 @@ class _Bundler:
         def lazy(match: re.Match[str]) -> str:
             return f"import('./{self._script(page, _resolve(path, match[1]), loaded)}')"
 
-        code = _JSDOC.sub("", self._texts[path])
+        code = _COMMENT.sub("", self._texts[path])
         body = _LAZY_IMPORT.sub(lazy, _EXPORT.sub(r"\n\1", _IMPORT.sub(static, code)))
         if unsupported := _UNSUPPORTED.search(body):
             raise ValueError(f"{path} cannot be bundled, because of: {unsupported[0].strip()}")

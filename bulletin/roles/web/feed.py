@@ -24,6 +24,8 @@ from bulletin.core.wire.feed import PRESENT_MAX, Changes, ListChanges
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
+from bulletin.roles.rendering.renderer import Renderer
+from bulletin.roles.web.renderings import ANNOUNCEMENT, find_pushes
 from bulletin.roles.web.streams import STREAMS_MAX, EventStream, encode_event
 
 IDLE_POLL_SECONDS: Final = 2.0
@@ -67,6 +69,16 @@ class Subscription:
     present_until: float = float("-inf")
 
 
+def _masks(changes: Changes) -> list[int]:
+    """Return a mask for each listener, with a bit for each delivery that is addressed to it."""
+    masks = [0] * len(changes.users)
+    for number, delivery in enumerate(changes.deliveries):
+        bit = 1 << number
+        for position in delivery.to or ():
+            masks[position] |= bit
+    return masks
+
+
 def _merge(shared: list[int], mask: int) -> list[int]:
     """Return the numbers of the shared deliveries and of a mask's bits, in ascending order."""
     numbers = shared.copy()
@@ -89,11 +101,17 @@ class ChangeFeed:
     """
 
     def __init__(
-        self, link: BoardConnection, seconds: Callable[[], float], call_later: Callable[..., Any]
+        self,
+        link: BoardConnection,
+        seconds: Callable[[], float],
+        call_later: Callable[..., Any],
+        renderer: Renderer,
     ) -> None:
+        self._renderer: Final = renderer
         self._link, self._seconds, self._call_later = link, seconds, call_later
         self._subscriptions: Final[dict[Subscription, None]] = {}
-        self._page_credentials: Final[Counter[str]] = Counter()
+        self._page_credentials: Final[Counter[tuple[str, str]]] = Counter()
+        """The number of pages' streams, by credential and account."""
         self._admissions: list[tuple[str, Deferred[str | None]]] = []
         self._cursor = ""
         self._heads: Final[dict[str, int]] = {}
@@ -122,23 +140,23 @@ class ChangeFeed:
         """Return whether this board has answered a poll just now."""
         return board_of(self._cursor) == board_id and self._seconds() - self._answered_at <= IDLE_POLL_SECONDS
 
-    def is_subscribed(self, credential: str) -> bool:
+    def is_subscribed(self, credential: str, account: str) -> bool:
         """Return whether a page's stream has this credential, which the latest poll has then accepted."""
-        return credential in self._page_credentials
+        return (credential, account) in self._page_credentials
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
         subscription.cursor = self._cursor
         if subscription.consumer is None:
-            self._page_credentials[subscription.credential] += 1
+            self._page_credentials[subscription.credential, subscription.stream.account] += 1
             self._send(subscription, self._cursor, b"", self._seconds())
         self._poll_at(self._seconds())  # to announce its user
 
     def remove(self, subscription: Subscription) -> None:
         if subscription in self._subscriptions and subscription.consumer is None:
-            self._page_credentials[subscription.credential] -= 1
-            if not self._page_credentials[subscription.credential]:
-                del self._page_credentials[subscription.credential]
+            self._page_credentials[subscription.credential, subscription.stream.account] -= 1
+            if not self._page_credentials[subscription.credential, subscription.stream.account]:
+                del self._page_credentials[subscription.credential, subscription.stream.account]
         self._subscriptions.pop(subscription, None)
 
     def broadcast(self, event: bytes) -> None:
@@ -243,11 +261,7 @@ class ChangeFeed:
         """Write to each stream once, with all of its events."""
         since, self._cursor, now = self._cursor, changes.cursor, self._seconds()
         shared = [number for number, delivery in enumerate(changes.deliveries) if delivery.to is None]
-        masks = [0] * len(changes.users)  # A listener has a bit for each further delivery that it gets.
-        for number, delivery in enumerate(changes.deliveries):
-            bit = 1 << number
-            for position in delivery.to or ():
-                masks[position] |= bit
+        masks = _masks(changes)
         encoded = [
             pack_json([event for event in delivery.events if event["event"] not in _NOT_FOR_PAGES])[1:-1]
             for delivery in changes.deliveries
@@ -256,6 +270,8 @@ class ChangeFeed:
         join = cache(
             lambda own: b",".join([encoded[number] for number in _merge(shared, own) if encoded[number]])
         )
+        pushes = find_pushes(delivery.events for delivery in changes.deliveries)
+        pushes_for = cache(lambda own: [push for push in pushes if push.delivery in _merge(shared, own)])
         for subscription, user, own in zip(subscriptions, changes.users, masks, strict=False):
             if subscription not in self._subscriptions:
                 continue
@@ -275,9 +291,15 @@ class ChangeFeed:
             elif not changes.is_complete:
                 self._send(subscription, changes.cursor, b"", now)  # the page sees the gap
             elif (body := join(own)) or now - subscription.written_at >= CURSOR_SECONDS:
-                self._send(subscription, subscription.cursor, body, now)
+                for push in (due := pushes_for(own)):
+                    push.streams.append(subscription.stream)
+                self._send(subscription, subscription.cursor, body, now, ANNOUNCEMENT * len(due))
+        for push in pushes:
+            Deferred.fromCoroutine(push.send(self._renderer))
 
-    def _send(self, subscription: Subscription, since: str, events: bytes, now: float) -> None:
+    def _send(
+        self, subscription: Subscription, since: str, events: bytes, now: float, prefix: bytes = b""
+    ) -> None:
         """Send all events of a page between the cursor ``since`` and the current one."""
         subscription.cursor, subscription.written_at = self._cursor, now
-        subscription.stream.write(_event_head(since, self._cursor), events, b"]}\n\n")
+        subscription.stream.write(prefix, _event_head(since, self._cursor), events, b"]}\n\n")

@@ -19,6 +19,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from bulletin.core.wire.webhook_requests import PublishByWebhook
+from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.cookies import set_read_positions_cookie
@@ -42,6 +43,7 @@ from bulletin.roles.web.people_list import PeopleList
 from bulletin.roles.web.push import handle_push
 from bulletin.roles.web.qr_codes import DrawingBudget, draw_qr_code
 from bulletin.roles.web.readers import Readers
+from bulletin.roles.web.renderings import serve_renderings
 from bulletin.roles.web.sso import SingleSignOn
 from bulletin.roles.web.static_files import Page, without_version
 from bulletin.roles.web.stream_routes import StreamRoutes
@@ -121,6 +123,7 @@ class RootResource(Resource):
         page: Page,
         *,
         sso: SingleSignOn,
+        renderer: Renderer,
         now: Callable[[], Instant],
     ) -> None:
         super().__init__()
@@ -142,6 +145,7 @@ class RootResource(Resource):
             "/api/qr": Route(
                 WRITE_METHODS, partial(draw_qr_code, link, DrawingBudget(lambda: now().monotonic))
             ),
+            "/api/render": Route(WRITE_METHODS, partial(serve_renderings, renderer, streams.identify_reader)),
             "/api/push": Route(READ_METHODS + WRITE_METHODS, partial(handle_push, link)),
             "/api/sso_start": Route(WRITE_METHODS, sso.start),
             "/api/sso_exchange": Route(WRITE_METHODS, sso.exchange),

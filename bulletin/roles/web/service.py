@@ -16,6 +16,8 @@ from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, gauge
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.oidc.workers import Workers
+from bulletin.roles.rendering.process import WorkerProcess
+from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.eager_writes import EagerConnection
 from bulletin.roles.web.file_cache import LIFETIME_SECONDS
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
@@ -88,8 +90,10 @@ class Web(Role):
         self._port: Any = None
         self.link = VisitorConnection(self, reach)
         self._poll_link = BoardConnection(self, reach)
+        worker = WorkerProcess(lambda: self.reactor)
+        self._renderer = Renderer(worker, lambda: self.now().monotonic, self._call_later)
         self.streams = StreamRoutes(
-            self.link, self._poll_link, lambda: self.now().monotonic, self._call_later
+            self.link, self._poll_link, lambda: self.now().monotonic, self._call_later, self._renderer
         )
         self._sso_secret = sso_secret
         self.events = self.streams.events
@@ -115,6 +119,7 @@ class Web(Role):
             cluster,
             page,
             sso=self._sso,
+            renderer=self._renderer,
             now=self.now,
         )
         self._responses = root.metrics
@@ -168,6 +173,7 @@ class Web(Role):
         """Close all event streams. Browsers reconnect, either after a restart or to another instance."""
         port, self._port = self._port, None
         self.streams.feed.stop()
+        self._renderer.stop()
         self.link.close()
         self._poll_link.close()
         self.streams.close_all()
@@ -187,6 +193,8 @@ class Web(Role):
     def samples(self) -> Iterable[Sample]:
         yield gauge("web_listeners", "Open event streams.", len(self.streams.streams))
         yield from self._responses.samples()
+        for outcome, count in self._renderer.outcomes.items():
+            yield counter("web_renderings_total", "Jobs of the rendering worker.", count, outcome=outcome)
         for reason, count in self._sso.failures.items():
             cause = reason.name.lower().removeprefix("sso_")
             yield counter("web_sso_failures_total", "Failed calls to the login provider.", count, cause=cause)

@@ -12,6 +12,7 @@ from bulletin.core.wire.bot_requests import ListUpdates, Updates, valid_cursor
 from bulletin.core.wire.feed import NAME_PREFIX
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import TOKEN_PREFIX
+from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.api import call_operation, query_fields
 from bulletin.roles.web.cookies import bearer_token, delete_token_cookie
 from bulletin.roles.web.downloads import user_and_token
@@ -48,13 +49,14 @@ class StreamRoutes:
         poll_link: BoardConnection,
         seconds: Callable[[], float],
         call_later: Callable[..., Any],
+        renderer: Renderer,
     ) -> None:
         self._link: Final = link
         self._reads: Final = StreamReads(link)
         self._online: Final = OnlineUsers(seconds)
         self.streams: Final = OpenStreams()
         self.events: Final = EventHub(link, self._online)
-        self.feed: Final = ChangeFeed(poll_link, seconds, call_later)
+        self.feed: Final = ChangeFeed(poll_link, seconds, call_later, renderer)
         self._members: Final[set[Listener]] = set()
         """The listeners of ``/api/events`` that the feed serves, instead of ``events``."""
 
@@ -73,16 +75,24 @@ class StreamRoutes:
             self._subscribe(request, Subscription(credential, stream))
             stream.write(self._online.initial_page_event(), self.build_event)
 
-    async def serve_online(self, request: StreamingRequest) -> HttpResponse:
-        """Tell a page which of the users in the lines of ``names`` are online."""
+    async def identify_reader(self, request: StreamingRequest) -> tuple[str, str]:
+        """Return a reader's group and name. Those without a token are one group, since names cost nothing.
+
+        :raises Refusal: the visitor may not read the board.
+        """
         user, token = _credentials(request)
         credential = token or NAME_PREFIX + user
         # Behind a load balancer, another web role may have the page's stream.
-        if (
-            not self.feed.is_subscribed(credential)
-            and await self.feed.admit(credential, is_urgent=False) is None
-        ):
-            raise Refusal(Code.NOT_AUTHORIZED)
+        if not self.feed.is_subscribed(credential, user if token else ""):
+            admitted = await self.feed.admit(credential, is_urgent=False)
+            if admitted is None:
+                raise Refusal(Code.NOT_AUTHORIZED)
+            user = admitted
+        return f"account {user}" if token else "guests", user
+
+    async def serve_online(self, request: StreamingRequest) -> HttpResponse:
+        """Tell a page which of the users in the lines of ``names`` are online."""
+        await self.identify_reader(request)
         names = dict(query_fields(request)).get("names", "").split("\n")
         return HttpResponse(200, pack_json({"here": self._online.among(names)}) + b"\n")
 

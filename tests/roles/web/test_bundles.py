@@ -41,9 +41,9 @@ class BundleTests(SynchronousTestCase):
             [[True, False], [False, True]],
         )
 
-    def test_jsdoc_on_lines_of_its_own_is_left_out_and_no_code_with_it(self):
+    def test_comment_on_lines_of_its_own_is_left_out_and_no_code_with_it(self):
         code = b"\n/** @type {number} */ (a).b();\nconst c = '/** kept */';"
-        source = b"/** dropped */" + code + b"\n  /**\n   * dropped\n   */\nd();"
+        source = b"// dropped\n/** dropped */" + code + b"\n  /**\n   * dropped\n   */\nd();"
         (script,) = loaded_by(with_bundles({"/index.html": PAGE, "/start.js": source}), "/index.html")
         self.assertIn(code + b"\nd();", script)
         self.assertNotIn(b"dropped", script)

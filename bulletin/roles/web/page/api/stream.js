@@ -9,7 +9,9 @@ import { tabs as connect } from '../basics/storage.js';
 import { retryDelay } from './backoff.js';
 import { Poller } from './poller.js';
 import { pauseSeconds } from './proxies.js';
+import { renderings } from './renderings.js';
 
+const EVENTS = /** @type {const} */ (['changes', 'present', 'build', 'alive', 'lost', 'rendering', 'rendered']);
 const SILENCE = 25000; // ms; the web role sends `alive` every 10 s
 const FIRST_RETRY_SECONDS = 0.5;
 const FIRST_POLL_MS = 4000; // a working stream delivers its cursor at once
@@ -19,6 +21,7 @@ const REOPEN_MS_MAX = 300_000; // while polls stand in for the stream
 /**
  * `lost` means that the stream has failed, or that the web role can't reach the servers. The next `changes` ends that.
  * @typedef {{kind: 'changes', data: Batch} | {kind: 'present', data: {here: string[], gone: string[]}} |
+ *   {kind: 'rendering'} | {kind: 'rendered', data: import('./renderings.js').Results} |
  *   {kind: 'build', data: string} | {kind: 'opened' | 'alive' | 'lost' | 'left'}} Message
  */
 
@@ -40,7 +43,10 @@ export class Stream {
    */
   constructor(user, receive) {
     this.user = user;
-    this.receive = receive;
+    this.receive = (/** @type {Message} */ message) => {
+      renderings.follow(message, user);
+      receive(message);
+    };
     this.tabs = /** @type {BroadcastChannel} */ (connect(user));
     this.tabs.onmessage = ({ data }) => this.#fromOtherTab(data);
     setInterval(() => this.#check(), 5000);
@@ -66,7 +72,7 @@ export class Stream {
       this.#born = Date.now() + Math.random();
       this.#share({ kind: 'opened' });
     };
-    for (const kind of /** @type {const} */ (['changes', 'present', 'build', 'alive', 'lost'])) {
+    for (const kind of EVENTS) {
       source.addEventListener(kind, ({ data }) => {
         this.#heard = this.#streamedAt = Date.now();
         this.#reopenDelay = SILENCE;

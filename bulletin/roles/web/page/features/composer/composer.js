@@ -16,8 +16,10 @@ import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { question } from '../../widgets/question.js';
 import { DRAWINGS } from '../conversation/actions.js';
+import { renderText } from '../conversation/log.js';
 import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
+import { formulaPreview, isInFormulaBlock } from './formula-preview.js';
 import { fittedLabel } from './placeholder.js';
 import { isInCodeBlock } from './suggestions.js';
 
@@ -42,6 +44,7 @@ export class Composer {
     this.touch = matchMedia('(pointer: coarse)');
     this.text = find('text');
     this.call = fittedLabel(this.text); // says what the field is for
+    this.preview = formulaPreview(this.text, (text) => renderText(text, sender.board, this.name));
     this.text.oninput = () => this.#changed();
     this.text.onpaste = (event) => this.#pasted(event.clipboardData.getData('text/plain').replace(/\r\n?/g, '\n'));
     this.text.onkeydown = (event) => this.#key(event);
@@ -262,12 +265,18 @@ export class Composer {
     field.style.minHeight = '';
     if (!text.value) text.placeholder = placeholder;
     this.completion.update();
+    this.preview();
     this.typed();
+  }
+
+  #isInBlock() {
+    const before = this.text.value.slice(0, this.text.selectionStart);
+    return isInCodeBlock(before) || isInFormulaBlock(before);
   }
 
   #key(event) {
     if (this.completion.press(event)) event.preventDefault();
-    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches || isInCodeBlock(this.text.value.slice(0, this.text.selectionStart))))) this.#submit(); // a tablet may have a keyboard, too
+    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches || this.#isInBlock()))) this.#submit(); // a tablet may have a keyboard, too
     else if (event.key === 'Escape' && this.editing) this.#endEdit();
     else if (event.key === 'Escape' && this.answers.has(this.draft)) this.answer(null);
     else if (event.key === 'ArrowUp' && !event.altKey && !this.text.value) this.editLast();

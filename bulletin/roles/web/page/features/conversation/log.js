@@ -1,6 +1,7 @@
 // The posts on the screen: keeps the reader's place while rows come and go above and below.
 
-import { arrange, copy, element, icon } from '../../basics/dom.js';
+import { renderings } from '../../api/renderings.js';
+import { arrange, element, icon } from '../../basics/dom.js';
 import { onThisPage } from '../../basics/page-url.js';
 import { language, say, wanted } from '../../basics/sentences.js';
 import { beginning, hue } from '../../basics/text.js';
@@ -16,13 +17,14 @@ import { displayName, hasName } from '../../model/names/directory.js';
 import { withChanges } from '../../model/pending.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
-import { speak } from '../../widgets/attention.js';
 import { inColor } from '../../widgets/emoji/picker.js';
 import { avatar, botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
+import { codeBlock, foldedCode } from '../../widgets/posts/code-block.js';
 import { importedTag } from '../../widgets/posts/imported.js';
 import { filesOf } from '../../widgets/posts/pictures.js';
 import { tableOf } from '../../widgets/posts/table.js';
+import { formula, render } from '../../widgets/posts/rendered.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { pollOf } from '../polls/view.js';
 import { Actions, DRAWINGS } from './actions.js';
@@ -43,6 +45,7 @@ export class Log {
     this.following = true; // the reader is at the end, and new posts move the list up
     // A post, not a day's heading: that one moves up when older posts of its day come.
     this.anchor = new ScrollAnchor(scroller, () => (this.following && this.isAtEnd() ? [] : this.#posts()));
+    renderings.keepPlace = (draw) => this.#keepPlace(draw);
     addEventListener('focus', moved);
     let due = false;
     scroller.addEventListener('scroll', () => {
@@ -58,6 +61,7 @@ export class Log {
     }, { passive: true });
     // The keyboard of a phone opens, a draft grows: the end stays in view.
     new ResizeObserver(() => {
+      list.style.setProperty('--room', `${scroller.clientWidth}px`);
       if (this.following) this.toEnd();
     }).observe(scroller);
     list.onkeydown = (event) => {
@@ -77,7 +81,7 @@ export class Log {
       event.stopPropagation();
       this.actions.openSheet(event.target);
     }, true);
-    addEventListener('beforeprint', () => list.querySelectorAll('.text > button').forEach((all) => all.click()));
+    addEventListener('beforeprint', () => list.querySelectorAll('.text .unfold').forEach((all) => all.click()));
   }
 
   above = () => this.scroller.scrollTop;
@@ -109,7 +113,11 @@ export class Log {
 
   /** Shows these rows. What the reader looks at doesn't move. */
   show(rows, context) {
-    this.anchor.keep(() => this.#draw(rows, context));
+    this.#keepPlace(() => this.#draw(rows, context));
+  }
+
+  #keepPlace(draw) {
+    this.anchor.keep(draw);
     if (this.following) this.toEnd();
   }
 
@@ -305,7 +313,7 @@ export const renderText = (text, board, here) =>
 function body(text, context, old) {
   try {
     const fresh = formatted(text, context, old?.isUnfolded);
-    return old?.source === text && old.isEqualNode(fresh) ? old : fresh; // the old one has the reader's selection and scroll positions
+    return old?.source === text && old.unrendered === fresh.unrendered ? old : render(fresh); // the old one has the reader's selection and scroll positions
   } catch (error) {
     console.error(error);
     return element('div', { className: 'text', dir: 'auto' }, text);
@@ -316,14 +324,21 @@ function formatted(text, context, isUnfolded) {
   const result = element('div', { className: 'text', dir: direction(text), source: text, isUnfolded });
   const all = blocks(text);
   const short = isUnfolded ? all : shortened(all);
-  result.append(...shown(short, context));
-  if (short === all) return result;
-  const more = element('button', { type: 'button', className: 'plain' }, say('showAll'));
-  more.onclick = () => {
-    result.isUnfolded = true;
-    result.replaceChildren(...shown(all, context));
+  const fill = (visible) => {
+    result.replaceChildren(...shown(visible, context));
+    result.unrendered = result.innerHTML;
   };
-  result.append('… ', more);
+  fill(isUnfolded ? all : short.map(foldedCode));
+  if (short !== all && !result.lastChild?.querySelector?.('.unfold')) {
+    result.append('… ', element('button', { type: 'button', className: 'plain unfold' }, say('showAll')));
+  }
+  for (const button of result.querySelectorAll('.unfold')) {
+    button.onclick = () => {
+      result.isUnfolded = true;
+      fill(all);
+      render(result).closest('.post')?.focus({ preventScroll: true });
+    };
+  }
   return result;
 }
 
@@ -353,7 +368,7 @@ function shown(all, context, parts = partsFor(context.me, context.people, contex
     else if (block.kind === 'formula') result.push(element('div', {}, ...inside));
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
     else if (block.kind === 'quote') result.push(element('blockquote', { dir: direction(block.text) }, ...inside));
-    else if (block.kind === 'code') result.push(program(block, inside));
+    else if (block.kind === 'code') result.push(codeBlock(block, inside));
     else {
       if (!list) result.push((list = element('ul')));
       list.append(item(block, inside));
@@ -369,20 +384,10 @@ function item({ mark, depth, text }, inside) {
   return result;
 }
 
-function program({ text, whole = text, language: name }, inside) {
-  const button = element('button', { type: 'button', className: 'plain' }, say('copy'));
-  button.onclick = () => {
-    button.textContent = say(copy(whole) ? 'copied' : 'notCopied');
-    speak(button.textContent);
-    setTimeout(() => (button.textContent = say('copy')), 2000);
-  };
-  return element('figure', { className: name ? '' : 'bare', dir: 'ltr' }, element('figcaption', {}, element('span', {}, name), button), element('pre', { className: 'code', tabIndex: 0 }, ...inside));
-}
-
 const STYLES = Object.entries({ mention: 'mark', named: 'b', code: 'code', bold: 'strong', italic: 'em', struck: 's' });
 
 function inline(part) {
-  let result = part.text;
+  let result = part.formula && !part.href ? formula(part.text) : part.text;
   if (part.href?.[0] === '#') result = element('a', { href: part.href, className: 'channel' }, result);
   else if (part.href && onThisPage(part.href)) result = element('a', { href: onThisPage(part.href) }, result);
   else if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);

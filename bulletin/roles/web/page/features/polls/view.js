@@ -9,6 +9,7 @@ import { withoutMarks } from '../../model/formatting/plain.js';
 import { displayName, shownUsers } from '../../model/names/directory.js';
 import { choicesOf } from '../../model/votes.js';
 import { panel, showOnce } from '../../widgets/panel.js';
+import { withFormulas } from '../../widgets/posts/rendered.js';
 import { say } from './sentences.js';
 
 const TICK = 'M5.5 10.5l3 3 6-7';
@@ -70,7 +71,7 @@ class PollView {
     this.context = context;
     const { pergunta, opcoes, varias } = post.enquete;
     this.options = opcoes.map((text, index) => element('button', { type: 'button', className: 'plain option', onclick: () => this.#toggle(index + 1) },
-      element('span', { className: 'mark' }, icon(TICK)), element('bdi', {}, text),
+      element('span', { className: 'mark' }, icon(TICK)), withFormulas(text),
       element('span', { className: 'count', 'aria-hidden': 'true' }), element('span', { className: 'spoken' })));
     this.element = element('div', { className: varias ? 'poll multiple' : 'poll', role: 'group', 'aria-label': withoutMarks(pergunta) },
       element('p', { className: 'muted' }, `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`),
@@ -142,7 +143,7 @@ class PollView {
       const names = Object.keys(votos).filter((user) => votos[user].includes(index + 1)).map(displayName).sort(new Intl.Collator().compare);
       const unlisted = contagens[index] - names.length;
       return [
-        element('h3', {}, element('bdi', {}, text), element('span', { className: 'muted' }, votesLabel(contagens[index]))),
+        element('h3', {}, withFormulas(text), element('span', { className: 'muted' }, votesLabel(contagens[index]))),
         element('ul', {}, ...[...names, ...(unlisted > 0 ? [say('unlisted', { count: unlisted })] : [])].map((name) => element('li', {}, element('bdi', {}, name)))),
       ];
     });

@@ -36,3 +36,8 @@ export function excerpt(post, length) {
     post.responde && post.type === 'channel' ? withoutMention(post.message, post) : post.message;
   return beginning(plainText({ ...post, message }).replace(/\s+/g, ' ').trim(), length);
 }
+
+/** @type {(text: string) => string[]} Returns the sources of a text's formulas. */
+export const formulasOf = (text) => (/[$\\]/.test(text) ? blocks(text) : [])
+  .flatMap((/** @type {{kind: string, text: string}} */ block) => parts(block, ''))
+  .flatMap((/** @type {import('./channel-links.js').Part} */ part) => (part.formula ? part.text : []));

@@ -7,8 +7,9 @@ import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { path } from '../../model/files.js';
 import { isFolded, masked } from '../../model/folding.js';
+import { splitFormulas } from '../../model/formatting/formulas.js';
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
-import { withoutMarks } from '../../model/formatting/plain.js';
+import { formulasOf, withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { writtenAt } from '../../model/posts.js';
@@ -17,6 +18,7 @@ import { badgeOf } from '../people/badge.js';
 import { importedTag } from './imported.js';
 import { queuePicture } from './load-queue.js';
 import { kindOf } from './pictures.js';
+import { formula, render } from './rendered.js';
 
 const LENGTH = 400; // characters
 const thisYear = new Intl.DateTimeFormat(wanted, { day: 'numeric', month: 'short', hour: 'numeric', minute: '2-digit' });
@@ -54,6 +56,11 @@ export function preview(post, { me, open, place, terms = [], href }) {
   post = masked(post);
   const author = post.src ?? post.user;
   const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\n\s*/g, '\n').trim(), terms), LENGTH);
+  // Code has lost its backticks, so it may look like a formula now. A hit is only visible in the source.
+  const formulas = formulasOf(captionOf(post)).map((source) => source.replace(/\n\s*/g, '\n'));
+  const isRendered = (/** @type {string} */ source) =>
+    formulas.includes(source) && !highlighted(source, terms).some(({ hit }) => hit);
+  const words = splitFormulas(text, isRendered).flatMap((piece, index) => (index % 2 ? formula : marked)(piece));
   const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(readable(file.nome)))));
   /** @param {MouseEvent} event */
   const follow = (event) => {
@@ -67,7 +74,7 @@ export function preview(post, { me, open, place, terms = [], href }) {
     element('span', { className: 'byline' },
       element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ...badgeOf(post), ' ',
       element('span', { className: 'muted' }, ...(place ? [element('bdi', {}, place), ' · '] : []), moment(new Date(writtenAt(post) * 1000))), ...importedTag(post).flatMap((tag) => [' ', tag])),
-    ...(text ? [element('span', { className: 'excerpt', dir: 'auto' }, ...marked(text))] : []),
+    ...(text ? [render(element('span', { className: 'excerpt', dir: 'auto' }, ...words))] : []),
     ...(files.length ? [element('span', { className: 'attachments' }, ...files)] : []));
 }
 

@@ -1,0 +1,64 @@
+"""Tests formulas and highlighted code in Chromium, with the real worker."""
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+
+QUESTION = "Como resolvo $\\frac{x^2-1}{x-1}$?\nCusta R$ 5 e R$ 10, `$a$`, $\\nada$"
+CODE = "\n".join(
+    [
+        f"# 👍 https://u@a.example/ {'long ' * 17}",
+        *(f"def f{number}(): return 'a' * 2" for number in range(30)),
+    ]
+)
+
+COPY = """
+    getSelection().selectAllChildren(arguments[0]);
+    const clipboardData = new DataTransfer();
+    document.dispatchEvent(new ClipboardEvent('copy', { clipboardData, cancelable: true }));
+    getSelection().removeAllRanges();
+    return clipboardData.getData('text/plain');
+"""
+REQUESTS = (
+    "return performance.getEntriesByType('resource').filter((each) => each.name.includes('/render?')).length"
+)
+OVERFLOW = "return arguments[0].scrollWidth - arguments[0].clientWidth"
+KEYWORDS = "return [...document.querySelectorAll('.token-keyword')].map((each) => each.textContent)"
+
+
+class RenderingTests(BrowserCase):
+    def test_posts_drafts_and_cards_are_rendered(self):
+        bia = {"user": "bia", "token": self.page.write("login", user="bia", password="segredo123")["token"]}
+        for channel in ("geral", "duvidas"):
+            self.page.write("channel", **bia, channel=channel, threads=channel == "duvidas")
+            self.page.write("publish", **bia, channel=channel, message=QUESTION)
+        ana = self.person("ana", size=(1500, 900))
+        ana.log_in("/#geral")
+        ana.find("#list mfrac")
+        self.assertEqual(ana.run(COPY, ana.find("#list .text")), QUESTION.replace("`", ""))
+        self.assertEqual(len(ana.find_all("#list math")), 1)
+
+        requests = ana.run(REQUESTS)
+        self.page.write("publish", user="rui", channel="geral", message=f"```py\n{CODE}\n```\n$\\sqrt2$")
+        ana.find("#list msqrt")
+        self.assertEqual(ana.run(KEYWORDS), ["def", "return"] * 14)
+        self.assertEqual(ana.run(REQUESTS), requests, "a new post's renderings are pushed")
+        self.assertEqual([ana.run(OVERFLOW, ana.find(each)) for each in ("#list pre", "#scroller")], [0, 0])
+
+        ana.find("#text").send_keys("$$", Keys.ENTER, "  x^3", Keys.ENTER, "$$")
+        ana.find("#formula-preview msup")
+        self.check_screen(ana, "rendering")
+        ana.set_viewport(390, 800)
+        self.check_screen(ana, "rendering")
+        self.assertEqual(ana.run(OVERFLOW, ana.find("#scroller")), 0)
+        ana.press(Keys.ENTER)
+        ana.find("#list .tex-display")
+        ana.wait_until_gone("#formula-preview")
+        ana.find("#list .unfold").click()
+        self.assertEqual(ana.run(KEYWORDS), ["def", "return"] * 30)
+
+        ana.open("/#duvidas")
+        ana.find(".excerpt mfrac")
+        self.assertEqual(len(ana.find_all(".excerpt math")), 1)
+        self.check_screen(ana, "formula-card")
+        self.assertEqual(ana.console_errors(), [])

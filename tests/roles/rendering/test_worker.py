@@ -1,0 +1,151 @@
+"""Tests the worker's results, and its limits in a real process."""
+
+import json
+import os
+import re
+import sys
+from pathlib import Path
+from random import Random
+
+from latex2mathml import commands
+from twisted.internet import reactor
+from twisted.trial.unittest import SynchronousTestCase, TestCase
+
+from bulletin.roles.rendering import process
+from bulletin.roles.rendering.process import WorkerFailed, WorkerProcess
+from bulletin.roles.rendering.worker import render
+from bulletin.roles.web.renderings import sources_of
+
+COURSE = (Path(__file__).parents[2] / "support/course_formulas.txt").read_text().splitlines()
+
+ELEMENTS = re.compile(
+    "math|mi|mn|mo|mtext|mrow|mstyle|msqrt|mroot|mfrac|mphantom|mspace|mtable|mtr|mtd"
+    "|msub|msup|msubsup|munder|mover|munderover"
+)
+ATTRIBUTES = re.compile(
+    "(accent|accentunder|displaystyle|largeop|movablelimits|stretchy|symmetric)=(true|false)"
+    r"|(width|[lr]space|minsize|maxsize)=[0-3](\.\d+)?(em|ex|cm)|class=(tex-[a-z-]+ ?)+|scriptlevel=[012]"
+    "|columnalign=(left|right)|display=block|form=(pre|in|post)fix|linethickness=0|mathvariant=normal"
+)
+ARGUMENTS = (
+    "x",
+    "<b>x</b>",
+    "javascript:a()",
+    "position:fixed",
+    "9999em",
+    "-9em",
+    '" onclick="',
+    "post",
+    "&#x3C;",
+)
+COMMANDS = sorted(text for text in vars(commands).values() if isinstance(text, str) and text.startswith("\\"))
+
+
+def rendered(source, language=""):
+    return json.loads(render(language, source))
+
+
+def elements(tree):
+    yield tree
+    for child in tree[2:]:
+        if not isinstance(child, str):
+            yield from elements(child)
+
+
+def text_of(tree):
+    return tree if isinstance(tree, str) else "".join(map(text_of, tree[2:]))
+
+
+def random_tex(random, depth=2):
+    if not depth or random.random() < 0.3:
+        return random.choice(ARGUMENTS)
+    command = random.choice(random.choice([COMMANDS, [r"\href", r"\style", r"\class", r"\hspace", "x^"]]))
+    return command + "".join(f"{{{random_tex(random, depth - 1)}}}" for _ in range(random.randint(1, 3)))
+
+
+class FormulaTests(SynchronousTestCase):
+    def test_formulas_of_a_course_are_found_and_rendered(self):
+        for formula in [*COURSE, "$ x^2 $", "$$\n  a\n- b^2\n$$", "$2 + 2$", r"\( -x \)", "$a *b* c$"]:
+            self.assertEqual(list(sources_of(f"Por R$ 5, *veja* {formula}, ok")), [("", formula)])
+            self.assertEqual(rendered(formula)[0], "math", formula)
+
+    def test_prices_and_commands_are_no_formulas(self):
+        for text in (
+            *("R$ 5 e R$ 10", "R$5,00 ou R$6", "$5-$10", "$5 ou R$ 25", "5 $ + 3 $", "$5 or 5$", "$$ ou $$$"),
+            *("$HOME/$USER", "$A:${B}", 'cp "$a" "$@"', "$dir/$*", "=$A$1", "$ ls\n$ pwd", r"\$x\$", "`$x$`"),
+            *(r"sed 's/\(a\)/b/'", r"sed 's/a \(.*\) b//'", r"find . \( -name a \)", r"\[INFO\] ok"),
+            *("https://a.example/$x$/", "AS $$\nSELECT a+1;\n$$", "```\n$x$\n```", "if a:\n  $x$"),
+        ):
+            self.assertEqual(list(sources_of(text)), [], text)
+
+    def test_text_is_kept_and_styled_with_unicode(self):
+        for source, text in {
+            r"$\text{<b>x</b>}$": "<b>x</b>",
+            "$5% + 1$": "5%+1",
+            r"$\mathbf{v1}\mathbb{RA}$": "𝐯𝟏ℝ𝔸",
+            r"$\begin{aligned}a&=b\end{aligned}$": "a=b",
+        }.items():
+            self.assertEqual(text_of(rendered(source)), text)
+
+    def test_invalid_formulas_have_no_result(self):
+        for tex in (r"\frac{a}", r"\unknown", "x^", r"\,", "{" * 1500 + "x" + "}" * 1500, "x" * 3500):
+            self.assertIsNone(rendered(f"${tex}$"), tex)
+
+    def test_macros_cannot_multiply_the_size(self):
+        macro = r"\newcommand{\a}[1]{#1#1#1#1#1#1}"
+        self.assertEqual(text_of(rendered(rf"${macro}\a{{x}}$")), "xxxxxx")
+        self.assertIsNone(rendered("$" + macro + r"\a{\a{\a{\a{x}}}}$"))
+
+    def test_formulas_in_lists_quotes_and_tables_are_found(self):
+        for text in ("- $|x|$", "> $|x|$", "| a | b |\n|---|---|\n| $|x|$ | c |"):
+            self.assertEqual(list(sources_of(text)), [("", "$|x|$")])
+
+    def test_random_formulas_have_only_allowed_elements_and_attributes(self):
+        """``FORMULAS=100000`` runs a longer campaign."""
+        random, count = Random(1), int(os.environ.get("FORMULAS", "600"))
+        accepted = 0
+        for _ in range(count):
+            source = f"$${random_tex(random)} x$$"
+            if tree := rendered(source):
+                accepted += 1
+                for name, attributes, *_ in elements(tree):
+                    self.assertTrue(ELEMENTS.fullmatch(name), source)
+                    for key, value in attributes.items():
+                        self.assertTrue(ATTRIBUTES.fullmatch(f"{key}={value}"), source)
+        self.assertGreater(accepted, count / 2)
+
+
+class CodeTests(SynchronousTestCase):
+    def test_tokens_are_measured_as_in_javascript(self):
+        self.assertEqual(
+            rendered("\n'👍' if", "Py"), [[1, ""], [4, "string"], [1, ""], [2, "keyword"], [1, ""]]
+        )
+
+    def test_a_language_is_a_name_or_a_file_extension(self):
+        self.assertIn([1, "keyword"], rendered("a: b", "yml"))
+        self.assertIsNone(rendered("a", "nothing"))
+
+
+FAULTY_WORKER = """
+import os, signal
+from bulletin.roles.rendering import worker
+worker.CPU_SECONDS_MAX = 0.1
+worker.highlight = lambda language, code: eval(code)
+worker.main()
+"""
+
+
+class ProcessTests(TestCase):
+    async def test_limits_end_one_job_and_the_next_one_works(self):
+        self.patch(process, "COMMAND", (sys.executable, "-c", FAULTY_WORKER))
+        self.patch(os, "environ", os.environ | {"BULLETIN_SSO_SECRET": "secret"})
+        worker = WorkerProcess(lambda: reactor)
+        self.addCleanup(worker.stop)
+        self.assertEqual(await worker.render("py", "'BULLETIN_SSO_SECRET' in os.environ"), b"false")
+        self.assertEqual(await worker.render("py", "len(bytes(300_000_000))"), b"null")
+        self.assertEqual(await worker.render("py", "'a' * 300_000"), b"null")
+        self.assertEqual(await worker.render("py", "sum(range(10**12))"), b"null")
+        self.assertIn(b"msup", await worker.render("", "$x^2$"))
+        self.patch(process, "REPLY_TIMEOUT_SECONDS", 0.01)
+        with self.assertRaises(WorkerFailed):
+            await worker.render("py", "signal.pause()")
