@@ -17,6 +17,7 @@ from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.conflicts import show_conflicts
 from bulletin.cli.admin.importer.model import Channel
 from bulletin.cli.admin.importer.names import Namer, Renames
+from bulletin.cli.admin.importer.names_file import read_names_file
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.preview import show_preview
 from bulletin.cli.admin.importer.reset_links import write_links
@@ -106,7 +107,7 @@ async def import_(admin: Admin, export: Path, **options: Any) -> int:
 
 async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any]) -> int:
     links: Path | None = options["links"]
-    renames = Renames() if options["names"] is None else Renames.read(options["names"])
+    renames = Renames() if options["names"] is None else Renames(read_names_file(options["names"]))
     archive = await admin.run_in_thread(lambda _: Archive(export))
     read = await _choose_reader(admin, archive, options)
     target = await fetch_target(admin)

@@ -5,10 +5,13 @@
     archive                     the files of an export: a ZIP, a folder or one text file
     slack, whatsapp             the readers, which yield the channels and messages of ``model``
     slack_coverage              finds content of a message that its post lacks
+    slack_emoji                 converts the short codes that rich text marks as emoji
     json_list                   reads a large JSON file in bounded memory
     whatsapp_phrases            what WhatsApp itself writes into a chat
+    whatsapp_authors            separates an entry's author from its text
     whatsapp_dates              the many spellings of a message's date and time
     names                       the names that authors and channels get on the board
+    names_file                  parses the file of ``--names``
     plan, target, preview       what the import will write; what is on the board already; how both are shown
     conflicts                   the names that stop an import, and the lines that resolve them
     writer                      sends the plan through the control socket

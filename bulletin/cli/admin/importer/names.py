@@ -1,24 +1,22 @@
 """Chooses the names that authors and channels get on the board."""
 
-import csv
 import re
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Set as AbstractSet
-from pathlib import Path
-from typing import Final, Self
+from typing import Final
 from unicodedata import category
 
 from bulletin.cli.admin.importer.archive import LISTED_MAX
 from bulletin.cli.admin.importer.model import Person
+from bulletin.cli.admin.importer.names_file import NamesFile
 from bulletin.core.board.text.chosen_text import check_name, is_board_voice
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.board.text.names import EVERYONE_NAMES
-from bulletin.core.board.text.validation import CONTROL, RESERVED_NAMES, visible_form, writable_name
-from bulletin.core.errors import N_, PORTUGUESE, Refusal
-from bulletin.core.limits import MIB, NAME_BYTES_MAX
+from bulletin.core.board.text.validation import CONTROL, RESERVED_NAMES, visible_form
+from bulletin.core.errors import N_, PORTUGUESE
+from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.i18n import Language, UserError
-from bulletin.runtime.text_input import decode
 
 SKIP: Final = "-"
 """In a file of names, this in place of a new name leaves the channel or the author out."""
@@ -26,7 +24,6 @@ SKIP: Final = "-"
 PLACEHOLDER: Final = N_("NEW-NAME")
 REDACTED: Final = "[…]"
 
-_FILE_BYTES_MAX: Final = 4 * MIB
 _AMBIGUOUS: Final = N_("{old} in the file of names fits several people. Write one of these instead: {names}")
 
 _PHONE_NUMBER: Final = re.compile(r"(?<!\w)\+?(?:[\s().\u2010-\u2015-]*\d){8,15}")
@@ -122,40 +119,14 @@ class PeopleIndex:
 
 
 class Renames:
-    """A file of names: lines such as ``Ana Souza = ana`` and ``#general = geral``, or two columns of a spreadsheet."""
+    """The new names that a file of names gives to authors and channels."""
 
-    def __init__(self, pairs: Iterable[tuple[str, str]] = ()) -> None:
-        self._pairs: Final = list(pairs)
+    def __init__(self, file: NamesFile | None = None) -> None:
+        self._pairs, self._titles = file or NamesFile([], {})
         self._by_key: Final[defaultdict[str, list[tuple[str, str]]]] = defaultdict(list)
         for old, new in self._pairs:
             self._by_key[_lookup_key(old)].append((old, new))
         self._used: Final[set[str]] = set()
-
-    @classmethod
-    def read(cls, path: Path) -> Self:
-        try:
-            with path.open("rb") as file:
-                data = file.read(_FILE_BYTES_MAX + 1)
-            text = decode(data)
-        except OSError as error:
-            raise UserError(N_("Cannot read {file}: {why}"), file=path, why=error.strerror) from None
-        except UnicodeDecodeError:
-            raise UserError(N_("{file} is not valid text. Save it as UTF-8."), file=path) from None
-        if len(data) > _FILE_BYTES_MAX:
-            raise UserError(N_("{file} is too large for a file of names."), file=path)
-        pairs = []
-        for number, line in enumerate(text.split("\n"), 1):
-            fields = _split(line)
-            if not fields or (len(fields) == 1 and line.lstrip().startswith("#")):
-                continue
-            if len(fields) != 2 or not _is_valid(new := visible_form(fields[1]).lstrip("#@")):
-                template = N_(
-                    "Line {line} of {file} is not of the form OLD = NEW, with a valid name of at most {most} "
-                    "bytes: {text}"
-                )
-                raise UserError(template, line=number, file=path, most=NAME_BYTES_MAX, text=line[:200])
-            pairs.append((fields[0], new))
-        return cls(pairs)
 
     def find(self, name: str) -> str | None:
         """Return the new name for a channel, or for somebody who is only mentioned, or None."""
@@ -165,8 +136,11 @@ class Renames:
     def assign(self, people: PeopleIndex) -> dict[str, str]:
         """Return the new names by `Person.key`.
 
-        :raises UserError: a line fits several people, or one person gets several names.
+        :raises UserError: a line fits several people or lacks its new name, or one person gets several.
         """
+        for title, error in self._titles.items():
+            if people.called(title):
+                raise error
         lines: defaultdict[Person, list[tuple[str, str]]] = defaultdict(list)
         for old, new in self._pairs:
             found = people.called(old)
@@ -200,31 +174,12 @@ class Renames:
         return [new for _, new in self._pairs if new != SKIP]
 
     def unused(self) -> list[str]:
-        return [old for old, _ in self._pairs if old not in self._used]
-
-
-def _split(line: str) -> list[str]:
-    if "=" in line:
-        fields = line.rsplit("=", 1)
-    else:
-        delimiter = next((mark for mark in "\t;" if mark in line), ",")
-        fields = next(
-            csv.reader([line[: csv.field_size_limit()]], delimiter=delimiter, skipinitialspace=True), []
-        )
-    return [field.strip() for field in fields if field.strip()]
+        return [*self._titles, *(old for old, _ in self._pairs if old not in self._used)]
 
 
 def fits_right_side(name: str) -> bool:
     """Return whether a line with this account on its right side would be read as that account."""
     return name == visible_form(name).lstrip("#@") and name != SKIP and "=" not in name
-
-
-def _is_valid(name: str) -> bool:
-    try:
-        writable_name(name, "user")
-    except Refusal:
-        return False
-    return True
 
 
 class Namer:

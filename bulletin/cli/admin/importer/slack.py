@@ -15,6 +15,7 @@ from bulletin.cli.admin.importer.json_list import read_objects
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import REDACTED, Namer, as_mention
 from bulletin.cli.admin.importer.slack_coverage import loses_content
+from bulletin.cli.admin.importer.slack_emoji import with_marked_emoji
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.emoji import emoji
@@ -257,7 +258,7 @@ class SlackExport:
 
     def _message(self, key: int, entry: Node) -> Message:
         author, parent = self._author(entry), _microseconds(entry.get("thread_ts"))
-        entry = self._without_link_previews(entry)
+        entry = with_marked_emoji(self._without_link_previews(entry))
         lines, files = [self._body(entry)], []
         self._omissions[Omission.UNKNOWN_CONTENT] += loses_content(entry, lines[0], self._convert)
         self._omissions[Omission.PINS] += bool(entry.get("pinned_to"))

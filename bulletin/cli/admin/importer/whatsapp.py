@@ -23,6 +23,7 @@ from bulletin.cli.admin.importer import whatsapp_phrases as phrases
 from bulletin.cli.admin.importer.archive import Archive, check_listed
 from bulletin.cli.admin.importer.model import Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import Namer, as_mention, has_phone_number, without_tilde
+from bulletin.cli.admin.importer.whatsapp_authors import AuthorSplitter, author_name
 from bulletin.cli.admin.importer.whatsapp_dates import (
     MARKS,
     DateOrder,
@@ -42,15 +43,12 @@ _ENTRY_BYTES_MAX: Final = 2 * MIB
 """WhatsApp itself allows 65,536 characters."""
 
 _FIRST_MESSAGE_LINE_MAX: Final = 20
-_AUTHOR_LENGTH_MAX: Final = 100
 _IPHONE_NAME: Final = "_chat.txt"
 
 _HEADER: Final = re.compile(
     rf"[\s{MARKS}]{{0,8}}(?:\[(?P<iphone>[^\]]{{9,60}})\]\s?|(?P<android>.{{9,60}}?)\s[-–]\s)"
 )
 _EARLY_IPHONE_HEADER: Final = re.compile(rf"[{MARKS}]*(?P<early_iphone>.{{9,40}}?):\s")
-_AUTHOR: Final = re.compile(rf"(.{{1,{_AUTHOR_LENGTH_MAX}}}?):(?:[ \xa0]|$)")
-_QUOTATION_MARK: Final = re.compile('["“”„«»]')
 _IPHONE_OMITTED: Final = re.compile(
     "(?:• [\u200e\u200f][^\u200e\u200f]*+)?[\u200e\u200f][^\u200e\u200f]++[\u200e\u200f]*+$"
 )
@@ -145,6 +143,20 @@ class WhatsAppChat:
             while block := text.read(_ENTRY_BYTES_MAX):
                 if len(block) == _ENTRY_BYTES_MAX and "\n" not in block:
                     raise self._too_long()
+        self._authors: Final = AuthorSplitter(self._iphone_lines())
+
+    def _iphone_lines(self) -> Iterator[tuple[str, bool]]:
+        """Yield what `AuthorSplitter` learns from. For speed, only the first date is parsed."""
+        phone = None
+        with self._archive.open(self._path) as file:
+            for line in read_lines(file):
+                if phone is None and (header := _header(line)):
+                    phone = header[0]
+                if phone == "android":
+                    return
+                match = (_HEADER if phone == "iphone" else _EARLY_IPHONE_HEADER).match(line)
+                if match and match.lastgroup == phone:
+                    yield line[match.end() :], line.startswith("\u200e")
 
     def date_orders(
         self, today: date, chosen: DateOrder | None, progress: Callable[[int, int], object]
@@ -248,7 +260,7 @@ class WhatsAppChat:
                     layout, length = (header[0], header[1].layout), 0
                     if entry is not None:
                         yield _trimmed(entry)
-                    entry = _entry(number, line, *header)
+                    entry = _entry(self._authors, number, line, header)
                     if number % 256 == 0:
                         progress(file.tell(), self._archive.sizes[self._path])
                 elif entry is not None:
@@ -267,7 +279,7 @@ class WhatsAppChat:
 
 
 def _mention(namer: Namer, match: re.Match[str]) -> str:
-    written = _author_name(match[1] or match[2])
+    written = author_name(match[1] or match[2])
     authors = namer.people.called(written)
     name = namer.user(authors[0]) if len(authors) == 1 else namer.renames.find(written)
     if name is None or (authors and has_phone_number(name) and name not in namer.mapped):
@@ -277,14 +289,9 @@ def _mention(namer: Namer, match: re.Match[str]) -> str:
     return as_mention(name)
 
 
-def _entry(number: int, line: str, phone: str, stamp: Stamp, rest: str) -> _Entry:
-    match = _AUTHOR.match(rest)
-    author, text = (_author_name(match[1]) or "_", rest[match.end() :]) if match else ("", rest)
-    # In a notice such as `Ana changed the name to "SD: turma 6"`, the colon lies within quotation marks.
-    if all(len(_QUOTATION_MARK.findall(part)) % 2 for part in (author, text)) or phrases.GROUP_EVENT.match(
-        author
-    ):
-        author, text = "", rest
+def _entry(authors: AuthorSplitter, number: int, line: str, header: tuple[str, Stamp, str]) -> _Entry:
+    phone, stamp, rest = header
+    author, text = authors.split(rest)
     is_right_to_left = "\u200f" in line[: len(line) - len(rest)]
     marks = () if phone == "android" else ("\u200e", "\u200f") if is_right_to_left else ("\u200e",)
     return _Entry(number, stamp, author, [text], line.startswith(marks), marks)
@@ -319,10 +326,6 @@ def _omission(entry: _Entry) -> Omission | None:
     if phrases.DELETED.fullmatch(text) or (text == "null" and not entry.marks):
         return Omission.DELETED_MESSAGES
     return Omission.NOTICES if phrases.STATUS.fullmatch(text) else None
-
-
-def _author_name(written: str) -> str:
-    return " ".join(without_marks(written).split())
 
 
 def _is_notice(entry: _Entry) -> bool:

@@ -33,7 +33,8 @@ GROUP_EVENT: Final = re.compile(
     r"|adicionou|adicionad[oa]|removeu|removid[oa]|mudou|alterou|criou|entrou|saiu|Boas-vindas"
     r"|añadió|añadid[oa]|añadiste|agregó|eliminó|quitó|cambió|cambiaste|creó"
     r"|creaste|unió|uniste|bienvenida)\b)"
-    r".*\b(?:group|community|subject|description|grupo|comunidade?|assunto|asunto|descrição|descripción)\b"
+    r".*\b(?:group|community|subject|description|grupo|comunidade?|assunto|asunto|descrição|descripción"
+    r"|settings|configurações|definições|ajustes|configuración)\b"
 )
 """Matches a notice up to a colon. It takes a verb and a noun: a contact's name may have either."""
 

@@ -40,6 +40,36 @@ class SlackTests(ImportCase):
         )
         self.assertEqual(self.omitted(), {"link_previews": 1})
 
+    def test_short_code_within_a_word_is_an_emoji_only_where_rich_text_marks_it(self):
+        def emoji(name, **fields):
+            return {"type": "emoji", "name": name, **fields}
+
+        def text(words):
+            return {"type": "text", "text": words}
+
+        thanks = rich_text(text("valeu"), emoji("tada"))
+        url = "https://a.org/:100:"
+        mixed = rich_text({"type": "link", "url": url}, text(" 1:100:2 a:b"), emoji("100"), text("c"))
+        rare = rich_text(text("ok"), emoji("+1", skin_tone=3), emoji("festão", unicode="1f389"), emoji("sd6"))
+        shared = {
+            "is_share": True,
+            "text": "valeu:tada:",
+            "message_blocks": [{"message": {"blocks": thanks}}],
+        }
+        files = workspace(
+            said(0, "valeu:tada:", blocks=thanks),
+            said(1, f"<{url}> 1:100:2 a:b:100:c", blocks=mixed),
+            said(2, "ok:+1::skin-tone-3::festão::sd6:", blocks=rare),
+            said(3, "", attachments=[shared]),
+            said(4, "valeu:tada:"),
+        )
+        self.imports(self.zip(files))
+        self.assertEqual(
+            self.texts(channel="turma"),
+            ["valeu🎉", f"{url} 1:100:2 a:b💯c", "ok👍🏼🎉:sd6:", "> valeu🎉", "valeu:tada:"],
+        )
+        self.assertEqual(self.omitted(), {})
+
     def test_tables_are_kept_wherever_they_are(self):
         table = {"type": "table", "rows": [[{"type": "raw_text", "text": text} for text in ("Item A", "12")]]}
         blocks = [*rich_text({"type": "text", "text": "oi"}), table]

@@ -158,6 +158,25 @@ class ChatTests(ImportCase):
         self.imports(self.android(*notices, *(f"Gil: {text}" for text in deleted), *kept))
         self.assertEqual((self.lines(), self.omitted()), (kept, {"notices": 4, "deleted_messages": 4}))
 
+    def test_colon_in_a_notice_or_a_name_creates_no_author(self):
+        opening = "SD: turma 6: \u200eMessages and calls are end-to-end encrypted."
+        cases = (
+            (
+                ["- Gil changed settings: admins only", "- Gil hat etwas geändert: nur Admins"],
+                ["Gil: - a: b"],
+            ),
+            ([opening, "SD: turma 6: \u200eGil added you"], ["Lia: veja: \u200eisto", "- Mãe: oi"]),
+            ([opening], ["SD: sou um contato"]),
+            (["Gil joined", "A: b: c: \u200eGil left"], ["Gil: veja: \u200eisto", "Gil: oi"]),
+            (["Prof: Rui: \u200eMessages are encrypted."], ["Prof: Rui: prova: amanhã"]),
+        )
+        for index, (notices, kept) in enumerate(cases):
+            chat = "".join(f"[6/15/23, 1:17:00 PM] {line}\n" for line in notices + kept)
+            self.imports(self.write(f"c{index}.txt", chat.replace("Gil:", f"Gil{index}:")))
+            self.assertEqual(self.lines(f"c{index}"), [line.replace("Gil", f"Gil{index}") for line in kept])
+            self.assertEqual(self.omitted(), {"notices": len(notices)})
+        self.assertEqual(self.posts("c4")[0]["user"], "Prof: Rui")
+
     def test_computer_export_keeps_captions_and_files_and_needs_a_name_for_you(self):
         texts = (
             *("<sticker omitted>", "[Forwarded] <GIF omitted> <This message was edited>", "<album message>"),

@@ -1,0 +1,146 @@
+"""Parses the file of ``--names``: lines of the form ``OLD = NEW``, or the rows of a spreadsheet."""
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from bulletin.core.board.text.class_lists.table import TITLE_ROWS_MAX, find_columns, split_rows
+from bulletin.core.board.text.name_words import words_of
+from bulletin.core.board.text.validation import visible_form, writable_name
+from bulletin.core.errors import N_, Refusal
+from bulletin.core.limits import MIB, NAME_BYTES_MAX
+from bulletin.i18n import UserError
+from bulletin.runtime.text_input import decode
+
+_FILE_BYTES_MAX: Final = 4 * MIB
+
+_COMMENT: Final = re.compile(r"\s*#(?: .*|[^=,;\t]*)")
+_THREE_CELLS: Final = re.compile(r"(?:\s*+[^=;\t]++[;\t]){2}|(?:[^=,]++,(?! )){2}")
+"""Matches a row in which any ``=`` comes after the second cell, unlike ``Souza, Ana, mãe = ana``."""
+
+_NEW_WORDS: Final = frozenset({"new", "novo", "to", "para", "depois", "board", "mural"})
+_HEADING_WORDS: Final = _NEW_WORDS | {
+    *("old", "antigo", "from", "de", "antes", "original", "whatsapp", "slack", "in", "on", "the", "no", "do"),
+    *("name", "nome", "user", "username", "usuario", "login", "account", "conta", "author", "autor"),
+    *("contact", "contato", "phone", "telefone"),
+}
+
+
+class _Row(NamedTuple):
+    line: int
+    text: str
+    cells: list[str]
+
+
+class NamesFile(NamedTuple):
+    """The pairs of old and new names.
+
+    :param titles: skipped rows that may be mistakes, each with the error to raise if it names an author.
+    """
+
+    pairs: list[tuple[str, str]]
+    titles: dict[str, UserError]
+
+
+def read_names_file(path: Path) -> NamesFile:
+    """Read a file of names.
+
+    :raises UserError: it is unreadable, or a row after the titles lacks a valid new name.
+    """
+    rows = sorted(_rows(_read_text(path)))
+    header, columns = _find_header(rows)
+    if columns:
+        above, rows = [row for row in rows[:header] if not _is_title(row)], rows[header + 1 :]
+    else:
+        first = next((index for index, row in enumerate(rows[:TITLE_ROWS_MAX]) if not _is_title(row)), 0)
+        above, rows = rows[:first], rows[first:]
+        columns = sorted({index for row in rows for index, cell in enumerate(row.cells) if cell})[:2]
+    titles = {next(filter(None, row.cells)): _invalid(path, row) for row in above}
+    pairs = []
+    for row in rows:
+        cells = row.cells if _is_assignment(row.text) else [_cell(row, column) for column in columns]
+        if len(cells) < 2 or not cells[0] or not _is_valid(new := visible_form(cells[1]).lstrip("#@")):
+            raise _invalid(path, row)
+        pairs.append((cells[0], new))
+    return NamesFile(pairs, titles)
+
+
+def _read_text(path: Path) -> str:
+    try:
+        with path.open("rb") as file:
+            data = file.read(_FILE_BYTES_MAX + 1)
+        if len(data) > _FILE_BYTES_MAX:
+            raise UserError(N_("{file} is too large for a file of names."), file=path)
+        return decode(data)
+    except OSError as error:
+        raise UserError(N_("Cannot read {file}: {why}"), file=path, why=error.strerror) from None
+    except UnicodeDecodeError:
+        raise UserError(N_("{file} is not valid text. Save it as UTF-8."), file=path) from None
+
+
+def _rows(text: str) -> Iterator[_Row]:
+    table = []
+    for number, line in enumerate(re.split(r"\r\n?|\n", text.replace("\ufeff", "")), 1):
+        if _COMMENT.fullmatch(line) or not line.strip():
+            continue
+        if _is_assignment(line):
+            yield _Row(number, line, [side.strip() for side in line.rsplit("=", 1)])
+        else:
+            table.append((number, line))
+    remaining = iter(table)
+    for joined, cells in split_rows("\n".join(line for _, line in table)):
+        # A quoted cell may span lines, and empty rows are dropped.
+        number = next((number for number, line in remaining if joined.startswith(line)), table[-1][0])
+        yield _Row(number, joined, [cell.replace('""', '"') for cell in cells])
+
+
+def _is_assignment(line: str) -> bool:
+    return "=" in line and not _THREE_CELLS.match(line)
+
+
+def _is_title(row: _Row) -> bool:
+    return sum(map(bool, row.cells)) == 1 and not _is_assignment(row.text)
+
+
+def _find_header(rows: list[_Row]) -> tuple[int, list[int] | None]:
+    for index, row in enumerate(rows[:TITLE_ROWS_MAX]):
+        if _is_assignment(row.text):
+            break
+        if columns := _header_columns(row.cells):
+            return index, columns
+    return 0, None
+
+
+def _header_columns(cells: list[str]) -> list[int] | None:
+    """Return the columns of the old and the new name, or None if this row is no header."""
+    words = {index: set(words_of(cell)) for index, cell in enumerate(cells) if cell}
+    known = find_columns(cells)
+    names, users = (known.names, known.users) if known else ([], [])
+    headings = [i for i, each in words.items() if i in names + users or (each and each <= _HEADING_WORDS)]
+    if len(headings) < 2 or words[headings[0]] == words[headings[1]]:  # `Aluno;aluno` is a pair
+        return None
+    new = next((index for index in headings if words[index] & _NEW_WORDS), None)
+    if new is None:
+        new = next((index for index in headings[1:] if index in users), headings[1])
+    return [next(index for index in headings if index != new), new]
+
+
+def _cell(row: _Row, column: int) -> str:
+    return row.cells[column] if column < len(row.cells) else ""
+
+
+def _is_valid(name: str) -> bool:
+    try:
+        writable_name(name, "user")
+    except Refusal:
+        return False
+    return True
+
+
+def _invalid(path: Path, row: _Row) -> UserError:
+    template = N_(
+        "Line {line} of {file} is not of the form OLD = NEW, with a valid name of at most {most} "
+        "bytes: {text}"
+    )
+    return UserError(template, line=row.line, file=path, most=NAME_BYTES_MAX, text=row.text[:200])
