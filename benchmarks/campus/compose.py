@@ -9,11 +9,13 @@ import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 
+from bulletin.storage.disk.server_directory import SEARCH_INDEX_FILE
 from bulletin.torture.waiting import until
 from tests.deployment.docker_engine import ROOT, run
 from tests.deployment.internet import eventually
 
 _ELECTION_SECONDS_MAX = 120
+_INDEXING_SECONDS_MAX = 3600
 _PRINT_METRICS = (
     "import urllib.request as r; print(r.urlopen('http://127.0.0.1:8080/metrics').read().decode())"
 )
@@ -59,6 +61,11 @@ class ComposeProject:
     def wait_until_healthy(self) -> None:
         doctor = ("exec", "servidor", "bulletin", "--data=/var/lib/bulletin", "doctor")
         eventually(lambda: self.compose(*doctor), "doctor finds no problem")
+
+    def wait_until_indexed(self) -> None:
+        """Wait until no server writes to its search index, which a backup doesn't contain."""
+        find = ("find", "/var/lib/bulletin", "-name", f"{SEARCH_INDEX_FILE}*", "-newermt", "20 seconds ago")
+        until(lambda: not self.compose("exec", "servidor", *find), "indexing", _INDEXING_SECONDS_MAX, every=5)
 
     def etcd_leader(self) -> str:
         def leads(container):
@@ -108,6 +115,8 @@ def start_project(filled: Path, web_roles: int):
             )
             project.compose("up", "--detach", "--wait")
             project.wait_until_healthy()
+            print("waiting for the search indexes")
+            project.wait_until_indexed()
             yield project
         except Exception:
             with tempfile.NamedTemporaryFile("w", prefix="campus-", suffix=".log", delete=False) as log:

@@ -5,6 +5,7 @@ import os
 import secrets
 import sys
 import tempfile
+from itertools import permutations
 from pathlib import Path
 from urllib.request import urlopen
 
@@ -48,6 +49,39 @@ class ContainerCase(SynchronousTestCase):
     def sh(self, line):
         """Run a shell command as a user would, and return its output."""
         return run("sh", "-ec", line, env=self.environment, folder=self.folder)
+
+
+class LargeDefinitionTests(ContainerCase):
+    def services(self, variables):
+        Path(self.folder, "variables").write_text(variables)
+        self.environment = {
+            name: value
+            for name, value in self.environment.items()
+            if not name.startswith(("AWS_", "BULLETIN_"))
+        } | {"COMPOSE_FILE": str(ROOT / "deploy/large/compose.yml")}
+        command = "docker compose --env-file variables --profile backup --profile admin config --format json"
+        return json.loads(self.sh(command))["services"]
+
+    def test_credentials_have_no_default(self):
+        for given, missing in permutations(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")):
+            self.assertIn(missing, str(self.assertRaises(AssertionError, self.services, f"{given}=x")))
+
+    def test_clients_reach_only_the_boards_ports(self):
+        services = self.services("AWS_ACCESS_KEY_ID=x\nAWS_SECRET_ACCESS_KEY=y")
+        ports = [port for service in services.values() for port in service.get("ports", ())]
+        self.assertEqual(sorted(port["published"] for port in ports), ["5555", "5558", "5559"])
+        self.assertEqual({port["host_ip"] for port in ports}, {"127.0.0.1"})
+        for name, service in services.items():
+            self.assertFalse({"clients", "trial"} <= set(service.get("networks", ())), name)
+
+    def test_documented_variables_replace_the_trials_stores(self):
+        services = self.services(documented_commands("operating/large-deployment.md", "TRIAL_ETCD"))
+        trial = [service for name, service in services.items() if name.startswith("trial-")]
+        self.assertEqual([service["deploy"]["replicas"] for service in trial], [0] * 4)
+        for name in ("servidor", "backup", "admin"):
+            self.assertIn("10.0.1.1", services[name]["environment"]["BULLETIN_LOG"], name)
+            self.assertIn("s3.example.org", services[name]["environment"]["BULLETIN_FILES"], name)
+            self.assertIn("site", services[name]["networks"], name)
 
 
 class DefinitionTests(ContainerCase):

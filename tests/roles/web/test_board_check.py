@@ -27,3 +27,11 @@ class BoardCheckTests(FeedTestCase):
         self.assertEqual(self.publish_on(self.board_id, self.ana), 200)
         self.assertNotIn(ListChanges, self.board.operations)
         self.assertEqual(self.publish_on("old", self.ana), 412)
+
+    def test_local_read_is_checked_without_a_quorum(self):
+        for server in list(self.cluster.alive):
+            if not server.is_leader:
+                server.kill()
+        body = self.ana | {"leitura": "local"}
+        for board_id, status in (("old", 412), (self.board_id, 200)):
+            self.assertEqual(self.request("/api/unread", body=body, Bulletin_Board=board_id).status, status)
