@@ -180,7 +180,9 @@ class EngineTests(BrowserCase):
             person.find("#text").send_keys(Keys.CONTROL, "v")
             self.assertEqual(person.find("#text").get_property("value"), "  a")
             person.find("#text").clear()
-            person.find("#text").send_keys("a :tada: :fir", Keys.TAB)
+            person.find("#text").send_keys("a :tada: :fir")
+            person.find("#names li")  # the emoji table loads on demand
+            person.find("#text").send_keys(Keys.TAB)
             self.assertEqual(person.find("#text").get_property("value"), "a 🎉 🔥 ")
             person.find("#text").clear()
         for person, other in ((ana, bia), (bia, ana)):

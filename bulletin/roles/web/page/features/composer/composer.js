@@ -3,6 +3,7 @@
 import { find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { session } from '../../basics/storage.js';
+import { direction } from '../../model/formatting/direction.js';
 import { isProgram } from '../../model/formatting/markup.js';
 import { withMention } from '../../model/formatting/mention.js';
 import { excerpt } from '../../model/formatting/plain.js';
@@ -202,6 +203,10 @@ export class Composer {
   #submit() {
     const text = this.text.value; // as it is: program text begins with blanks
     const { name, draft, editing } = this;
+    if (this.completion.pending) {
+      this.completion.pending.then(() => draft === this.draft && editing === this.editing && this.#submit());
+      return;
+    }
     if (!editing && this.voice && !this.voice.attach()) return;
     if (!text.trim() && !(editing ? editing.files.length : this.attachments.any())) return;
     if (editing) {
@@ -251,6 +256,7 @@ export class Composer {
   #changed() {
     const { text } = this;
     find('block').hidden = true;
+    text.dir = direction(text.value);
     if (this.editing) this.edits.set({ ...this.editing, text: text.value });
     else {
       this.drafts.set(this.draft, text.value);
