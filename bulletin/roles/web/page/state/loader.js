@@ -28,8 +28,7 @@ export class Loader {
   #hasOwnGap = false;
   /** @type {(() => void) | undefined} Set while reads wait for the first cursor. */
   #releaseReads;
-  /** @type {Promise<unknown> | undefined} The load from local reads, which has no cursor. */
-  #localLoad;
+  #hasTriedLocalLoad = false;
 
   /**
    * @param {import('./store.js').Store} store
@@ -60,7 +59,9 @@ export class Loader {
   #loadLocally() {
     const { store, follower } = this;
     follower.afterNextBatch = this.reloadSoon; // no event repairs a stale reply
-    this.#localLoad ??= follower
+    if (this.#hasTriedLocalLoad) return;
+    this.#hasTriedLocalLoad = true;
+    follower
       .inTurn(async () => store.isLoaded || Promise.all([this.#loadLists(), loadNearPeople(store)]))
       .catch(ignoreRefusal);
   }
