@@ -28,6 +28,7 @@ SLOW = (
     # Many starts of a program
     "cli.test_foreground_job",
     "cli.test_main",
+    "roles.rendering",
     "roles.server.test_etcd_admin",
     "roles.server.test_etcd_tls",
     "roles.server.test_process",

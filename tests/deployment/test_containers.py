@@ -12,7 +12,7 @@ from urllib.request import urlopen
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
-from tests.deployment import push_probe
+from tests.deployment import push_probe, render_probe
 from tests.deployment.docker_engine import ROOT, documented_commands, run, with_retries
 from tests.deployment.scaling import ComposeBoard
 from tests.support.optional import DOCKER, require
@@ -186,6 +186,7 @@ class BoardTests(ContainerCase):
             ["um"],
         )
         self.assertIn(b"<html", self.http_get(""))
+        render_probe.check(f"http://{ADDRESS}:5559")
         link = self.sh("docker compose exec -T servidor bulletin --data /var/lib/bulletin setup")
         self.assertRegex(link, r"http://web:5559/#setup=\S+")
         doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"

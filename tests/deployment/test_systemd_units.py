@@ -133,6 +133,7 @@ class SystemdUnitTests(SynchronousTestCase):
         self.sh("systemctl start bulletin.target")
         self.sh(f"{CLIENT} create geral && {CLIENT} publish geral um")
         self.assertIn('"um"', self.sh(READ_HISTORY))
+        self.sh("/opt/bulletin/venv/bin/python -m tests.deployment.render_probe http://127.0.0.1:5559")
         doctor, servers = documented_commands("operating/monitoring.md", "servers/two doctor").splitlines()
         for line in (doctor, servers):
             self.sh(with_retries(line))  # the last heartbeats may be from before the election

@@ -1,5 +1,6 @@
 """Tests the bundles of the page's modules and stylesheets. The browser tests run them."""
 
+import gzip
 import re
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -9,6 +10,15 @@ from bulletin.roles.web.service import PAGE_DIRECTORY
 
 PAGE = b'<script type="module" src="start.js"></script>'
 
+FIRST_VISIT_BYTES_MAX = 275_000
+DATA_BYTES = 52_000
+"""The part of that budget for API replies, headers and icons. ``benchmarks.page_load`` measures the total."""
+
+
+def page_files():
+    sources = (path for path in PAGE_DIRECTORY.rglob("*") if path.is_file())
+    return with_bundles({f"/{path.relative_to(PAGE_DIRECTORY)}": path.read_bytes() for path in sources})
+
 
 def loaded_by(files, page):
     """Return the contents of the scripts and stylesheets that an HTML file names."""
@@ -17,12 +27,18 @@ def loaded_by(files, page):
 
 class BundleTests(SynchronousTestCase):
     def test_chat_starts_with_three_files_and_without_the_administration_dialog(self):
-        sources = (path for path in PAGE_DIRECTORY.rglob("*") if path.is_file())
-        files = with_bundles({f"/{path.relative_to(PAGE_DIRECTORY)}": path.read_bytes() for path in sources})
+        files = page_files()
         _retry, styles, script = loaded_by(files, "/index.html")
         self.assertLess(styles.index(files["/basics/base.css"]), styles.index(files["/app/chat.css"]))
         self.assertIn(b"class Conversation ", script)
         self.assertNotIn(b"class AdminDialog ", script)
+
+    def test_first_visit_stays_within_its_budget(self):
+        files = page_files()
+        loaded = files["/index.html"], *loaded_by(files, "/index.html")
+        self.assertLess(
+            sum(len(gzip.compress(each, 6)) for each in loaded), FIRST_VISIT_BYTES_MAX - DATA_BYTES
+        )
 
     def test_lazy_bundle_has_only_the_modules_that_the_page_lacks(self):
         files = with_bundles(
