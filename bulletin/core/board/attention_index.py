@@ -4,9 +4,9 @@ from collections.abc import Set as AbstractSet
 from typing import Any, Final
 
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.board.settings import BLOCKED, NOTIFY, QUIET_HOURS, WEBHOOK, WEBHOOK_CREATOR
+from bulletin.core.board.settings import BLOCKED, FOLLOWING, NOTIFY, QUIET_HOURS, WEBHOOK, WEBHOOK_CREATOR
 
-INDEXED_SETTINGS: Final = frozenset({BLOCKED, NOTIFY, QUIET_HOURS, WEBHOOK, WEBHOOK_CREATOR})
+INDEXED_SETTINGS: Final = frozenset({BLOCKED, FOLLOWING, NOTIFY, QUIET_HOURS, WEBHOOK, WEBHOOK_CREATOR})
 
 
 class _Multimap:
@@ -36,6 +36,8 @@ class AttentionIndex:
     def __init__(self) -> None:
         self.blockers: Final = _Multimap()
         """By the blocked user."""
+        self.followers: Final[dict[str, dict[str, int]]] = {}
+        """By thread, the ``seq`` after which each user follows it."""
         self.users_with_level: Final = _Multimap()
         """Those who have chosen a notification level, by channel."""
         self.users_with_quiet_hours: Final = _Multimap()
@@ -47,6 +49,9 @@ class AttentionIndex:
 
     def put(self, row: SettingRow, old: Any) -> None:
         """Apply a row of one of the :data:`INDEXED_SETTINGS`, which replaces ``old``."""
+        if row.setting == FOLLOWING:
+            self._put_follower(row)
+            return
         for value, step in ((old, -1), (row.value, 1)):
             if value is None:
                 continue
@@ -60,3 +65,12 @@ class AttentionIndex:
                 name, creator, *_ = value
                 self.webhooks.add(creator, (row.subject, name), step)
                 self.webhook_creators.add(name, creator, step)
+
+    def _put_follower(self, row: SettingRow) -> None:
+        followers = self.followers.setdefault(row.which, {})
+        if row.value is None:
+            followers.pop(row.subject, None)
+        else:
+            followers[row.subject] = row.value[0]
+        if not followers:
+            del self.followers[row.which]

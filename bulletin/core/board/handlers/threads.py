@@ -4,7 +4,7 @@ A thread is named by its channel and its *root*, the ``seq`` of its first post. 
 proposing server finds the root (:mod:`bulletin.core.server.writing.post_inspection`).
 """
 
-from collections.abc import Iterable
+from collections.abc import Mapping, Set as AbstractSet
 from typing import Final, NamedTuple
 
 from bulletin.core.board.access.permissions import is_moderator, may_read
@@ -53,10 +53,12 @@ def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str,
     return {key: _Stored(*stored).seq for key, stored in settings.get_all(setting, user).items()}
 
 
-def thread_followers(settings: SettingsStore, key: str, among: Iterable[str]) -> dict[str, int]:
-    """Return the :data:`FOLLOWING` value of each of these users who has one for a thread."""
-    following = settings.by_subject(FOLLOWING)
-    return {user: own[key][0] for user in among if (own := following.get(user)) and key in own}
+def thread_followers(settings: SettingsStore, key: str, among: AbstractSet[str]) -> Mapping[str, int]:
+    """Return the :data:`FOLLOWING` value of each of these users who has one for a thread. Do not keep it."""
+    followers = settings.attention.followers.get(key, {})
+    if followers.keys() <= among:
+        return followers
+    return {user: followers[user] for user in followers.keys() & among}
 
 
 def is_read_in_thread(settings: SettingsStore, user: str, post: Post, *, is_for_user: bool) -> bool:

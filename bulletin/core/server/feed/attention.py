@@ -7,7 +7,7 @@ equivalent settings, so a thread with a thousand followers costs little more tha
 
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 from itertools import filterfalse
 from typing import Any, Final
@@ -108,7 +108,7 @@ class FeedAttention:
 
 
 def _cohorts(
-    levels: dict[str, str], usual: str, followers: dict[str, int], seqs: list[int]
+    levels: dict[str, str], usual: str, followers: Mapping[str, int], seqs: list[int]
 ) -> dict[tuple[str, int | None], frozenset[str]]:
     """Group the users whose settings differ from the defaults by their level and ``follows_after``.
 
