@@ -25,7 +25,7 @@ x-role: &role
     interval: 3s
     timeout: 10s
     retries: 15  # outlasts a restart or a takeover of the voters, since "up" fails while the broker is unhealthy
-    start_period: 60s
+    start_period: 5m  # a server takes over a minute to load five years of a university
 
 services:
   broker:

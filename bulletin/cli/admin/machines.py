@@ -45,8 +45,8 @@ from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.offline.offline_reader import is_in_use
 from bulletin.transport.curve import CurveKeys
 
-RESTART_TIMEOUT_SECONDS: Final = 60.0
-"""How long ``add-machine`` waits for the board to come back with encryption."""
+RESTART_TIMEOUT_SECONDS: Final = 300.0
+"""How long ``add-machine`` waits for the board to come back with encryption. A large one takes minutes."""
 
 
 @command(
