@@ -23,7 +23,7 @@ export function audioPlayer(audio, name) {
   const toggle = element('button', { type: 'button', className: 'plain icon toggle' }, icon(ICONS.play));
   const position = element('input', { type: 'range', value: 0, 'aria-label': say('position') });
   const time = element('small', { className: 'muted' });
-  const speed = element('button', { type: 'button', className: 'plain speed', title: say('speed') });
+  const speed = element('button', { type: 'button', className: 'plain speed', title: say('speed') }, '1×');
   const save = element('a', { className: 'icon', href: audio.src, download: name }, icon(SAVE));
   save.title = sayCommon('saveFile');
   let isDragging = false;
@@ -40,7 +40,6 @@ export function audioPlayer(audio, name) {
     position.value = Math.floor(seconds);
     time.textContent = `${formatDuration(seconds)} / ${length ? formatDuration(length) : '–:––'}`;
     position.setAttribute('aria-valuetext', time.textContent);
-    speed.textContent = `${audio.playbackRate.toLocaleString(language)}×`;
   }
 
   // A file that can't be played also fires `error`, which the caller handles.
@@ -58,7 +57,8 @@ export function audioPlayer(audio, name) {
   speed.onclick = () => {
     const next = SPEEDS[SPEEDS.indexOf(audio.playbackRate) + 1] ?? 1;
     audio.playbackRate = audio.defaultPlaybackRate = next; // loading resets the rate to the default
-    show();
+    // Not in show(): WebKit drops a click if the text is replaced while the button is held.
+    speed.textContent = `${next.toLocaleString(language)}×`;
   };
   audio.onplay = () => pauseAudio(audio);
   for (const event of ['play', 'pause', 'timeupdate', 'durationchange']) audio.addEventListener(event, show);
