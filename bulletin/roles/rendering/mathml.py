@@ -7,6 +7,7 @@ from typing import Any, Final
 from xml.etree.ElementTree import Element
 
 from latex2mathml.converter import convert_to_element
+from latex2mathml.symbols_parser import convert_symbol
 
 from bulletin.roles.rendering.allow_list import ARITIES, TOKENS, allowed_tree
 
@@ -23,6 +24,8 @@ _REWRITES: Final = (
     (r"(?<=\d)\{,\}(?=\d)", r"\\text{,}"),  # a decimal comma
     (r"\\mathrm\{(\w)\}", r"{\\rm \1}"),  # a single letter would stay italic
     (r"\\sim(?![a-zA-Z])", "∼"),
+    (r"\\not *=", r"\\neq "),
+    (r"\\([NZQRC])(?![a-zA-Z])", r"\\mathbb{\1}"),
 )
 
 _SCRIPTS: Final = frozenset(ARITIES) - {"mfrac", "mroot"}
@@ -72,6 +75,8 @@ def _adapt(element: Element) -> None:
 
 def _adapt_token(token: Element) -> None:
     text = re.sub(r"&#x\w+;", lambda reference: html.unescape(reference[0]), token.text or "")
+    if text.startswith("\\") and (code_point := convert_symbol(text)):  # the bracket after \big
+        text = chr(int(code_point, 16))
     text = re.sub(r"\\([{}$%&#_])", r"\1", text)
     if re.search(r"\\[a-zA-Z]", text):
         raise ValueError("unknown command")

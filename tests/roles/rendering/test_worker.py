@@ -81,6 +81,7 @@ class FormulaTests(SynchronousTestCase):
     def test_text_is_kept_and_styled_with_unicode(self):
         for source, text in {
             r"$\text{<b>x</b>}$": "<b>x</b>",
+            r"$\big\langle x\Big\| \not= \R$": "⟨x‖≠ℝ",
             "$5% + 1$": "5%+1",
             r"$\mathbf{v1}\mathbb{RA}$": "𝐯𝟏ℝ𝔸",
             r"$\begin{aligned}a&=b\end{aligned}$": "a=b",
