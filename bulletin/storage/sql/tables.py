@@ -89,6 +89,7 @@ from bulletin.core.store.records import (
     sessions_key,
     setting_key,
 )
+from bulletin.storage.sql.bulk_insert import insert_rows
 
 SCHEMA: Final = (
     "CREATE TABLE meta (key TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID",
@@ -194,9 +195,6 @@ def write_rows(
     )
 
 
-_ROWS_PER_INSERT: Final = 32
-
-
 class _RowBatch:
     """Collects the rows of one transaction, grouped by table."""
 
@@ -240,8 +238,7 @@ class _RowBatch:
 
     def write(self, connection: apsw.Connection) -> None:
         for table, rows in (("streams", self._streams), ("posts", self._posts), ("pieces", self._pieces)):
-            if rows:
-                _insert(connection, table, rows)
+            insert_rows(connection, f"INSERT INTO {table}", rows)
         if self._conversations:
             connection.executemany("INSERT INTO conversations VALUES (?, ?, ?, ?)", self._conversations)
         for change in self._changes:
@@ -274,18 +271,6 @@ class _RowBatch:
         body = connection.execute("SELECT body FROM operations WHERE number = ?", (number,)).get
         last = None if body is None else decode_operations(number, body)
         return [(block.number, encode_operations(block)) for block in pack_operations(last, self._operations)]
-
-
-def _insert(connection: apsw.Connection, table: str, rows: Sequence[tuple[int, bytes | None]]) -> None:
-    """Insert many rows with each statement, because each statement takes the GIL from the reactor."""
-    size = _ROWS_PER_INSERT
-    whole = len(rows) - len(rows) % size
-    if whole:
-        values = [
-            [field for row in rows[first : first + size] for field in row] for first in range(0, whole, size)
-        ]
-        connection.executemany(f"INSERT INTO {table} VALUES {', '.join(['(?, ?)'] * size)}", values)
-    connection.executemany(f"INSERT INTO {table} VALUES (?, ?)", rows[whole:])
 
 
 def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) -> None:
