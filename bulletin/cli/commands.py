@@ -482,6 +482,7 @@ command(
     CHANNEL,
     NUMBER,
     Argument(N_("REASON"), "words", optional=True, many=True),
+    options=(Option("to-admins", FLAG, N_("send it to the administrators instead of the moderators")),),
     needs_user=True,
 )(reports.report)
 

@@ -23,8 +23,10 @@ from bulletin.runtime.option_types import integer
 _ID: Final = integer(1, CLOCK_MAX)
 
 
-async def report(host: CommandContext, channel: str, seq: int, words: Sequence[str] | None) -> None:
-    result = await host.board.report(channel, seq, reason=" ".join(words or ()))
+async def report(
+    host: CommandContext, channel: str, seq: int, words: Sequence[str] | None, *, to_admins: bool = False
+) -> None:
+    result = await host.board.report(channel, seq, reason=" ".join(words or ()), to_administrators=to_admins)
     host.show.say(
         N_("Reported. The channel's moderators will see this post, your name and your reason.")
         if result.to_moderators

@@ -59,6 +59,7 @@ async def closest_user(name: str, find: Callable[[FindPeople], Awaitable[PeopleF
 def _index(people: list[Person]) -> NameIndex:
     names = NameIndex.of({person.name: person.display_name for person in people})
     names.removed.update(person.name for person in people if person.is_removed)
+    names.bots.update(person.name for person in people if person.owner)
     return names
 
 

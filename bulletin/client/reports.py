@@ -21,10 +21,18 @@ from bulletin.core.wire.report_requests import (
 class ReportOperations(CommunityOperations):
     """A base class of `bulletin.client.Board`, which implements the abstract members."""
 
-    async def report(self, channel: str | Published, seq: int | None = None, *, reason: str = "") -> Reported:
+    async def report(
+        self,
+        channel: str | Published,
+        seq: int | None = None,
+        *,
+        reason: str = "",
+        to_administrators: bool = False,
+    ) -> Reported:
         """Report a post: ``report(post)`` or ``report(channel, seq)``. The result says who reviews it.
 
         :param channel: a channel, or your own name for a private message to you.
+        :param to_administrators: bypasses the channel's moderators.
         """
         if not isinstance(channel, str):
             if seq is not None:
@@ -35,7 +43,9 @@ class ReportOperations(CommunityOperations):
             channel = stream.name
         if not channel:  # on the wire, that means the inbox, and would disclose a private message
             raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.EMPTY), "")
-        request = ReportPost(self.user, "" if channel == self.user else channel, check_seq(seq), reason)
+        request = ReportPost(
+            self.user, "" if channel == self.user else channel, check_seq(seq), reason, to_administrators
+        )
         return await self.ask(request, Reported)
 
     async def reports(self) -> list[Report]:

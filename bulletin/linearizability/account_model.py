@@ -257,15 +257,15 @@ class Accounts:
         )
 
     def setting_block_refusal(self, requester: Requester, change: SettingChange) -> Code | None:
-        """Return the error code for blocking oneself, or for adding one's blocker to a channel, or None."""
+        """Return the error code for blocking oneself, or for adding or promoting one's blocker, or None."""
         if change.setting == "bloqueado" and change.subject == change.which:
             return Code.INVALID_FIELD
-        adds = (
-            change.setting == "papel" and change.value and not self.get("papel", change.subject, change.which)
-        )
+        roles: list[object] = [None, "membro", "moderador", "dono"]
+        current = self.get("papel", change.subject, change.which)
+        promotes = change.setting == "papel" and change.value in roles[roles.index(current) + 1 :]
         return (
             self.block_refusal(requester, change.which)
-            if adds and self._rank(requester, "") < OWNER
+            if promotes and self._rank(requester, "") < OWNER
             else None
         )
 

@@ -503,7 +503,7 @@ class BoardModel:
             requester.user,
             requester.is_authenticated,
             command.message,
-            channel=stream,
+            channel="" if target.to_administrators else stream,
         )
         refused = self._reports.add(report, has_copy=not found.content)
         return WriteOutcome(refused, seq=int(bool(report.channel and not refused)))
@@ -739,6 +739,12 @@ class BoardModel:
         change((command.target, reaction.seq, reaction.emoji.replace("\ufe0f", ""), requester.user))
         return WriteOutcome(seq=reaction.seq)
 
+    def _gives_receipts(self, position: SettingChange) -> bool:
+        get, channel = self.accounts.get, position.which
+        return all(
+            (get("privado", channel), get("anuncios", channel), get("papel", channel, position.subject))
+        )
+
     def _set(self, requester: Requester, command: Command) -> WriteOutcome:
         change = SettingChange.unpack(command.payload)
         refused = self._setting_refusal(requester, change, command)
@@ -747,6 +753,9 @@ class BoardModel:
         limits = [self.accounts.get(limit, change.subject) for limit in ("guardar_dias", "guardar_posts")]
         if change.limits not in (None, limits):
             return WriteOutcome()
+        is_position = change.setting == "lido" and command.revision >= Gate.READ_RECEIPTS
+        if is_position and isinstance(change.value, int) and self._gives_receipts(change):
+            change = attrs.evolve(change, value=min(change.value, len(self._posts[change.which])))
         self._spaces.set(requester, change, command.time)
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)

@@ -88,4 +88,4 @@ def _quota_of(report: ModelReport) -> tuple[str, bool]:
 
 
 def _content_of(report: ModelReport) -> tuple[object, ...]:
-    return report.post, report.text, report.reporter, report.reason
+    return report.post, report.text, report.reporter, report.reason, report.channel

@@ -213,6 +213,8 @@ class Spaces:
             self._clear(channel, "papel", "silenciado", "link_espaco", "barrado")
             if change.value in (None, channel):
                 accounts.values |= roster
+                if space not in (None, channel):
+                    self._drop_blockers(requester, channel, space)
             else:
                 self._extend_mutes(str(change.value), mutes, time)
         elif space and change.setting == "silenciado":
@@ -225,6 +227,11 @@ class Spaces:
                 Requester(creator, AuthMethod.TOKEN), key[1]
             ):
                 del accounts.values[key]
+
+    def _drop_blockers(self, requester: Requester, channel: str, former_space: str) -> None:
+        for user in self.accounts.of("papel", former_space):
+            if self.accounts.setting_block_refusal(requester, SettingChange("papel", "", user, "membro")):
+                del self.accounts.values["papel", channel, user]
 
     def _extend_mutes(self, space: str, mutes: dict[str, float], time: float) -> None:
         get = self.accounts.get

@@ -5,6 +5,7 @@
     reactor    write    ──▶ tables thread   ──▶ board.sqlite   all queued writes in one transaction, no fsync
                page     ──▶ reader thread   ◀── board.sqlite
                search   ──▶ search thread   ◀── search.sqlite, board.sqlite
+                        └─▶ lists thread    (class lists, from the names in memory)
                blobs    ──▶ blob thread     ◀─▶ files/
                snapshot ──▶ snapshot thread ──▶ copy.sqlite    for another server; started on demand
 
@@ -25,6 +26,7 @@ import attrs
 from bulletin import invocation
 from bulletin.core.board.reading.history import HistoryPage, PageQuery, conversation_sides
 from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import ClassList
 from bulletin.core.board.rows import PostRow, StreamRow, WriteBatch
 from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS, MIB
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Membership
@@ -49,6 +51,7 @@ from bulletin.storage.sql.legacy_mentions import LegacyMentions
 from bulletin.storage.sql.log_replay import load_state_machine
 from bulletin.storage.sql.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
 from bulletin.storage.sql.parent_authors import with_parent_authors
+from bulletin.storage.sql.people import class_list_page
 from bulletin.storage.sql.snapshots import (
     SnapshotReceiver,
     SnapshotSource,
@@ -281,6 +284,8 @@ class SqliteStore:
         self._threads = [(self._writer, self._close_tables), (self._reader, self._read_connection.close)]
         if self._searcher is not None:
             self._threads.append((self._searcher.worker, self._searcher.close))
+            self._list_reader = self._start_worker("bulletin-lists", lambda: None)
+            self._threads.append((self._list_reader, lambda: None))
         self._on_opened(opened)
         return opened
 
@@ -532,6 +537,9 @@ class SqliteStore:
     def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
         if self._searcher is None:
             self._call_from_thread(done, HistoryPage((), more=False))
+            return
+        if isinstance(query.selection, ClassList):  # A long one would hold up everybody's unread counts.
+            self._list_reader.submit(partial(class_list_page, query.selection), done)
             return
         readable = [self._stream_numbers[name] for name in query.readable if name in self._stream_numbers]
         self._searcher.search(query, readable, self._stream_numbers, done)

@@ -1,4 +1,4 @@
-"""A pupil reports a private message, and an administrator reviews it."""
+"""A pupil reports a private message and a post, and an administrator reviews them."""
 
 from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
@@ -7,7 +7,7 @@ TEXT, FILE = "<b>ninguém</b> gosta de você", "f" * 32
 
 
 class ReportTests(BrowserCase):
-    def test_private_message_is_reported_reviewed_and_deleted(self):
+    def test_private_message_and_escalated_post_reach_the_administrator(self):
         write = self.page.write
         write("channel", channel="geral")
         for user in ("ana", "diretora"):
@@ -46,3 +46,26 @@ class ReportTests(BrowserCase):
         head.confirm()
         head.wait_until_gone("#reports article")
         ana.wait_until(lambda: TEXT not in ana.page_text(), "the deletion")
+
+        owner, blocker = (
+            {"user": user, "token": write("login", user=user, password="segredo")["token"]}
+            for user in ("caio", "diretora")
+        )
+        write("set", setting="bloqueado", which="ana", value=True, **blocker)
+        write("channel", channel="sala", **owner)
+        write("publish", user="eva", channel="sala", message=TEXT)
+        ana.set_viewport(1200, 740)
+        ana.open("/#sala")
+        ana.wait_for_posts([TEXT])
+        ana.press_action(ana.find(".post"), "report")
+        ana.find("#question input[maxlength]").send_keys("todo dia")
+        self.assertIn("caio", ana.find("#question").text)
+        ana.find("#question [type=checkbox]").click()
+        self.assertIn("diretora", ana.find("#question").text)
+        ana.set_viewport(360, 740)
+        self.check_screen(ana, "report-bypass")
+        ana.confirm()
+        self.assertNotIn("todo dia", head.find("#reports article").text)
+        head.find("#reports summary").click()
+        self.assertIn("todo dia", head.find("#reports article").text)
+        self.check_screen(head, "reports-blocked")

@@ -24,7 +24,19 @@ def board_with_message():
     return board, token
 
 
+def post_in_moderated_channel(board):
+    board.do("channel", channel="sala", user="caio", token=board.account("caio"))
+    board.do("publish", user="bia", channel="sala", message="ofensa")
+
+
 class CommandTests(CommandTestCase):
+    def test_option_bypasses_the_moderators(self):
+        self.sockets.board, token = board_with_message()
+        post_in_moderated_channel(self.sockets.board)
+        for options in ([], ["--to-admins"]):
+            self.run_command("report", *options, "sala", "1")
+            self.assertEqual(len(self.sockets.board.do("reports", token=token)["reports"]), len(options))
+
     def test_administrator_lists_downloads_mutes_and_deletes(self):
         board, token = board_with_message()
         self.sockets.board = board
@@ -57,6 +69,16 @@ class CommandTests(CommandTestCase):
 
 
 class ChatTests(SessionTestCase):
+    def test_escalation_bypasses_the_moderators(self):
+        self.board, token = board_with_message()
+        self.sockets.board = self.board
+        post_in_moderated_channel(self.board)
+        self.begin()
+        self.type("/join sala", "/report #1 um", "/escalate #1 dois")
+        self.assertEqual(
+            [each["reason"] for each in self.board.do("reports", token=token)["reports"]], ["dois"]
+        )
+
     def test_only_a_message_of_the_named_partner_is_reported(self):
         self.board, token = board_with_message()
         self.sockets.board = self.board

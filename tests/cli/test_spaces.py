@@ -1,6 +1,7 @@
 """The ``space`` command, and how the other commands and the chat name a space's channels."""
 
 import json
+from functools import partial
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -148,6 +149,32 @@ class SyncTests(SpaceCase):
         preview = self.sync(rows, "--dry-run", status=1)
         self.assertEqual([each["reason"] for each in preview if "reason" in each], ["bot", "taken", "full"])
         self.assertEqual(self.sync(rows, status=1), [*preview, {"type": "applied", "spaces": 2}])
+
+    def test_a_bot_needs_an_owner_on_the_staff_who_ranks_at_least_as_high(self):
+        self.run_as("bia", "bot add robo")
+        for rows, role in (
+            ("7A,bia,member 7A,robo,member", None),
+            ("7A,bia,moderator 7A,robo,owner", None),
+            ("7A,bia,owner 7A,robo,owner", "owner"),
+            ("7A,bia,member 7A,robo,member", "member"),
+            ("7A,robo,owner", "member"),
+        ):
+            is_listed = {"type": "skipped", "reason": "bot", "users": ["robo"]} in self.sync(rows)
+            self.assertEqual((self.roster("7A").get("robo"), is_listed), (role, role != "owner"), rows)
+
+    def test_adoption_undoes_the_settings_of_a_creator_who_is_demoted(self):
+        bia, caio = ({"user": user, "token": self.tokens[user]} for user in ("bia", "caio"))
+        for space, role, resets in (("7A", "member", True), ("7B", "owner", False)):
+            channel = self.board.do("create_space", space=space, owners=["bia"], **caio)["channels"][1]
+            do = partial(self.board.do, channel=channel)
+            for name, login in (("notas", bia), ("secretaria", caio)):
+                do("create_webhook", name=name, key="bib_" + (name + space) * 5, **login)
+            do("set", setting="guardar_posts", value=1, **caio)
+            do("set", setting="silenciado", which="bia", value=3600, **caio)
+            self.assertEqual(self.sync(f"{space},caio,{role}", "--yes --adopt")[0]["reset"], resets)
+            shown = do("settings", **bia)["settings"]
+            self.assertEqual([not shown["silenciado"], not shown["guardar_posts"]], [resets] * 2)
+            self.assertEqual(len(do("webhooks", **bia)["webhooks"]), 1 if resets else 2)
 
     def test_only_the_option_removes_and_only_ordinary_people(self):
         self.run_as("bia", "bot add robo")

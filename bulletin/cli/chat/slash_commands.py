@@ -427,6 +427,18 @@ async def report(session: Session, seq: int, text: str | None, partner: str = ""
     await reports.report(session, place, seq, [text or ""])
 
 
+@command(
+    "escalar",
+    "escalate",
+    N_("report message #NUMBER to the administrators"),
+    NUMBER,
+    OPTIONAL_TEXT,
+    listed=False,
+)
+async def escalate(session: Session, seq: int, text: str | None) -> None:
+    await reports.report(session, session.outbox.require_channel(), seq, [text or ""], to_admins=True)
+
+
 _CONVERSATION_COMMANDS: Final = (reply, react, file, download, delete, edit, report)
 
 

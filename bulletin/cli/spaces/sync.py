@@ -34,7 +34,7 @@ _SKIPPED_USERS: Final = {
     "removed": N_("Not enrolled, because they were removed from the board ({number}): {users}"),
     "no_password": N_("Not enrolled until they choose a password ({number}): {users}"),
     "unlinked": N_("Not enrolled until they link their account to single sign-on ({number}): {users}"),
-    "bot": N_("Bots that are not enrolled where their owner is no member ({number}): {users}"),
+    "bot": N_("Not enrolled, because they are bots whose owner lacks the required role ({number}): {users}"),
 }
 _REFUSED_SPACES: Final = {
     "archived": N_("It is archived. Use a new name for each term, or unarchive it."),
@@ -116,6 +116,7 @@ class Sync:
             return "foreign"
         roster = await self.client.board.space_members(space.name)
         plan.compare(accounts, roster.roles, roster.bots, removes=self.removes)
+        plan.foresee_reset(accounts, space.creator)
         plan.readmitted = sorted(plan.added.keys() & roster.removed)
         return ""
 
@@ -186,6 +187,8 @@ def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
     """Yield each kind of change. Only the list of new ordinary members is abridged."""
     if plan.creates or plan.adopts:
         yield show.translate(N_("create it") if plan.creates else N_("adopt it"))
+    if plan.resets:
+        yield show.translate(N_("remove its mutes, its retention limits and the webhooks of non-owners"))
     added = [user for user, role in plan.added.items() if role == MEMBER]
     for role, template in _NEW_ROLES.items():
         changes = plan.changed if role == MEMBER else plan.changes
@@ -199,8 +202,7 @@ def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
         )
     if removed := plan.removed:
         yield show.translate(N_("remove {number}: {users}"), number=len(removed), users=_all_names(removed))
-    unconfirmed = [user for user, role in plan.result.items() if role != MEMBER and not plan.listed.get(user)]
-    if plan.adopts and unconfirmed:
+    if plan.adopts and (unconfirmed := plan.unconfirmed_staff):
         yield show.translate(N_("these remain owners or moderators: {users}"), users=_all_names(unconfirmed))
     if OWNER not in plan.result.values():
         yield show.translate(N_("it will have no owner"))
@@ -213,6 +215,7 @@ def _show_plan(show: Printer, plan: SpacePlan) -> None:
         space=plan.name,
         create=plan.creates,
         adopt=plan.adopts,
+        reset=plan.resets,
         add=_in_english(plan.added),
         change=_in_english(plan.changed),
         remove=plan.removed,

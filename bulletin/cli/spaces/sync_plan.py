@@ -49,10 +49,20 @@ class Accounts:
             return "unlinked"
         return "" if person.has_password else "no_password"
 
-    def lacks_owner(self, name: str, roster: Container[str]) -> bool:
-        """Return whether a user is a bot whose owner would have no access with this roster."""
-        owner = self._people.get(self._people[name].owner)
-        return owner is not None and owner.name not in roster and not owner.is_administrator
+    def rank(self, name: str, roster: Mapping[str, str]) -> int:
+        """Return the rank of a user's role in a roster. Administrators rank as owners."""
+        person = self._people.get(name)
+        return _RANKS.index(OWNER if person and person.is_administrator else roster.get(name, ""))
+
+    def is_untrusted_bot(self, name: str, roster: Mapping[str, str]) -> bool:
+        """Return whether a user is a bot whose owner is not staff in this roster, or ranks below it.
+
+        Any member can name a bot after somebody who has yet to register.
+        """
+        owner = self._people[name].owner
+        return bool(owner) and self.rank(owner, roster) < max(
+            self.rank(name, roster), _RANKS.index(MODERATOR)
+        )
 
 
 class NewSpaces:
@@ -97,6 +107,7 @@ class SpacePlan:
     :param absent: the ordinary members whom the file omits. Bots don't count.
     :param skipped: the reason for each listed user who can't be enrolled.
     :param readmitted: those among the added users who were once removed from the space.
+    :param resets: whether the adoption removes the mutes, the retention limits and non-owners' webhooks.
     """
 
     name: str
@@ -108,6 +119,7 @@ class SpacePlan:
     readmitted: list[str] = attrs.Factory(list)
     creates: bool = False
     adopts: bool = False
+    resets: bool = False
 
     def compare(
         self, accounts: Accounts, current: Mapping[str, str], bots: Container[str], *, removes: bool
@@ -127,10 +139,21 @@ class SpacePlan:
         if removes:
             self.changes |= dict.fromkeys(self.absent)
         roster = self.result
-        for user in self.added:
-            if accounts.lacks_owner(user, roster):
+        for user in self.listed:
+            if user not in self.skipped and accounts.is_untrusted_bot(user, roster):
                 self.skipped[user] = "bot"
-                del self.changes[user]
+                if accounts.rank(user, roster) > accounts.rank(user, current):
+                    del self.changes[user]
+
+    def foresee_reset(self, accounts: Accounts, creator: str) -> None:
+        """Predict whether `bulletin.core.board.handlers.space_settings.adopt_space` distrusts the creator."""
+        self.resets = bool(creator) and _RANKS[accounts.rank(creator, self.result)] != OWNER
+
+    @property
+    def unconfirmed_staff(self) -> list[str]:
+        """The owners and moderators whose role doesn't come from the file."""
+        staff = (user for user, role in self.result.items() if role != MEMBER)
+        return [user for user in staff if user in self.skipped or not self.listed.get(user)]
 
     @property
     def added(self) -> dict[str, str]:

@@ -256,6 +256,7 @@ class SettingsStore:
             self._index_token(row)
         elif row.setting == BOT:
             self._bots_by_owner[row.value].add(row.subject)
+            self._names.bots.add(row.subject)
         elif row.setting in SPACE_SETTINGS:
             self.spaces.put(row, values.get(row.which))
         elif row.setting == DISPLAY_NAME:

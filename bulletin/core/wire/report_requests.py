@@ -21,6 +21,7 @@ REASON_BYTES_MAX: Final = 1000
 
 _REASON_TEXT: Final = validation.Text(REASON_BYTES_MAX)
 _TO_MODERATORS: Final = Field("aos_moderadores to_moderators", FLAG)
+_TO_ADMINISTRATORS: Final = Field("aos_administradores to_administrators", is_true, default=False)
 _FILES: Final = dict(fields_of(Published))["files"]
 
 
@@ -46,9 +47,10 @@ class ReportPost(Write):
     channel: Annotated[str, OPTIONAL_CHANNEL]
     seq: Annotated[int, SEQ]
     reason: Annotated[str, Field("razao reason", _reason, "")] = ""
+    to_administrators: Annotated[bool, _TO_ADMINISTRATORS] = False
 
     def draft(self) -> Draft:
-        post = reports.ReportedPost(not self.channel, self.seq)
+        post = reports.ReportedPost(not self.channel, self.seq, self.to_administrators)
         return reports.REPORT_POST.draft(self.channel or self.user, post, self.reason)
 
     def result(self, answer: Answer, /) -> Reported:
@@ -76,6 +78,7 @@ class CheckReport(Query):
     channel: Annotated[str, OPTIONAL_CHANNEL]
     author: Annotated[str, Field("autor author", validation.name)]
     by_webhook: Annotated[bool, Field("por_gancho by_webhook", is_true, default=False)] = False
+    to_administrators: Annotated[bool, _TO_ADMINISTRATORS] = False
 
 
 @value

@@ -47,6 +47,10 @@ _LIMITS: Final = {
         "An invitation has created {used} of the {limit} accounts that it may ever create. If more people "
         "will use it, raise its share: {command}"
     ),
+    "reports": N_(
+        "Open reports to the administrators take {used} of at most {limit} bytes. Ask the administrators to "
+        "close some, or new reports will be refused."
+    ),
     "shared_quota": N_(
         "Users without a password have used {used} of the {limit} bytes that they share for attachments. "
         "Raise that quota with 'limits --open-space', or delete attachments."

@@ -6,6 +6,7 @@ import attrs
 from twisted.internet.defer import Deferred
 from twisted.internet.threads import deferToThread
 
+from bulletin.core.board.access.reviewers import neglected_reports
 from bulletin.core.server.admission.capacity import measure_limits
 from bulletin.core.server.cluster.membership_messages import ServerList
 from bulletin.core.server.server import ServerCore
@@ -42,16 +43,19 @@ async def probe(core: ServerCore | None, etcd: "EtcdAdmin | None", bucket: Bucke
     serves no linearizable read, or to None. ``etcd_space`` maps it to its database's size and quota in bytes.
     ``known_servers`` names those that have run with this etcd, and were not removed. Unknown values are None.
     ``files_failure`` is as in ``GET /state``. ``files_scan_age`` is `Inventory.scan_age`.
+    ``reports`` is the result of `neglected_reports`.
     """
     if core is None or core.replica is None or (document := core.bootstrap.document) is None:
         return {}
     limits = measure_limits(core.replica.board, document.users_max)
+    reports = neglected_reports(core.replica.board.settings, core.time.read(core.now))
     members = None if etcd is None else Deferred.fromCoroutine(etcd.probe())
     failure = None
     if bucket is not None:
         failure = await deferToThread(_use_bucket, bucket, document.cluster)
     return {
         "limits": limits,
+        "reports": reports,
         **({"etcd": {}} if members is None else await members),
         "files_failure": failure,
         "files_scan_age": core.blobs.inventory.scan_age,

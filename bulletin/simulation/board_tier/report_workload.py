@@ -23,7 +23,9 @@ def report_request(
     for request, outcome in recent:
         match request, outcome:
             case Publish(_, channel, files=files), Posted(seq=seq):
-                filings += [ReportPost(user, channel, seq)] * (10 if files else 1)
+                filings += [ReportPost(user, channel, seq, to_administrators=seq % 4 == 0)] * (
+                    10 if files else 1
+                )
             case Send(_, receiver), Posted(seq=seq):
                 filings.append(ReportPost(receiver, "", seq, "ofensa"))
             case ListReports(_, reviewer), ReportList(reports) if reports:

@@ -1,4 +1,4 @@
-"""Runs the search thread's queries about people."""
+"""Runs the queries about people that are too slow for the reactor."""
 
 import time
 from typing import Any, Final
@@ -11,7 +11,7 @@ from bulletin.core.board.text.class_lists.people import ListTooLong
 from bulletin.core.board.text.class_lists.reader import read_class_list
 
 CLASS_LIST_CPU_SECONDS_MAX: Final = 1.5
-"""About twice what 5,000 ordinary rows need, and less than the time after which the thread counts as hung."""
+"""About twice what 5,000 ordinary rows need."""
 
 _DISTINCT: Final = """
     WITH RECURSIVE found(value) AS (
@@ -24,10 +24,10 @@ _DISTINCT: Final = """
 def run_people_query(
     tables: apsw.Connection, selection: PartnersOf | ClassList
 ) -> PartnerPage | ClassListPage:
-    return _class_list(selection) if isinstance(selection, ClassList) else _partners(tables, selection)
+    return class_list_page(selection) if isinstance(selection, ClassList) else _partners(tables, selection)
 
 
-def _class_list(selection: ClassList) -> ClassListPage:
+def class_list_page(selection: ClassList) -> ClassListPage:
     deadline = time.thread_time() + CLASS_LIST_CPU_SECONDS_MAX
     try:
         entries = read_class_list(selection.text, selection.names, lambda: time.thread_time() >= deadline)

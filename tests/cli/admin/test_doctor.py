@@ -95,6 +95,18 @@ class FindingTests(SynchronousTestCase):
         local = state() | {"foreign_claim": "s3://one/ab/claim"}
         self.assertEqual(self.findings(local=[local]), [("files_claimed", "board")])
 
+    def test_neglected_reports_are_reported(self):
+        cluster = ClusterView([], "tcp://r:5560", CLOCKS, list(SERVERS))
+        for unreviewable, overdue, expected in (
+            (0, {}, []),
+            (1, {}, [("reports_unreviewable", "board", 1)]),
+            (0, {"": 2}, [("reports_overdue", "administrators", 2)]),
+            (0, {"7A": 1, "7B": 2}, [("reports_overdue", "moderators", 3)]),
+        ):
+            probe = {"reports": {"unreviewable": unreviewable, "overdue": overdue}}
+            findings, _ = diagnose(Evidence(cluster, (), probe=probe))
+            self.assertEqual([(each.code, each.about, each.values["number"]) for each in findings], expected)
+
     def test_failing_bucket_is_reported(self):
         local = state() | {"files_failure": {"reason": "ExpiredToken", "hint": "Renew it."}}
         self.assertEqual(self.findings(local=[local]), [("files_unavailable", local["name"])])

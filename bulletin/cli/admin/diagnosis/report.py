@@ -7,6 +7,7 @@ import attrs
 from bulletin.cli.admin.diagnosis.clocks import check_clocks
 from bulletin.cli.admin.diagnosis.copies import check_copies
 from bulletin.cli.admin.diagnosis.evidence import Evidence
+from bulletin.cli.admin.diagnosis.moderation import check_reports
 from bulletin.cli.admin.diagnosis.presence import check_presence
 from bulletin.cli.admin.diagnosis.room import check_room
 from bulletin.client.connection import NO_ANSWER_MESSAGE
@@ -39,7 +40,7 @@ def diagnose(evidence: Evidence) -> tuple[list[Finding], list[Unchecked]]:
     """Return the problems, most severe first, and what could not be checked."""
     if evidence.cluster.is_membership_outdated:
         evidence = attrs.evolve(evidence, cluster=attrs.evolve(evidence.cluster, servers=[]))
-    checks = check_presence, check_copies, check_room, check_clocks
+    checks = check_presence, check_copies, check_room, check_clocks, check_reports
     verdicts = [verdict for check in checks for verdict in check(evidence)]
     if evidence.cluster.uses_etcd or evidence.probe.get("etcd"):
         verdicts += check_etcd(evidence.probe)

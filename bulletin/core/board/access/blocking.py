@@ -5,13 +5,17 @@ Commands that reach a user privately call `check_reachable`. Posts in channels a
 """
 
 from collections.abc import Iterable, Set as AbstractSet
+from typing import Final
 
-from bulletin.core.board.access.permissions import may_read
+from bulletin.core.board.access.permissions import has_admin_rights, may_read
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import BLOCKED
+from bulletin.core.board.settings import BLOCKED, MEMBER, MODERATOR, OWNER
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
+
+_RANKS: Final[tuple[object, ...]] = None, MEMBER, MODERATOR, OWNER
 
 
 def is_reachable(settings: SettingsStore, sender: str, recipient: str) -> bool:
@@ -22,6 +26,21 @@ def is_reachable(settings: SettingsStore, sender: str, recipient: str) -> bool:
 def check_reachable(settings: SettingsStore, sender: str, recipient: str, field: str) -> None:
     """Refuse a command if its recipient has blocked its sender. The refusal doesn't mention a block."""
     if not is_reachable(settings, sender, recipient):
+        raise Refusal(Code.FORBIDDEN, field, Reason.UNREACHABLE)
+
+
+def may_enrol(settings: SettingsStore, actor: Actor, user: str) -> bool:
+    """Return whether a user's blocks let the actor add or promote them. Administrators are exempt."""
+    return is_reachable(settings, actor.user, user) or has_admin_rights(settings, actor.user, actor.auth)
+
+
+def check_promotion(
+    settings: SettingsStore, actor: Actor, channel: str, user: str, role: object, field: str
+) -> None:
+    """Refuse a first or higher role for a user who has blocked the actor."""
+    if may_enrol(settings, actor, user):
+        return
+    if _RANKS.index(role) > _RANKS.index(settings.role_in(channel, user)):
         raise Refusal(Code.FORBIDDEN, field, Reason.UNREACHABLE)
 
 

@@ -1,12 +1,15 @@
 """Decides who reviews the report of a post. Reviewers follow the current roles, and are never bots."""
 
+from collections import Counter
 from collections.abc import Iterable
-from typing import Final
+from typing import Any, Final
 
 from bulletin.core.board.content.reports import StoredReport
 from bulletin.core.board.settings import ADMINISTRATOR, MODERATOR, OWNER
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
+
+OVERDUE_DAYS: Final = 7
 
 _STAFF_ROLES: Final = OWNER, MODERATOR
 
@@ -19,9 +22,16 @@ class Reviewers:
         self._staff_by_queue: Final[dict[str, frozenset[str]]] = {}
 
     def current_queue(self, queue: str, accused: str) -> str:
-        """Return ``queue``, or the administrators' if it has no moderators or the accused is staff."""
-        moderators = self._staff(queue)
-        is_staff = accused in moderators or self._settings.is_administrator(accused)
+        """Return ``queue``, or the administrators' if it has no moderators or the accused is staff.
+
+        A bot's role counts for its owner, who could otherwise appoint their own reviewers through it.
+        """
+        if not queue:
+            return queue
+        settings, moderators = self._settings, self._staff(queue)
+        is_staff = settings.is_administrator(accused) or any(
+            settings.role_in(queue, name) in _STAFF_ROLES for name in settings.with_bots(accused)
+        )
         return queue if moderators and not is_staff else ""
 
     def of(self, queue: str, accused: str) -> frozenset[str]:
@@ -46,7 +56,9 @@ class Reviewers:
         return self._staff_by_queue[queue]
 
 
-def route_report(board: BoardState, stream: str, author: str, *, by_webhook: bool) -> tuple[str, str]:
+def route_report(
+    board: BoardState, stream: str, author: str, *, by_webhook: bool, to_administrators: bool
+) -> tuple[str, str]:
     """Return the queue and the `StoredReport.accused` for a new report of this author's post."""
     settings = board.settings
     if by_webhook or not board.has_user(author):  # A webhook speaks for the channel's owners.
@@ -60,8 +72,19 @@ def route_report(board: BoardState, stream: str, author: str, *, by_webhook: boo
     accused = settings.account_of(author)
     is_channel = board.has_channel(stream) and not settings.is_group(stream)
     # Administrators can't clear the moderators' queues, so they take the overflow.
-    queue = stream if is_channel and settings.reports.has_room(stream) else ""
+    queue = stream if is_channel and not to_administrators and settings.reports.has_room(stream) else ""
     return Reviewers(settings).current_queue(queue, accused), accused
+
+
+def neglected_reports(settings: SettingsStore, time: float) -> dict[str, Any]:
+    """Count the reports that nobody can review, and the overdue ones of each queue, for the doctor."""
+    reviewers, unreviewable, overdue = Reviewers(settings), 0, Counter[str]()
+    for report in settings.reports.by_id.values():
+        if not reviewers.of(report.queue, report.accused):
+            unreviewable += 1
+        elif time - report.time > OVERDUE_DAYS * 86_400:
+            overdue[reviewers.current_queue(report.queue, report.accused)] += 1
+    return {"unreviewable": unreviewable, "overdue": dict(overdue)}
 
 
 def reports_for(settings: SettingsStore, user: str) -> list[StoredReport]:

@@ -77,6 +77,10 @@ class ReportIndex:
         self._sizes: Final[Counter[bool]] = Counter()
         """By whether the reports are with moderators."""
 
+    @property
+    def administrators_bytes(self) -> int:
+        return self._sizes[False]
+
     def has_room(self, queue: str) -> bool:
         return self._sizes[bool(queue)] < REPORTS_BYTES_MAX
 

@@ -3,6 +3,7 @@
 Neither a report nor its dismissal is audited: the accused may be an administrator, who reads the audit log.
 """
 
+from operator import attrgetter
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
@@ -31,6 +32,7 @@ class ReportedPost(Payload):
 
     inbox: bool
     seq: int
+    to_administrators: bool = False
 
 
 def _may_report(_settings: SettingsStore, actor: Actor, command: Command, post: ReportedPost) -> bool:
@@ -40,7 +42,9 @@ def _may_report(_settings: SettingsStore, actor: Actor, command: Command, post: 
 def _new_report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> StoredReport:
     author, holder = actor.findings.author, board.settings.account_of(actor.owner)
     text, posted_at, by_webhook = actor.findings.copy
-    queue, accused = route_report(board, command.target, author, by_webhook=by_webhook)
+    queue, accused = route_report(
+        board, command.target, author, by_webhook=by_webhook, to_administrators=post.to_administrators
+    )
     return StoredReport(
         queue, actor.position, accused, actor.user, author, actor.time, command.message,
         command.target, post.seq, holder, text, posted_at, by_webhook,
@@ -69,10 +73,8 @@ def _report(board: BoardState, actor: Actor, command: Command, post: ReportedPos
     """Store a report. The effect's ``seq`` is 1 if it goes to the moderators."""
     report = _new_report(board, actor, command, post)
     # A repetition succeeds silently. A refusal would tell anybody who claims a name what it has reported.
-    if not any(
-        (each.reporter, each.text, each.reason) == (report.reporter, report.text, report.reason)
-        for each in board.settings.reports.of_post(report.stream, report.seq)
-    ):
+    content = attrgetter("reporter", "text", "reason", "queue")
+    if content(report) not in map(content, board.settings.reports.of_post(report.stream, report.seq)):
         board.settings.set(REPORT, report.queue, report.key, report.pack())
     return Effect(seq=int(bool(report.queue)))
 

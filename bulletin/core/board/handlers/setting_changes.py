@@ -6,7 +6,7 @@ from typing import Any, Final, Self
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.blocking import check_reachable
+from bulletin.core.board.access.blocking import check_promotion
 from bulletin.core.board.access.identities import check_access_policy
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
@@ -70,6 +70,7 @@ from bulletin.core.board.settings import (
     RATE_EXEMPT,
     READ_GENERATION,
     READ_POSITION,
+    RECEIPTS_FROM,
     REMOVED,
     ROLE,
     RULES,
@@ -219,12 +220,11 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
 
 
 def _check_blocks(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
-    """Refuse to block oneself, and to add a user who has blocked the actor to a channel."""
+    """Refuse to block oneself, and to add or promote a user who has blocked the actor."""
     if change.setting == BLOCKED and change.which == change.subject:
         raise Refusal(Code.INVALID_FIELD, "qual", Reason.BLOCKS_SELF)
-    adds = change.setting == ROLE and change.value and not settings.role_in(change.subject, change.which)
-    if adds and not has_admin_rights(settings, actor.user, actor.auth):
-        check_reachable(settings, actor.user, change.which, "qual")
+    if change.setting == ROLE:
+        check_promotion(settings, actor, change.subject, change.which, change.value, "qual")
 
 
 def _resolve_in_space(board: BoardState, actor: Actor, change: SettingChange) -> SettingChange:
@@ -246,6 +246,9 @@ def _change_read_position(board: BoardState, actor: Actor, change: SettingChange
     if not isinstance(seq, int):
         generation = 0
     else:
+        if settings.get(RECEIPTS_FROM, name) and settings.role_in(name, user) and seq > board.last_seq(name):
+            seq = board.last_seq(name)  # or future posts would count as seen
+            change = attrs.evolve(change, value=seq)
         if generation is None:
             generation = implied_generation(board, user, name, seq, may_lower=not change.only_higher)
         if Position(generation, seq) < stored:

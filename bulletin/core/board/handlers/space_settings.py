@@ -4,15 +4,19 @@ from collections.abc import Mapping
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.blocking import may_enrol
 from bulletin.core.board.access.permissions import has_admin_rights, is_private, role_of
 from bulletin.core.board.access.shares import check_item_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.capacity import item_usage
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.roles import record_access
 from bulletin.core.board.settings import (
     ARCHIVED,
     BARRED,
     JOIN_LINK,
+    KEEP_DAYS,
+    KEEP_POSTS,
     MUTED,
     OWNER,
     PRIVATE,
@@ -22,8 +26,9 @@ from bulletin.core.board.settings import (
     SPACE_CREATOR,
     SPACE_TITLE,
     TITLE,
+    WEBHOOK,
 )
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import SPACE_CHANNELS_MAX
@@ -133,6 +138,20 @@ def carried_mutes(settings: SettingsStore, channel: str, space: str, time: float
     }
 
 
+def left_behind(settings: SettingsStore, actor: Actor, channel: str, space: str) -> list[str]:
+    """Return the members who have blocked the actor, with their bots, if a move gives a channel its own roster.
+
+    They would otherwise have to leave each copy of the roster separately.
+    """
+    if space not in ("", channel) or settings.space_of(channel) in ("", channel):
+        return []
+    accounts = {user: settings.account_of(user) for user in settings.roles_in(channel)}
+    own = settings.account_of(actor.user)
+    return sorted(
+        user for user, each in accounts.items() if each != own and not may_enrol(settings, actor, each)
+    )
+
+
 def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> None:
     """Move a channel into a space, or out if ``space`` is empty. Its own name makes it a new space."""
     settings, current = board.settings, board.settings.space_of(channel)
@@ -146,6 +165,8 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
         for setting in _ROSTER_SETTINGS:
             for user, stored in sorted(settings.get_all(setting, current).items()):
                 settings.set(setting, channel, user, stored)
+        for user in left_behind(settings, actor, channel, space):
+            settings.set(ROLE, channel, user, None)
     if space == channel:
         settings.set(SPACE_CREATOR, channel, "", actor.user)
     elif space:
@@ -155,6 +176,27 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
         _clear(settings, channel, *_ROSTER_SETTINGS)
     settings.set(SPACE, channel, "", space or None)
     audit(settings, actor, SPACE, channel, "", space or None)
+
+
+def adopt_space(settings: SettingsStore, actor: Actor, space: str) -> None:
+    """Record the actor as a space's creator.
+
+    A former creator who is no owner may have squatted the name, so the mutes, the retention limits and
+    the webhooks of non-owners go. ``space sync`` predicts this in its preview.
+    """
+
+    def is_owner(user: str) -> bool:
+        return role_of(settings, user, AuthMethod.TOKEN, space) == OWNER
+
+    creator = settings.get(SPACE_CREATOR, space)
+    settings.set(SPACE_CREATOR, space, "", actor.user)
+    if creator == "" or (creator and is_owner(creator)):  # empty for a server's machine, None if erased
+        return
+    for channel in sorted(settings.sharing_roster(space)):
+        _clear(settings, channel, MUTED, KEEP_DAYS, KEEP_POSTS)
+        for id_, stored in sorted(settings.get_all(WEBHOOK, channel).items()):
+            if not is_owner(StoredWebhook(*stored).creator):
+                settings.set(WEBHOOK, channel, id_, None)
 
 
 def _clear(settings: SettingsStore, channel: str, *names: str) -> None:

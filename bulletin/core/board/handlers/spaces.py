@@ -8,7 +8,7 @@ from itertools import count
 from typing import Any, Final
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.blocking import check_reachable, is_reachable
+from bulletin.core.board.access.blocking import check_promotion, may_enrol
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, role_of
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -20,6 +20,7 @@ from bulletin.core.board.handlers.bot_membership import check_bots_may_join
 from bulletin.core.board.handlers.roles import assign_role, is_enrolment, may_assign_role, record_access
 from bulletin.core.board.handlers.setting_changes import check_list_length
 from bulletin.core.board.handlers.space_settings import (
+    adopt_space,
     check_not_archived,
     check_not_muted,
     check_room_for_channel,
@@ -183,11 +184,11 @@ def _without_blockers(
 
     A higher role is refused instead: the batch may hand the space over to that person.
     """
-    is_exempt, current = has_admin_rights(settings, actor.user, actor.auth), settings.roles_in(space)
+    current = settings.roles_in(space)
     return {
         user: role
         for user, role in roles.items()
-        if is_exempt or role != MEMBER or user in current or is_reachable(settings, actor.user, user)
+        if role != MEMBER or user in current or may_enrol(settings, actor, user)
     }
 
 
@@ -203,9 +204,8 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
     if board.has_channel(space) or not settings.owner_of(actor.user):  # A bot's new space admits its owner.
         check_bots_may_join(settings, actor, space, {user for user, role in roles.items() if role})
     current = settings.roles_in(space)
-    if not has_admin_rights(settings, actor.user, actor.auth):
-        for user in (user for user, role in roles.items() if role and user not in current):
-            check_reachable(settings, actor.user, user, "membros")
+    for user, role in roles.items():
+        check_promotion(settings, actor, space, user, role, "membros")
     growth = sum((role is not None) - (user in current) for user, role in roles.items())
     check_list_length(ROLE, len(current), actor.revision, added=growth)
     check_room_for_roles(board, actor, space, roles, "membros")
@@ -229,7 +229,7 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
     if change.adopts:
-        settings.set(SPACE_CREATOR, space, "", actor.user)
+        adopt_space(settings, actor, space)
     _audit_roles(settings, actor, space, previous, roles)
     return Effect(seq=len(previous))
 

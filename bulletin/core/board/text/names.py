@@ -40,6 +40,7 @@ class NameIndex:
         """The number of webhooks that post under each name."""
         self.removed: Final[set[str]] = set()
         """The users who were removed from the board."""
+        self.bots: Final[set[str]] = set()
         self.erased: Final[set[str]] = set()
         """No method finds these users. They stay in `users`, so that nobody can imitate their names."""
 

@@ -2,6 +2,7 @@
 
 from bulletin.core.board.access.shares import largest_usage
 from bulletin.core.board.capacity import channel_usage, file_usage, group_usage, item_usage
+from bulletin.core.board.content.reports import REPORTS_BYTES_MAX
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CHANNEL_SHARE, RULES, SHARED_QUOTA, USER_SHARE
@@ -21,6 +22,7 @@ def measure_limits(board: StateMachine, users_max: int) -> dict[str, tuple[int, 
         "users": (streams.count(StreamKind.INBOX), users_max),
         **{name: (usage.used, usage.limit) for name, usage in usages.items()},
         "shared_quota": (settings.files.bytes_used[""], settings.get_or_default(SHARED_QUOTA)),
+        "reports": (settings.reports.administrators_bytes, REPORTS_BYTES_MAX),
         # These shares are never refunded. One that the operator has lowered is meant to be reached.
         **{
             name: (largest_usage(settings, share), limit)

@@ -11,6 +11,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.access.blocking import is_reachable
 from bulletin.core.board.access.reviewers import Reviewers, reports_for
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.handlers.setting_changes import draft_change
@@ -163,7 +164,7 @@ class Pusher:
             user
             for report in filter(None, map(settings.reports.by_id.get, self._reports))
             for user in reviewers.of(report.queue, report.accused)
-            if not is_quiet(settings, user, report.time)
+            if is_reachable(settings, report.reporter, user) and not is_quiet(settings, user, report.time)
         }
         self._reports, self._reports_due_at = [], inf
         audience = Audience(post=None, users=self._not_quiet(users), checked_at=now.monotonic)

@@ -14,7 +14,7 @@ edits and deletions, because the permissions in memory don't cover removed texts
 private channel. A local read that would be refused is retried as a linearizable one while there is a leader,
 since this server may not know a new name yet. Reads have no effect, so their refusals are always definite.
 
-The reactor, the thread that reads pages and the thread that searches each have a queue of their own, which refuses
+The reactor and the threads for pages, searches and class lists each have a queue of their own, which refuses
 what it can't serve soon (:mod:`bulletin.core.server.reading.read_queue`).
 """
 
@@ -63,6 +63,7 @@ from bulletin.core.server.reading.thread_queries import thread_list
 from bulletin.core.server.reading.unread_queries import count_reply, unread_reply
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.wire.channel_requests import ListFiles, ListLeftPosts, ListMentions, ListPins, ShowThread
+from bulletin.core.wire.directory_requests import ReadClassList
 from bulletin.core.wire.erasure_requests import ListUserPosts
 from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.file_requests import Download
@@ -138,7 +139,9 @@ class Reads:
         """The reads that wait only for their turn in the reactor."""
         self._pages = WorkerSlots[PendingRead](READ_BATCH_MAX, PAGES_HUNG_SECONDS)
         self._searches = WorkerSlots[PendingRead](READ_BATCH_MAX, SEARCHES_HUNG_SECONDS)
-        self._queues = self._unresolved, self._pages.queue, self._searches.queue
+        self._class_lists = WorkerSlots[PendingRead](1, SEARCHES_HUNG_SECONDS)
+        self._workers = self._pages, self._searches, self._class_lists
+        self._queues = self._unresolved, *(worker.queue for worker in self._workers)
         self._has_queued = False
         """Whether the last turn left reads in these queues. It keeps turns without reads cheap."""
         self.waits_for_tables = False
@@ -147,7 +150,7 @@ class Reads:
         """Whether some reads can make progress in the next reactor turn."""
 
     def __len__(self) -> int:
-        return len(self._waiting) + len(self._unresolved) + len(self._pages) + len(self._searches)
+        return len(self._waiting) + len(self._unresolved) + sum(map(len, self._workers))
 
     def begin(self, request: Request, read: Read) -> None:
         if len(self) >= READS_MAX:
@@ -203,7 +206,7 @@ class Reads:
             else:
                 self._queue_for_tables(reading)
         self.needs_turn |= bool(self._unresolved)
-        started = *self._pages.start(), *self._searches.start()
+        started = [reading for worker in self._workers for reading in worker.start()]
         for queue in self._queues:
             for reading in queue.shed():
                 self._finish(reading, reading.request.refusal(Code.OVERLOADED))
@@ -218,6 +221,8 @@ class Reads:
             self._worker_of(reading).queue.add(reading.request, reading)
 
     def _worker_of(self, reading: PendingRead) -> WorkerSlots[PendingRead]:
+        if isinstance(reading.query, ReadClassList):
+            return self._class_lists
         return self._searches if isinstance(reading.table_query, SearchQuery) else self._pages
 
     def page_read(self, reading: PendingRead, page: HistoryPage) -> None:
@@ -330,14 +335,15 @@ class Reads:
 
     def blocked(self) -> set[bytes]:
         """Return the ids of requests that wait for the log or a hung disk. Another server may be quicker."""
+        # Class lists need no disk, so another server would only repeat their work.
         return {each.request.id for each in (*self._waiting, *self._pages.stuck(), *self._searches.stuck())}
 
     def abandon(self) -> None:
         """Refuse all reads, so that the brokers retry them on another server."""
         queued = [reading for queue in self._queues for reading in queue.remove(lambda _: True)]
-        for reading in (*self._waiting, *queued, *self._pages.running, *self._searches.running):
-            self._finish(reading, Refusal(Code.TIMED_OUT, definite=True))
-        for readings in (self._waiting, self._pages.running, self._searches.running):
+        for readings in (self._waiting, queued, *(worker.running for worker in self._workers)):
+            for reading in readings:
+                self._finish(reading, Refusal(Code.TIMED_OUT, definite=True))
             readings.clear()
 
     def _finish(self, reading: PendingRead, result: Result | Refusal) -> None:

@@ -24,7 +24,13 @@ REPORT_PAGE_BYTES_MAX: Final = 200 * KIB
 def _check_report(board: StateMachine, request: Request, query: CheckReport) -> ReportAudience:
     if query.channel:
         check_channel(board, request, query.channel)
-    queue, accused = route_report(board, query.channel, query.author, by_webhook=query.by_webhook)
+    queue, accused = route_report(
+        board,
+        query.channel,
+        query.author,
+        by_webhook=query.by_webhook,
+        to_administrators=query.to_administrators,
+    )
     names = sorted(Reviewers(board.settings).of(queue, accused))
     return ReportAudience(bool(queue), tuple(names[:NAMED_REVIEWERS_MAX]), len(names) > NAMED_REVIEWERS_MAX)
 

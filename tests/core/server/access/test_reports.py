@@ -2,6 +2,7 @@
 
 import json
 
+from bulletin.core.board.access.reviewers import neglected_reports
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.content import reports as stored_reports
 from bulletin.core.board.handlers import reports
@@ -64,10 +65,10 @@ class ReportTests(AttachmentTestCase):
     def test_preview_list_event_and_push_agree_on_the_reviewers(self):
         self.done("channel", channel="livre")
         group = self.by("author", "group", members=["victim", "teacher"])["channel"]
-        for owner in ("author", "tutor", "head"):
+        for owner in ("author", "tutor", "head", "friend"):
             self.by(owner, "add_bot", name=f"{owner}_bot", key=KEY + owner)
             self.login[f"{owner}_bot"] = {"user": f"{owner}_bot", "token": KEY + owner}
-        self.assign("author_bot", "moderador")
+        self.assign("friend_bot", "moderador")
         self.done("push_key")
         for user in USERS:
             self.by(user, "subscribe_push", subscription={"endpoint": f"{SERVICE}/{user}", "keys": KEYS})
@@ -77,6 +78,7 @@ class ReportTests(AttachmentTestCase):
             ("author", "", ADMINISTRATORS),
             ("author", group, ADMINISTRATORS),
             ("author", "livre", ADMINISTRATORS),
+            ("friend", "sala", ADMINISTRATORS),
             ("tutor", "sala", ADMINISTRATORS),
             ("tutor_bot", "sala", ADMINISTRATORS),
             ("head", "sala", {"deputy"}),
@@ -142,6 +144,35 @@ class ReportTests(AttachmentTestCase):
         self.cluster.run(20)
         self.assertEqual([each.endpoint.path for each in self.gateway.requests], ["/teacher"])
         self.assertEqual(self.by("tutor", "settings")["settings"]["denuncias"], 3)
+
+    def test_reporter_can_bypass_the_moderators_even_after_reporting_to_them(self):
+        post = self.report()
+        preview = self.by("victim", "check_report", author="author", to_administrators=True, **ROOM)
+        self.by("victim", "report", reason="me magoou", to_administrators=True, **post)
+        self.close("teacher")
+        self.assertEqual([set(preview["reviewers"]), self.reviewers()], [ADMINISTRATORS] * 2)
+
+    def test_blocked_reporter_is_listed_without_a_push(self):
+        self.done("push_key")
+        for user in sorted(MODERATORS):
+            self.by(user, "subscribe_push", subscription={"endpoint": f"{SERVICE}/{user}", "keys": KEYS})
+        self.by("tutor", "set", setting="bloqueado", which="victim", value=True)
+        self.report()
+        self.cluster.run(6)
+        self.assertEqual([each.endpoint.path for each in self.gateway.requests], ["/teacher"])
+        self.assertEqual(self.reviewers(), MODERATORS)
+
+    def test_unreviewable_and_overdue_reports_are_counted(self):
+        for author in ("author", "tutor", "head"):
+            self.report(author)
+        self.administer("set", setting="administrador", which="deputy")
+        settings, filed_at = (
+            self.cluster.leader.core.replica.board.settings,
+            self.listed("head")[0]["timestamp"],
+        )
+        for days, overdue in ((6, {}), (8, {"sala": 1, "": 1})):
+            counts = neglected_reports(settings, filed_at + days * 86_400)
+            self.assertEqual(counts, {"unreviewable": 1, "overdue": overdue})
 
     def test_reviewers_follow_the_roles(self):
         self.report()

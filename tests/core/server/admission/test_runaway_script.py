@@ -1,5 +1,7 @@
 """A runaway script: what it costs, how it is slowed down, and what is left after the cleanup."""
 
+from functools import partial
+
 import msgpack
 
 from bulletin.core.board.handlers import bulk_deletion
@@ -27,6 +29,18 @@ class ClaimTests(BotCase):
             call = self.cluster.send_body(msgpack.packb(body))
             self.cluster.run(3)
             self.assertEqual((call.data["status"], counters.handed_out - before), ("sucesso", 1))
+
+    def test_slow_class_lists_do_not_hold_up_searches(self):
+        for server in self.cluster.servers:
+            self.delay(server, "search", 1000)
+        for _ in range(9):
+            self.cluster.send("read_class_list", **self.bia, text="ana")
+        self.cluster.run(0.7)
+        for server in self.cluster.servers:
+            self.patch(server.store, "search", partial(type(server.store).search, server.store))
+        call = self.cluster.send("search", **self.caio, text="a")
+        self.cluster.run(0.3)
+        self.assertEqual(call.data["status"], "sucesso")
 
     def test_read_leaves_a_server_whose_disk_hangs(self):
         self.delay(self.cluster.servers[0], "page", 1000)
@@ -205,6 +219,13 @@ class RateLimitTests(BotCase):
         self.assertTrue(self.refusals(self.flood(self.robo, 5, "x" * 60_000)))
         self.change(self.ana, "sem_limite", True, which="robo")
         self.assertEqual(self.refusals(self.flood(self.robo)), [])
+
+    def test_class_list_is_charged_by_its_size(self):
+        self.change(self.ana, "limite_ritmo", True)
+        calls = [
+            self.cluster.send("read_class_list", **self.bia, text="ana" + " " * 200_000) for _ in range(4)
+        ]
+        self.assertIn("ritmo", [each["motivo"] for each in self.refusals(calls)])
 
     def test_large_replies_slow_one_reader_down_and_stop_many(self):
         for _ in range(5):

@@ -99,6 +99,34 @@ class BlockingTests(PushCase):
         self.administer("set", setting="administrador", which="bia", value=True)
         self.assertEqual(self.done("set_roles", members=["ana"], **space)["changed"], 1)
 
+    def test_blocker_can_be_demoted_but_not_promoted(self):
+        space = {"space": "7A", **self.bia}
+        self.done("create_space", owners=["ana"], **space)
+        self.block()
+        for roles in ("moderators", "moderators", "members"):
+            self.done("set_roles", **{roles: ["ana"]}, **space)
+        self.refused("sem_permissao", "set_roles", moderators=["ana"], **space)
+        self.refused(
+            "sem_permissao", "set", setting="papel", channel="7A", which="ana", value="dono", **self.bia
+        )
+
+    def test_channel_that_leaves_a_space_does_not_take_the_blocker_along(self):
+        self.done("add_bot", name="robo", key=KEY, **self.ana)
+        _, one, other = self.done("create_space", space="7A", members=["ana", "caio", "robo"], **self.bia)[
+            "channels"
+        ]
+        self.block()
+        self.assertEqual(
+            self.done("check_move", channel=other, space=other, **self.bia)["lose"], ["ana", "robo"]
+        )
+        for channel, space in ((one, None), (other, other)):
+            cursor = self.done("changes", **self.ana)["cursor"]
+            self.done("set", setting="espaco", channel=channel, value=space, **self.bia)
+            roles = self.done("settings", channel=channel, **self.bia)["settings"]["papel"]
+            self.assertEqual(set(roles), {"bia", "caio"})
+            self.assertIn(channel, json.dumps(self.done("changes", cursor=cursor, **self.ana)["deliveries"]))
+        self.done("history", channel="7A", **self.ana)
+
     def test_only_its_owner_reads_the_list(self):
         self.administer("set", setting="administrador", which="caio", value=True)
         self.done("channel", channel="sala", private=True, **self.bia)

@@ -110,6 +110,11 @@ class SeenByTests(ClassCase):
         self.read(self.bia, 3)
         self.assertEqual((self.seen(2), self.seen(3)), ((1, [], ["bia"]), (1, ["ana"], [])))
 
+    def test_position_beyond_the_last_post_does_not_cover_later_ones(self):
+        self.read(self.ana, 1000)
+        self.post()
+        self.assertEqual((self.seen(2), self.seen(3)), ((1, [], []), (0, ["ana"], [])))
+
     def test_posts_from_before_the_members_were_told_are_not_covered(self):
         self.assertEqual(self.first_covered(), 2)
         self.refused("sem_permissao", "seen_by", **self.prof, **HERE, seq=1)

@@ -65,6 +65,20 @@ class DirectoryTests(AccountsTestCase):
         self.assertEqual([entry["users"] for entry in read["entries"]], [["zl"], [], []])
         self.assertEqual(read["people"], [{"name": "zl", "display_name": "Zé Novo", "has_password": True}])
 
+    def test_list_matches_a_bot_only_by_its_exact_user_name(self):
+        for name, shown in (("robo", "Luana Reis (2)"), ("a20731", "Pedro Alves")):
+            key = "bib_" + name * 8
+            self.done("add_bot", **self.logins["zl"], name=name, key=key)
+            self.done("set", user=name, token=key, setting="apelido", value=shown)
+        for text, expected in (
+            ("Luana Reis\nPedro Alves\nROBO\nrobo", [["lu"], [], [], ["robo"]]),
+            ("lu,robo", [["lu"], ["robo"]]),
+            ("Name,Username\nPedro Alves,a20731", [[]]),
+            ("Name,Email\nLuana Reis,robo@example.org", [["lu"]]),
+        ):
+            entries = self.done("read_class_list", text=text)["entries"]
+            self.assertEqual([entry["users"] for entry in entries], expected, text)
+
     def test_long_list_is_refused(self):
         for text in ("zl\n" * 6000, "z" * 800_000):
             self.assertEqual(self.ask("read_class_list", text=text)["motivo"], "lista_longa")

@@ -54,6 +54,8 @@ def _extends(name: str, words: list[str]) -> bool:
 class People:
     """The users to whom a list can refer, even removed ones. It caches lookups, so it serves one list only.
 
+    Any member can give a bot any name, so a bot matches only by its exact user name.
+
     :param is_overdue: once this returns true, lookups raise `ListTooLong`.
     """
 
@@ -70,6 +72,9 @@ class People:
     def is_active(self, user: str) -> bool:
         return user not in self._names.removed and self._names.is_listed(user)
 
+    def is_person(self, user: str) -> bool:
+        return user not in self._names.bots and self._names.is_listed(user)
+
     def display_name(self, user: str) -> str:
         return self._names.shown.get(user, "")
 
@@ -77,7 +82,7 @@ class People:
         """Return the user with exactly this user name, or else those who have it in another case."""
         self._check_deadline()
         named = [user for user in self._names.called(text) if user.lower() == text.lower()]
-        return list(filter(self._names.is_listed, [text] if text in named else named))
+        return list(filter(self._names.is_listed, [text]) if text in named else filter(self.is_person, named))
 
     def with_words(self, text: str) -> list[str]:
         """Return some of the active users whose names include all words of a text."""
@@ -87,7 +92,7 @@ class People:
         """Return up to `COMPARED_NAMES_MAX` users whose names include these words."""
         if (key := frozenset(words)) not in self._with_words:
             self._check_deadline()
-            listed = filter(self._names.is_listed, self._names.words.with_words(words))
+            listed = filter(self.is_person, self._names.words.with_words(words))
             self._with_words[key] = list(islice(listed, COMPARED_NAMES_MAX))
         return self._with_words[key]
 
@@ -123,9 +128,7 @@ class People:
         words = words_of(text)
         candidates = self._candidates(words)
         if len(candidates) == COMPARED_NAMES_MAX:  # incomplete, so the slower index is needed
-            candidates = list(
-                filter(self._names.is_listed, self._names.resembling(text)[:COMPARED_NAMES_MAX])
-            )
+            candidates = list(filter(self.is_person, self._names.resembling(text)[:COMPARED_NAMES_MAX]))
         return [
             user
             for user in candidates

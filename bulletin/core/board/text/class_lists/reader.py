@@ -250,7 +250,8 @@ class _Reader:
         by_login = [look_up(bare(login)) or self._by_email(login) for login in logins if login]
         if len(words) == 1 and sum(bool(cell) and not _CODE_OR_ADDRESS.search(cell) for cell in cells) > 1:
             by_name = []  # only a first name; the surname may be under an unknown heading
-        users = _agree([*by_name, *by_login, *map(self._by_email, emails), *map(people.with_user_name, ids)])
+        clues = *by_name, *by_login, *map(self._by_email, emails), *map(people.with_user_name, ids)
+        users = _agree([list(filter(people.is_person, clue)) for clue in clues])  # a school exports no bots
         if len(users) != 1 or any(by_name):
             return Entry(label, self._with_rivals(label, users, is_alone=False))
         user = users[0]
@@ -279,8 +280,12 @@ class _Reader:
         return words <= shown or (shown <= words and not exactly)
 
     def _by_email(self, cell: str) -> list[str]:
-        """Return the users whose user name is an e-mail address, or its local part."""
+        """Return the people whose user name is an e-mail address, or its local part."""
         match = _EMAIL.search(cell)
         if match is None:
             return []
-        return self._people.with_user_name(match[0]) or self._people.with_user_name(match[1])
+        people = self._people
+        whole, local = (
+            list(filter(people.is_person, people.with_user_name(each))) for each in match.group(0, 1)
+        )
+        return whole or local

@@ -5,13 +5,19 @@ import { read, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { excerpt } from '../../model/formatting/plain.js';
-import { displayName } from '../../model/names/directory.js';
+import { displayName, loadNames } from '../../model/names/directory.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
 
 /** In UTF-16 units, of up to three bytes each. The board accepts 1,000 bytes. */
 const REASON_LENGTH_MAX = 333;
+
+/** @param {{ reviewers: string[], more?: boolean, to_moderators: boolean }} audience */
+function describe(audience) {
+  const names = [...audience.reviewers.map(displayName), ...(audience.more ? ['…'] : [])].join(', ');
+  return say(audience.to_moderators ? 'toModerators' : 'toAdministrators', { names });
+}
 
 /**
  * @param {import('../../state/store.js').Store} board
@@ -20,22 +26,29 @@ const REASON_LENGTH_MAX = 333;
 export async function askToReport(board, post) {
   const place = { user: board.user, channel: post.channel ?? '' };
   const origin = { author: post.src ?? post.user, by_webhook: Boolean(post.bot && !post.dono) };
-  const audience = await read('check_report', { ...place, ...origin });
+  const [audience, administrators] = await Promise.all([false, true]
+    .map((bypass) => read('check_report', { ...place, ...origin, to_administrators: bypass })));
   if (!audience.reviewers.length) {
     return question({ title: sayCommon('report'), help: say('noReviewer'), button: 'OK', send: () => {} });
   }
-  const names = [...audience.reviewers.map(displayName), ...(audience.more ? ['…'] : [])].join(', ');
-  const recipients = say(audience.to_moderators ? 'toModerators' : 'toAdministrators', { names });
+  await loadNames([...audience.reviewers, ...administrators.reviewers]);
+  const recipients = element('p', { role: 'status' }, describe(audience));
+  const box = /** @type {HTMLInputElement} */ (element('input', { type: 'checkbox' }));
+  box.onchange = () => (recipients.textContent = describe(box.checked ? administrators : audience));
+  const choice = audience.to_moderators && administrators.reviewers.length
+    ? [element('label', { className: 'tick' }, box, element('span', {}, say('bypassModerators')))]
+    : [];
   question({
     title: say('question'),
     help: excerpt(post, 200),
-    details: [element('p', {}, recipients), element('p', {}, say('disclosure'))],
+    details: [recipients, ...choice, element('p', {}, say('disclosure'))],
     fields: /** @type {any} */ ([
       { label: say('reason'), required: false, maxLength: REASON_LENGTH_MAX, autocomplete: 'off' },
     ]),
     button: sayCommon('report'),
     send: async (/** @type {string} */ reason) => {
-      const answer = await write('report', { ...place, seq: post.seq, reason });
+      const fields = { ...place, seq: post.seq, reason, to_administrators: box.checked };
+      const answer = await write('report', fields);
       toast(say(answer.to_moderators ? 'sentToModerators' : 'sentToAdministrators'));
     },
   });

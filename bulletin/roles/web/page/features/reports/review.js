@@ -105,13 +105,22 @@ export class ReviewDialog {
       ...(accused === author ? [] : [element('p', {}, say('responsible', { name: fullName(accused) }))]),
       // Unformatted, so that markup can't hide a link's target.
       element('blockquote', { dir: 'auto', tabIndex: 0 }, captionOf(report), ...files),
-      ...reports.map((each) => element('p', {}, say('reportedBy', { name: fullName(each.reporter) }),
-        ...(each.reason ? [': ', element('q', { dir: 'auto' }, each.reason)] : []))),
+      ...reports.map((each) => this.#reporterLine(each)),
       outcome,
       element('footer', {},
         button('mute', () => this.#mute(report, outcome)),
         button('dismiss', () => this.#close(report, 'dismiss')),
         button('delete', () => this.#close(report, 'delete'))));
+  }
+
+  /** @param {Report} report A blocked person's reason is folded, like their posts. */
+  #reporterLine(report) {
+    const label = say('reportedBy', { name: fullName(report.reporter) });
+    if (!report.reason) return element('p', {}, label);
+    const quote = element('q', { dir: 'auto' }, report.reason);
+    return this.board.settings.autores_bloqueados?.includes(report.reporter)
+      ? element('details', {}, element('summary', {}, `${label} (${say('blocked')})`), quote)
+      : element('p', {}, label, ': ', quote);
   }
 
   /**

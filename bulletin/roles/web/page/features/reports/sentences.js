@@ -6,6 +6,7 @@ export const say = sentenceTable({
   question: 'Report this post?',
   toModerators: 'It goes to the moderators of this channel: {names}.',
   toAdministrators: 'It goes to the administrators: {names}.',
+  bypassModerators: 'Send it to the administrators instead',
   disclosure: 'The report has only this post with its attachments, your name and your reason. ' +
     'The author is not told, but may guess who reported it.',
   noReviewer: 'This board has no other administrator to review the report. Talk to somebody you trust.',
@@ -18,6 +19,7 @@ export const say = sentenceTable({
   private: 'Private conversation',
   group: 'Group conversation',
   reportedBy: 'Reported by {name}',
+  blocked: 'blocked',
   responsible: 'Responsible: {name}',
   delete: 'Delete post',
   deleteQuestion: 'Delete this post and close the report?',
@@ -32,6 +34,7 @@ export const say = sentenceTable({
   question: 'Denunciar esta mensagem?',
   toModerators: 'Ela vai para os moderadores deste canal: {names}.',
   toAdministrators: 'Ela vai para os administradores: {names}.',
+  bypassModerators: 'Enviar aos administradores, e não aos moderadores',
   disclosure: 'A denúncia leva só esta mensagem com seus anexos, seu nome e seu motivo. ' +
     'O autor não é avisado, mas pode adivinhar quem denunciou.',
   noReviewer: 'Este mural não tem outro administrador para analisar a denúncia. ' +
@@ -45,6 +48,7 @@ export const say = sentenceTable({
   private: 'Conversa privada',
   group: 'Conversa em grupo',
   reportedBy: 'Denunciada por {name}',
+  blocked: 'pessoa bloqueada',
   responsible: 'Responsável: {name}',
   delete: 'Apagar mensagem',
   deleteQuestion: 'Apagar esta mensagem e fechar a denúncia?',

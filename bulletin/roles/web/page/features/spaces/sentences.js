@@ -42,7 +42,8 @@ export const say = sentenceTable({
   muted: 'Will be muted in the whole space: {count}',
   review: 'The lists above have changed. Check them, then choose “Move” again.',
   moveOutQuestion: 'Move {name} out of {space}?',
-  moveOutHelp: 'It stays private, and keeps its members. Later changes in the space won’t apply to it.',
+  moveOutHelp: 'It stays private, and keeps its members, except any whom you can’t add. ' +
+    'Later changes in the space won’t apply to it.',
 }, {
   help: 'Canais privados de uma turma ou equipe, com uma só lista de membros e um só link de entrada.',
   name: 'Nome',
@@ -84,5 +85,6 @@ export const say = sentenceTable({
   muted: 'Ficam silenciados em todo o espaço: {count}',
   review: 'As listas acima mudaram. Confira-as e escolha “Mover” de novo.',
   moveOutQuestion: 'Tirar {name} de {space}?',
-  moveOutHelp: 'Ele continua privado, com os mesmos membros. As próximas mudanças do espaço não valem nele.',
+  moveOutHelp: 'Ele continua privado, com os mesmos membros, menos os que você não pode adicionar. ' +
+    'As próximas mudanças do espaço não valem nele.',
 });
