@@ -88,8 +88,8 @@ class SpaceOperations(CommunityOperations):
         The result has the number of roles ``changed``, and the members ``left_out`` because of a block.
 
         :param roles: ``owner``, ``moderator`` or ``member`` for each user, or None to remove them.
-        :param adopt: whether this user, an administrator, is recorded as the space's creator. Unless the former
-            one is an owner or an administrator, that removes mutes, retention and non-owners' webhooks.
+        :param adopt: whether this user, an administrator, is recorded as the space's creator. Unless the
+            former one is an owner or administrator, that removes mutes, retention and non-owners' webhooks.
         """
         total, batches = replies.RolesChanged(0), _role_batches(roles, self.user)
         for batch in batches:

@@ -96,7 +96,7 @@ class FindingTests(SynchronousTestCase):
         self.assertEqual(self.findings(local=[local]), [("files_claimed", "board")])
 
     def test_neglected_reports_are_reported(self):
-        cluster = ClusterView([], "tcp://r:5560", CLOCKS, list(SERVERS))
+        cluster = ClusterView([state()], "tcp://r:5560", CLOCKS, list(SERVERS))
         for unreviewable, overdue, expected in (
             (0, {}, []),
             (1, {}, [("reports_unreviewable", "board", 1)]),

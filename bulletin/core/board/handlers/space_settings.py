@@ -139,7 +139,7 @@ def carried_mutes(settings: SettingsStore, channel: str, space: str, time: float
 
 
 def left_behind(settings: SettingsStore, actor: Actor, channel: str, space: str) -> list[str]:
-    """Return the members who have blocked the actor, with their bots, if a move gives a channel its own roster.
+    """Return the members who have blocked the actor, with their bots, if a move copies a space's roster.
 
     They would otherwise have to leave each copy of the roster separately.
     """

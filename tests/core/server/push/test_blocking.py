@@ -124,7 +124,8 @@ class BlockingTests(PushCase):
             self.done("set", setting="espaco", channel=channel, value=space, **self.bia)
             roles = self.done("settings", channel=channel, **self.bia)["settings"]["papel"]
             self.assertEqual(set(roles), {"bia", "caio"})
-            self.assertIn(channel, json.dumps(self.done("changes", cursor=cursor, **self.ana)["deliveries"]))
+            (delivery,) = self.done("changes", cursor=cursor, **self.ana)["deliveries"]
+            self.assertEqual(delivery["events"], [{"event": "account"}])
         self.done("history", channel="7A", **self.ana)
 
     def test_only_its_owner_reads_the_list(self):
