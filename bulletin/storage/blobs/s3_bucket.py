@@ -66,6 +66,7 @@ _HINTS: Final = {
     "XMinioStorageFull": _QUOTA_HINT,
     "AccessDenied": N_("The credentials must allow listing, reading, writing and deleting objects."),
     "SlowDown": N_("The store is throttling requests. Try again later, or raise its rate limit."),
+    "SSLError": N_("Check the store's certificate. For a private CA, set AWS_CA_BUNDLE."),
     "RequestTimeTooSkewed": N_("Set this machine's clock."),
 }
 _DEFAULT_HINT: Final = N_("Check that the store is running and reachable, and that --files is correct.")
@@ -287,7 +288,7 @@ class Bucket:
                 self._unresolved.pop(access, None)
                 raise _NoSuchObject from None
             why = code or type(error).__name__
-            hint = _HINTS.get(code, _DEFAULT_HINT)
+            hint = _HINTS.get(why, _DEFAULT_HINT)
             self._failure = f"The attachments in {self.address} are unavailable ({why}). {hint}"
             self._paused_until = self._monotonic() + PAUSE_SECONDS
             self._unresolved[access] = self._monotonic(), Failure(why, hint)
