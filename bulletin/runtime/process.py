@@ -67,7 +67,7 @@ class Process(MultiService):
         """
         if self._reactor is None:
             self._reactor = monotonic_reactor()
-            legacy_log.callWithLogger = call_without_log_context  # type: ignore[assignment]
+            legacy_log.callWithLogger = call_without_log_context
             # Each client needs a file descriptor, and shells allow only 1,024. The systemd units set this
             # limit too.
             soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
