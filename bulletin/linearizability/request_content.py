@@ -142,8 +142,9 @@ def _content_of_conversation_request(request: Write) -> RequestContent:
             return CommandKind.MARK_THREAD, user, channel, "", ThreadPosition(root, seq, only_higher).pack()
         case OpenGroup(user, members):
             return CommandKind.OPEN_GROUP, user, "", "", GroupMembers(sorted(set(members))).pack()
-        case ReportPost(user, channel, seq, reason):
-            return CommandKind.REPORT, user, channel or user, reason, ReportedPost(not channel, seq).pack()
+        case ReportPost(user, channel, seq, reason, to_administrators):
+            reported = ReportedPost(not channel, seq, to_administrators)
+            return CommandKind.REPORT, user, channel or user, reason, reported.pack()
         case CloseReport(user, report, deletes):
             return CommandKind.CLOSE_REPORT, user, "", "", Verdict(report, deletes).pack()
         case DeleteRecent(user, author):
