@@ -51,6 +51,7 @@ class PlaybackTests(BrowserCase):
             position,
             length - 6,
         )
+        self.assertTrue(audio("ended") or not audio("paused"), "playback had ended before the seek")
         person.wait_until(lambda: audio("ended"), "the end")
         self.assertApproximates(audio("currentTime"), length, 2)
         self.assertEqual((audio("playbackRate"), audio("played.length")), (2, 2))
