@@ -17,7 +17,6 @@ from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import KIB
 from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.directory_requests import ReadClassList
 from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.file_requests import Download, Upload
 from bulletin.core.wire.operations import Query
@@ -62,9 +61,7 @@ class _Bucket:
 def _cost(request: Request) -> float:
     if isinstance(request.operation, Upload):
         return 1 + request.size / FILE_BYTES_PER_UNIT
-    if isinstance(request.operation, Query) and not isinstance(request.operation, ReadClassList):
-        return 1
-    return WRITE_COST + request.size / WRITTEN_BYTES_PER_UNIT
+    return 1 if isinstance(request.operation, Query) else WRITE_COST + request.size / WRITTEN_BYTES_PER_UNIT
 
 
 def _is_exempt(request: Request, name: str, is_proven: bool, settings: SettingsStore) -> bool:

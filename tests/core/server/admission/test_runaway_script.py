@@ -220,13 +220,6 @@ class RateLimitTests(BotCase):
         self.change(self.ana, "sem_limite", True, which="robo")
         self.assertEqual(self.refusals(self.flood(self.robo)), [])
 
-    def test_class_list_is_charged_by_its_size(self):
-        self.change(self.ana, "limite_ritmo", True)
-        calls = [
-            self.cluster.send("read_class_list", **self.bia, text="ana" + " " * 200_000) for _ in range(4)
-        ]
-        self.assertIn("ritmo", [each["motivo"] for each in self.refusals(calls)])
-
     def test_large_replies_slow_one_reader_down_and_stop_many(self):
         for _ in range(5):
             self.say(self.ana, "x" * 30_000)
