@@ -7,12 +7,12 @@ from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.admin.sso_secret_probe import is_secret_rejected
+from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
-from bulletin.core.errors import N_
+from bulletin.core.errors import N_, Reason
 from bulletin.core.server.push.services import split_url
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.sso_requests import (
@@ -41,6 +41,11 @@ _WRONG_SECRET: Final = N_(
     "The provider rejects the client id or secret. Start every web role with the current secret in "
     "BULLETIN_SSO_SECRET."
 )
+_UNREACHABLE: Final = N_("Logins fail, because the web role cannot use the provider. Its log has the cause.")
+_WEB_PROBLEMS: Final = {
+    Reason.SSO_CLIENT_REJECTED: ("sso_secret", _WRONG_SECRET),
+    Reason.SSO_UNAVAILABLE: ("sso_provider", _UNREACHABLE),
+}
 _SET_PAGE: Final = ("page", "https://board.example.org")
 
 
@@ -70,7 +75,7 @@ def _parse_scope(text: str) -> str:
         "Without ACTION, prints the redirect address, and shows and checks the provider. The actions are: "
         "setup ISSUER CLIENT-ID (set the provider; without both, change only the given options), unlinked "
         "(list the accounts without an identity), require (of everybody but administrators and bots), "
-        "optional, off, release NAME (let a removed user's identity get another account)."
+        "optional, off, release NAME (let an unlinked or removed user's identity get another account)."
     ),
     Argument(
         N_("ACTION"),
@@ -122,13 +127,13 @@ async def sso(
         admin.show.result([message], released=arguments[0])
         if (await _fetch_provider(admin)).name_claim:
             template = N_(
-                "Its fixed name stays taken. Create another, and hand over its reset link: {command}"
+                "If its fixed name is still taken, create another, and hand over its reset link: {command}"
             )
             admin.show.notice(template, command=admin.command("users", "NAME", "token"))
     elif action is None:
         if (provider := await _show(admin)).issuer:
             await _require_working(admin, provider.issuer)
-            await _require_secret(admin, provider)
+            await _require_web_role(admin, provider)
     else:
         admin.require_unambiguous_board()
         await (
@@ -176,7 +181,7 @@ async def _change(
     if not yes and (warning := _link_warning(old, new)):
         await admin.confirm(warning)
     if action == "require":
-        await _require_secret(admin, new)
+        await _require_web_role(admin, new)
     if action == "require" and await _list_unlinked(admin) and not yes:
         question = N_(
             "The passwords of these accounts will serve only for linking, and their tokens will expire "
@@ -276,17 +281,21 @@ async def _require_working(admin: Admin, issuer: str) -> None:
     admin.show.say(N_("The provider's discovery document and keys are valid."))
 
 
-async def _has_wrong_secret(admin: Admin, provider: ProviderShown) -> bool:
-    is_rejected = await deferToThread(is_secret_rejected, provider.redirect_uri)
-    if is_rejected is None:
+async def _web_problem(admin: Admin, provider: ProviderShown) -> tuple[str, str] | None:
+    """Try a login at a web role, and return the code and the message of its problem, if any."""
+    reason = await deferToThread(probe_login, provider.redirect_uri)
+    if reason in _WEB_PROBLEMS:
+        return _WEB_PROBLEMS[reason]
+    if reason is not Reason.SSO_EXPIRED:
         template = N_("Could not check the client secret at {address}. Try a login.")
         admin.show.notice(template, address=provider.redirect_uri)
-    return bool(is_rejected)
+    return None
 
 
-async def _require_secret(admin: Admin, provider: ProviderShown) -> None:
-    if await _has_wrong_secret(admin, provider):
-        raise UserError(_WRONG_SECRET)
+async def _require_web_role(admin: Admin, provider: ProviderShown) -> None:
+    if problem := await _web_problem(admin, provider):
+        _code, message = problem
+        raise UserError(message)
 
 
 async def diagnose_provider(admin: Admin) -> list[Finding]:
@@ -299,6 +308,7 @@ async def diagnose_provider(admin: Admin) -> list[Finding]:
         return [Finding("sso_address", "board", _NEEDS_HTTPS, command=_SET_PAGE)]
     if problem:
         return [Finding("sso_provider", "board", _UNUSABLE, {"cause": problem})]
-    if provider.issuer and await _has_wrong_secret(admin, provider):
-        return [Finding("sso_secret", "web", _WRONG_SECRET)]
+    if provider.issuer and (web_problem := await _web_problem(admin, provider)):
+        code, message = web_problem
+        return [Finding(code, "web", message)]
     return []

@@ -1,24 +1,28 @@
-"""Checks the client secret, which only the web role has, by a login attempt with an invalid code."""
+"""Checks a web role's client secret and its path to the provider, by a login with an invalid code."""
 
 from typing import Final
 
 from bulletin.core.errors import Reason
 
-TIMEOUT_SECONDS: Final = 3.0
+CONNECT_TIMEOUT_SECONDS: Final = 3.0
+READ_TIMEOUT_SECONDS: Final = 15.0
+"""Longer than the web role waits for the provider."""
 
 
-def is_secret_rejected(page_url: str) -> bool | None:
-    """Return whether the provider rejects the client, not the code, or None if unknown. This blocks."""
+def probe_login(page_url: str) -> Reason | None:
+    """Return why the login fails, or None if unknown. `Reason.SSO_EXPIRED` is healthy. This blocks."""
     import urllib3  # noqa: PLC0415 - no other admin command needs it
 
+    timeout = urllib3.Timeout(connect=CONNECT_TIMEOUT_SECONDS, read=READ_TIMEOUT_SECONDS)
     try:
-        with urllib3.PoolManager(timeout=TIMEOUT_SECONDS, retries=False) as http:
-            started = http.request("POST", f"{page_url}api/sso_start", json={})
-            cookies = "; ".join(each.partition(";")[0] for each in started.headers.getlist("set-cookie"))
-            fields = {"state": started.json()["state"], "code": "probe"}
-            reply = http.request(
-                "POST", f"{page_url}api/sso_exchange", json=fields, headers={"Cookie": cookies}
-            )
-        return {Reason.SSO_CLIENT_REJECTED.word: True, Reason.SSO_EXPIRED.word: False}[reply.json()["motivo"]]
+        with urllib3.PoolManager(timeout=timeout, retries=False) as http:
+            reply = http.request("POST", f"{page_url}api/sso_start", json={})
+            if reply.status == 200:
+                cookies = "; ".join(each.partition(";")[0] for each in reply.headers.getlist("set-cookie"))
+                fields = {"state": reply.json()["state"], "code": "probe"}
+                reply = http.request(
+                    "POST", f"{page_url}api/sso_exchange", json=fields, headers={"Cookie": cookies}
+                )
+        return {reason.word: reason for reason in Reason}[reply.json()["motivo"]]
     except (urllib3.exceptions.HTTPError, ValueError, LookupError, TypeError):
         return None

@@ -13,6 +13,7 @@ import attrs
 from bulletin.core.errors import Reason
 from bulletin.core.limits import KIB
 from bulletin.core.server.push.services import Origin, split_url
+from bulletin.core.wire.sso_requests import ID_TOKEN_BYTES_MAX
 from bulletin.roles.oidc.workers import ProviderError
 from bulletin.roles.outgoing_http import new_connection
 from bulletin.runtime.option_types import HostPort
@@ -119,6 +120,9 @@ def exchange_code(discovery: Discovery, client_id: str, client_secret: str, gran
     status, answer = _request(discovery.token_endpoint, None, urlencode(form), headers)
     id_token, error = answer.get("id_token"), answer.get("error")
     if status == 200 and isinstance(id_token, str) and id_token.isascii():
+        if len(id_token) > ID_TOKEN_BYTES_MAX:
+            message = f"An ID token exceeds {ID_TOKEN_BYTES_MAX} bytes. Have the provider send fewer groups."
+            raise ProviderError(message, Reason.SSO_INVALID_TOKEN)
         return id_token
     if error == "invalid_grant":
         raise ProviderError("The provider refused a used or expired code.", Reason.SSO_EXPIRED)
@@ -131,4 +135,6 @@ def exchange_code(discovery: Discovery, client_id: str, client_secret: str, gran
         wrong = f"is wrong or has expired, or the client id is wrong or not registered for {method}"
         cause = wrong if client_secret else "is not set"
         raise ProviderError(f"BULLETIN_SSO_SECRET {cause}: {details}.", Reason.SSO_CLIENT_REJECTED)
-    raise ProviderError(f"The provider sent no ID token: {details}.")
+    # A working provider may also answer a malformed code with 400, so that is no outage.
+    reason = Reason.SSO_INVALID_TOKEN if status in (200, 400) else Reason.SSO_UNAVAILABLE
+    raise ProviderError(f"The provider sent no ID token: {details}.", reason)

@@ -7,6 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli import foreground_job
 from bulletin.cli.admin import control_client, sso
+from bulletin.core.errors import Reason
 from bulletin.runtime.errors import CommandLineError
 from tests.cli.admin import test_users_and_settings as other
 from tests.support.id_tokens import CLIENT, ISSUER, TokenIssuer
@@ -18,12 +19,12 @@ class SsoCommandTests(SynchronousTestCase):
 
     def setUp(self):
         self.cluster, self.provider = MemoryCluster(7, size=1), TokenIssuer(lambda: 0)
-        self.cluster.fetch_keys, self.is_secret_wrong = self.provider.fetch_keys, False
+        self.cluster.fetch_keys, self.probed = self.provider.fetch_keys, Reason.SSO_EXPIRED
         self.cluster.form()
         self.patch(control_client, "_local_replies", self.local_replies)
         self.patch(foreground_job, "can_prompt", lambda: False)
         self.patch(sso, "deferToThread", execute)
-        self.patch(sso, "is_secret_rejected", lambda _url: self.is_secret_wrong)
+        self.patch(sso, "probe_login", lambda _url: self.probed)
         self.admin("page", "https://board.invalid/class")
         self.admin("policy", "accounts")
         self.assertEqual(self.admin("sso", "setup", ISSUER, CLIENT, "--admit", "hd = a")[0], 0)
@@ -56,8 +57,12 @@ class SsoCommandTests(SynchronousTestCase):
     def test_broken_provider_can_be_made_optional_but_not_required(self):
         self.assertEqual(self.admin("sso", "require")[0], 0)
         self.assertEqual(self.successResultOf(sso.diagnose_provider(self.doctor())), [])
-        for is_down, code in ((False, "sso_secret"), (True, "sso_provider")):
-            self.is_secret_wrong, self.provider.is_down = not is_down, is_down
+        for probed, is_down, code in (
+            (Reason.SSO_CLIENT_REJECTED, False, "sso_secret"),
+            (Reason.SSO_UNAVAILABLE, False, "sso_provider"),
+            (Reason.SSO_EXPIRED, True, "sso_provider"),
+        ):
+            self.probed, self.provider.is_down = probed, is_down
             self.cluster.run(2)
             self.assertEqual([self.admin("sso", word)[0] for word in ("optional", "require")], [0, 1])
             self.assertEqual(

@@ -42,6 +42,8 @@ class ProviderTests(SynchronousTestCase):
         for status, answer, reason in (
             (401, {"error": "invalid_client"}, Reason.SSO_CLIENT_REJECTED),
             (400, {"error": "invalid_grant"}, Reason.SSO_EXPIRED),
+            (400, {"error": "invalid_request"}, Reason.SSO_INVALID_TOKEN),
+            (200, {"id_token": "x" * 40_000}, Reason.SSO_INVALID_TOKEN),
             (503, "down", Reason.SSO_UNAVAILABLE),
         ):
             self.provider.responses["/token"] = status, answer

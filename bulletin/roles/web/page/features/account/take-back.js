@@ -28,6 +28,7 @@ const say = sentenceTable({
     'password, change it instead.',
   legend: 'Revoke what was created with your account',
   revoke: 'Revoke selected',
+  proceed: 'Continue',
   more: 'There are more than this list can show. They are revoked too.',
   bot: 'Bot {name}',
   webhook: 'Webhook {name} in #{channel}',
@@ -47,6 +48,7 @@ const say = sentenceTable({
     'prefira trocá-la.',
   legend: 'Revogar o que foi criado com a sua conta',
   revoke: 'Revogar selecionados',
+  proceed: 'Continuar',
   more: 'Há mais itens do que cabem nesta lista. Eles também serão revogados.',
   bot: 'Bot {name}',
   webhook: 'Webhook {name} em #{channel}',
@@ -119,7 +121,8 @@ export async function reviewGrants(user) {
   if (!list) return;
   const { details, apply } = checklist(user, list);
   if (!details.length) return;
-  question({ title: say('changed'), help: say('changedHelp'), details, button: say('revoke'), send: apply });
+  const button = say(list.grants.length ? 'revoke' : 'proceed');
+  question({ title: say('changed'), help: say('changedHelp'), details, button, send: apply });
 }
 
 /** @param {string} user */

@@ -20,6 +20,10 @@ function openAsChannel({ channel }) {
 async function continueWithLink(user, link) {
   const valid = link?.kind === 'join' && (await checkLink(link));
   if (valid) await (await import('./join.js')).enterSpace(link.key, valid, user);
+  else if (link?.kind === 'join') {
+    dropLink();
+    await (await import('./screens.js')).explainDeadLink(link);
+  }
   return { user, isChecked: true, isReset: link?.kind === 'reset' };
 }
 

@@ -44,7 +44,7 @@ export function login(again = '', invitation = '', texts = {}) {
     button.textContent = yes ? say('entering') : invitation ? sayEntry('join') : say('enter');
   };
   let about = {}; // the board's name and policy
-  const greeting = () => (invitation ? 'invited' : GREETINGS[about.policy]);
+  const greeting = () => (invitation ? 'invited' : about.sso && about.policy === 'convite' ? 'welcomeMembers' : GREETINGS[about.policy]);
   const greet = () => {
     showBoardName(about.name);
     document.title = boardName();

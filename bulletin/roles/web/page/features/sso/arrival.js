@@ -1,7 +1,7 @@
 // @ts-check
 // Completes a login when the provider has redirected back. An identity without an account gets one screen.
 
-import { Refused, insist, read, write } from '../../api/ask.js';
+import { Refused, insist, pause, read, write } from '../../api/ask.js';
 import { element, find } from '../../basics/dom.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
@@ -19,10 +19,18 @@ import { say } from './sentences.js';
  * @property {string} [user]
  * @property {string} [display_name]
  * @property {boolean} [name_fixed]
- * @property {'uninvited' | 'name_taken' | 'no_name'} [obstacle]
+ * @property {'uninvited' | 'link_needs_account' | 'name_taken' | 'no_name' | 'unlinked'} [obstacle]
  */
 /** @typedef {(fields: object) => Promise<Reply>} Send */
 /** @typedef {{help: string, action: string, fields: HTMLElement[], submit: () => Promise<Reply>}} Form */
+
+const EXCHANGE_RETRY_SECONDS = [1, 2, 4];
+
+/** A slower failure is a timeout. It may have used up the code, and the user has waited long enough. */
+const SLOW_FAILURE_MS = 5000;
+
+const needsInvitation = (/** @type {Reply} */ { obstacle }) =>
+  obstacle === 'uninvited' || obstacle === 'link_needs_account';
 
 const input = (/** @type {string} */ id, /** @type {object} */ more = {}) =>
   element('input', { id, required: true, dir: 'auto', autocomplete: 'off', spellcheck: false, ...more });
@@ -52,7 +60,11 @@ function newAccountForm(send, { user = '', display_name: displayName = '', name_
 function linkForm(send, user, help = say('linkHelp')) {
   const name = input('sso-user', { value: user, autocomplete: 'username', autocapitalize: 'off' });
   const password = input('sso-secret', { type: 'password', autocomplete: 'current-password' });
+  const code = input('sso-invite', { autocapitalize: 'off' });
+  const invitation = labelled(say('invitation'), code);
+  const invited = () => code.value && { invite: codeIn(code.value.trim()) };
   const explain = (/** @type {Refused} */ error) => {
+    if (error.reason === 'sso_nao_admitido') password.parentElement?.after(invitation);
     throw error.code === 'senha_errada' ? new Refused({ description: say('wrongPassword') }) : error;
   };
   const typed = () => (name.value === user ? user : name.value.trim().normalize());
@@ -60,25 +72,27 @@ function linkForm(send, user, help = say('linkHelp')) {
     help,
     action: say('link'),
     fields: [labelled(say('userName'), name), labelled(say('boardPassword'), password)],
-    submit: () => send({ user: typed(), password: password.value }).catch(explain),
+    submit: () => send({ user: typed(), password: password.value, ...invited() }).catch(explain),
   };
 }
 
 /**
  * @param {Send} send
  * @param {import('./attempt.js').Purpose} purpose It gets the invitation.
+ * @param {string} help
  * @returns {Form}
  */
-function invitationForm(send, purpose) {
+function invitationForm(send, purpose, help) {
   const code = input('sso-invite', { autocapitalize: 'off' });
   const submit = async () => {
     purpose.invite = codeIn(code.value.trim());
     const offer = await send({});
     if (offer.obstacle === 'uninvited') throw new Refused({ description: say('wrongInvitation') });
+    if (offer.obstacle === 'link_needs_account') throw new Refused({ description: say(offer.obstacle) });
     return offer;
   };
   const fields = [labelled(say('invitation'), code)];
-  return { help: say('uninvited'), action: say('proceed'), fields, submit };
+  return { help, action: say('proceed'), fields, submit };
 }
 
 /**
@@ -104,10 +118,10 @@ async function chooseAccount(send, offer, purpose, name) {
   let links = Boolean(purpose.user);
   while (!offer.token) {
     const { obstacle, user = '' } = offer;
-    const isBlocked = obstacle === 'name_taken' || obstacle === 'no_name';
+    const isBlocked = obstacle !== undefined && !needsInvitation(offer);
     const form = links ? linkForm(send, purpose.user ?? '')
       : isBlocked ? linkForm(send, user, say(obstacle, { name: user }))
-        : obstacle ? invitationForm(send, purpose) : newAccountForm(send, offer);
+        : obstacle ? invitationForm(send, purpose, say(obstacle)) : newAccountForm(send, offer);
     const help = `${say('identified', { provider: about.sso, name })} ${form.help}`;
     const submitted = showScreen({ ...form, id: 'sso-first', title: boardName(), help, mayCancel: true });
     const toggled = new Promise((resolve) => {
@@ -141,11 +155,30 @@ async function confirmReset(send, { user = '', key }, name) {
   return showScreen({ id: 'sso-first', title: boardName(), help, action, mayCancel: true, submit });
 }
 
+/**
+ * Exchanges the code. A provider may throttle a whole class that logs in at once.
+ * @param {object} grant
+ */
+async function exchange(grant) {
+  const attempt = () => insist(() => write('sso_exchange', grant));
+  for (const seconds of EXCHANGE_RETRY_SECONDS) {
+    const startedAt = performance.now();
+    try {
+      return await attempt();
+    } catch (error) {
+      const isQuick = performance.now() - startedAt < SLOW_FAILURE_MS;
+      if (!(error instanceof Refused && error.reason === 'sso_indisponivel' && isQuick)) throw error;
+      await pause(seconds * (1 + Math.random() / 2));
+    }
+  }
+  return attempt();
+}
+
 /** Returns the user who has logged in, or an empty string after showing why nobody has. */
 export async function completeLogin() {
   try {
     const { purpose, grant } = takeResponse();
-    const { id_token: idToken } = await insist(() => write('sso_exchange', grant));
+    const { id_token: idToken } = await exchange(grant);
     await insist(endLogins); // later, it would end the new login
     const proof = { id_token: idToken, state: grant.state, ...loginFields() };
     /** @type {Send} */

@@ -26,6 +26,9 @@ export const say = sentenceTable({
   uninvited: 'A new account needs an invitation. Paste its link or code.',
   name_taken: 'Your user name {name} is already taken. If that account is yours, type its password. '
     + 'Otherwise ask an administrator.',
+  link_needs_account: 'This link works only for existing accounts. Ask an administrator for an invitation.',
+  unlinked: 'You were unlinked from the account {name}. If it is yours, type its password. '
+    + 'Otherwise ask an administrator to release your identity.',
   no_name: 'The provider sent no valid user name, so you cannot create an account. Tell an administrator.',
   wrongInvitation: 'This invitation does not work. Ask for a new one.',
   wrongPassword: 'The name or the password is wrong. An administrator can give you a reset link.',
@@ -73,6 +76,9 @@ export const say = sentenceTable({
   uninvited: 'Uma conta nova precisa de convite. Cole o link ou o código dele.',
   name_taken: 'O seu nome de usuário {name} já está em uso. Se essa conta é sua, digite a senha dela. '
     + 'Se não, fale com um admin.',
+  link_needs_account: 'Este link só serve para quem já tem conta. Peça um convite a um admin.',
+  unlinked: 'O seu vínculo com a conta {name} foi desfeito. Se ela é sua, digite a senha dela. '
+    + 'Se não, peça a um admin que libere a sua identidade.',
   no_name: 'O provedor não enviou um nome de usuário válido para criar a conta. Avise um admin.',
   wrongInvitation: 'Este convite não funciona. Peça outro.',
   wrongPassword: 'O nome ou a senha não confere. Um admin pode dar a você um link de redefinição.',
