@@ -677,13 +677,18 @@ class Reason(Enum):
     )
     SSO_IDENTITY_TAKEN = (
         "sso_identidade_em_uso",
-        "Esta identidade já está vinculada a outra conta do mural. Use essa conta, ou fale com um admin.",
-        "This identity is already linked to another account here. Use that one, or ask an administrator.",
+        "Esta identidade pertence a outra conta do mural. Use essa conta, ou fale com um admin.",
+        "This identity belongs to another account here. Use that one, or ask an administrator.",
     )
     SSO_ACCOUNT_TAKEN = (
         "sso_conta_em_uso",
         "Esta conta já está vinculada a outra identidade. Peça um link de redefinição a um admin.",
         "This account is already linked to another identity. Ask an administrator for a reset link.",
+    )
+    SSO_NOT_ADMITTED = (
+        "sso_nao_admitido",
+        "Esta identidade precisa de um convite válido. Peça um a um admin, ou use outra conta do provedor.",
+        "This identity needs a valid invitation. Ask an administrator, or switch accounts at the provider.",
     )
     SSO_STALE_SESSION = (
         "sso_sessao_antiga",
@@ -697,8 +702,8 @@ class Reason(Enum):
     )
     SSO_NOT_BLOCKED = (
         "sso_sem_bloqueio",
-        "Nenhum usuário removido com este nome bloqueia uma identidade. Confira o nome.",
-        "No removed user of this name blocks an identity. Check the name.",
+        "Só se libera uma identidade desvinculada, ou a de um usuário removido. Confira o nome.",
+        "Only an unlinked identity, or a removed user's, can be released. Check the name.",
     )
     NOT_FOR_BOTS = (
         "robo",

@@ -64,6 +64,8 @@ class Identities:
             return Code.USER_REMOVED
         if login.nonce in self._nonces:
             return None if holder and accounts.get("ficha", user, new_token.token) else Code.FORBIDDEN
+        if self._last_user.get(login.identity, user) != user and not new_token.link:
+            return Code.FORBIDDEN
         has_other_identity = user in self._linked and self._linked[user][0] == self._namespace
         if exists and not (holder or new_token.link or (login.has_password and not has_other_identity)):
             return Code.FORBIDDEN
@@ -83,11 +85,14 @@ class Identities:
                 self._set_provider(command) if requester.auth is AuthMethod.ADMINISTRATOR else Code.FORBIDDEN
             )
         user = command.target
-        is_blocking = self.accounts.get("banido", "", user) and user in self._last_user.values()
-        if not (is_blocking and self.accounts.moderates(requester, "")):
+        kept = "" if self.accounts.get("banido", "", user) else self._linked.get(user, ("", ""))[1]
+        released = {identity for identity, name in self._last_user.items() if name == user} - {kept}
+        if not (released and self.accounts.moderates(requester, "")):
             return Code.FORBIDDEN
-        self._last_user = {identity: name for identity, name in self._last_user.items() if name != user}
-        self.unlink(user)
+        for identity in released:
+            del self._last_user[identity]
+        if not kept:
+            self.unlink(user)
         return None
 
     def _set_provider(self, command: Command) -> Code | None:

@@ -9,8 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.spaces.enrolment_file import parse_enrolments
-from bulletin.core.board.access.identities import LinkedIdentity
-from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import LINKED_IDENTITY, PROVIDER
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
@@ -184,10 +183,32 @@ class SyncTests(SpaceCase):
         self.sync("7A,ana,", "--yes --remove-missing")
         self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "moderator", "robo": "member"})
 
-    def test_accounts_that_the_provider_has_not_confirmed_are_listed_instead(self):
+    def link(self, **claimed_names):
         issuer = "https://sso.example.org"
         self.board.configure(PROVIDER, list(Provider(issuer, "board", "Escola", "openid", "", "uid", 7)))
-        self.board.settings.set(LINKED_IDENTITY, "bia", "", list(LinkedIdentity("00", issuer, 0.0, "uid")))
+        for user, name in claimed_names.items():
+            self.board.settings.set(
+                LINKED_IDENTITY, user, "", list(LinkedIdentity(user, issuer, 0.0, "uid", name))
+            )
+
+    def test_name_means_the_account_with_that_claim(self):
+        self.link(bia="A100", caio="ana")
+        for _ in range(2):
+            records = self.sync("7A,a100,member 7A,bia,owner 7A,ana,moderator", "--yes --remove-missing")
+            self.assertIn({"type": "skipped", "reason": "unknown", "users": ["bia"]}, records)
+            self.assertEqual(self.roster("7A"), {"bia": "member", "caio": "moderator"})
+
+    def test_unlinked_member_stays_while_an_unknown_name_may_be_theirs(self):
+        self.sync("7A,bia, 7A,caio,")
+        self.link(bia="a100")
+        records = self.sync("7A,a100, 7A,a101,", "--yes --remove-missing")
+        self.assertIn({"type": "skipped", "reason": "unidentified", "users": ["caio"]}, records)
+        self.assertIn("caio", self.roster("7A"))
+        self.sync("7A,a100,", "--yes --remove-missing")
+        self.assertNotIn("caio", self.roster("7A"))
+
+    def test_accounts_that_the_provider_has_not_confirmed_are_listed_instead(self):
+        self.link(bia="bia")
         self.assertIn(
             {"type": "skipped", "reason": "unlinked", "users": ["caio"]}, self.sync("7A,bia, 7A,caio,")
         )

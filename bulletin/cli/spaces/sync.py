@@ -34,6 +34,9 @@ _SKIPPED_USERS: Final = {
     "removed": N_("Not enrolled, because they were removed from the board ({number}): {users}"),
     "no_password": N_("Not enrolled until they choose a password ({number}): {users}"),
     "unlinked": N_("Not enrolled until they link their account to single sign-on ({number}): {users}"),
+    "unidentified": N_(
+        "Kept, because the file may list them by their single sign-on name ({number}): {users}"
+    ),
     "bot": N_("Not enrolled, because they are bots whose owner lacks the required role ({number}): {users}"),
 }
 _REFUSED_SPACES: Final = {
@@ -166,13 +169,15 @@ async def _load_accounts(board: Board) -> Accounts:
     """List everybody. A registrar's file names most of them, so lookups would take more requests."""
     people: list[Person] = []
     unverified: set[str] = set()
+    claimed: dict[str, str] = {}
     while True:
         after = people[-1].name if people else None
         page = await board.ask(ListPeople(ReadLevel.LINEARIZABLE, board.user, after=after), People)
         people += page.people
         unverified.update(page.unverified)
+        claimed.update((each.user, each.name) for each in page.claimed)
         if not (page.more and page.people):
-            return Accounts(people, unverified)
+            return Accounts(people, unverified, claimed)
 
 
 def _all_names(users: Sequence[str]) -> str:
@@ -225,7 +230,10 @@ def _show_plan(show: Printer, plan: SpacePlan) -> None:
 
 def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan]) -> None:
     skipped: defaultdict[str, list[str]] = defaultdict(list)
-    for user, reason in sorted({each for plan in plans for each in plan.skipped.items()}):
+    reasons = {each for plan in plans for each in plan.skipped.items()}
+    reasons |= {(name, "unknown") for plan in plans for name in plan.unknown}
+    reasons |= {(user, "unidentified") for plan in plans for user in plan.unidentified}
+    for user, reason in sorted(reasons):
         skipped[reason].append(user)
     for reason, users in skipped.items():
         show.say(_SKIPPED_USERS[reason], number=len(users), users=_all_names(users))

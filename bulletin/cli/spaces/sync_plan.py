@@ -17,35 +17,47 @@ from bulletin.core.wire.space_requests import CreateSpace
 _RANKS: Final = ("", MEMBER, MODERATOR, OWNER)
 
 
-class Accounts:
-    """Finds accounts by user name only, since anybody can choose a classmate's name as a display name.
+def _by_lowercase(users: Iterable[str], claimed: Mapping[str, str]) -> dict[str, list[str]]:
+    index = defaultdict(list)
+    for user in users:
+        index[claimed.get(user, user).lower()].append(user)
+    return index
 
-    :param unverified: the users whose names the identity provider has not confirmed.
+
+class Accounts:
+    """Finds accounts by user name, or by the identity provider's name claim if it has one.
+
+    Display names never match, since anybody can choose a classmate's.
+
+    :param unverified: the users whom the name claim does not identify.
+    :param claimed: the claim's value for the users whose user name differs from it.
     """
 
-    def __init__(self, people: Iterable[Person], unverified: Container[str]) -> None:
+    def __init__(
+        self, people: Iterable[Person], unverified: Collection[str], claimed: Mapping[str, str]
+    ) -> None:
         self._people: Final = {person.name: person for person in people}
-        self._unverified: Final = unverified
-        self._by_lowercase: Final[defaultdict[str, list[str]]] = defaultdict(list)
-        for name in self._people:
-            self._by_lowercase[name.lower()].append(name)
+        self.unverified: Final = unverified
+        verified = (name for name in self._people if name not in unverified)
+        # A claim takes precedence over an unverified account's user name.
+        self._by_lowercase: Final = _by_lowercase(unverified, {}) | _by_lowercase(verified, claimed)
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._people)
 
-    def spelled(self, name: str) -> str:
-        """Correct the case of a name, if only one account matches."""
+    def find(self, name: str) -> str | None:
+        """Return the account that a registrar's name means. Case matters only if several match."""
         alike = self._by_lowercase.get(name.lower(), ())
-        return alike[0] if len(alike) == 1 else name
+        if len(alike) == 1:
+            return alike[0]
+        return name if name in alike else None
 
     def obstacle(self, name: str) -> str:
         """Return why a user can't be enrolled, or an empty string."""
-        person = self._people.get(name)
-        if person is None:
-            return "unknown"
+        person = self._people[name]
         if person.is_removed:
             return "removed"
-        if name in self._unverified:
+        if name in self.unverified:
             return "unlinked"
         return "" if person.has_password else "no_password"
 
@@ -102,9 +114,11 @@ class SpacePlan:
     """The planned changes to one space.
 
     :param listed: the role of each user in the file, including those who can't be enrolled.
+    :param unknown: the file's names that mean no account, though one may have them as its user name.
     :param current: the roster on the board.
     :param changes: the new roles. None removes a member.
     :param absent: the ordinary members whom the file omits. Bots don't count.
+    :param unidentified: the unverified members, whom the file may list under a name that is still unknown.
     :param skipped: the reason for each listed user who can't be enrolled.
     :param readmitted: those among the added users who were once removed from the space.
     :param resets: whether the adoption removes the mutes, the retention limits and non-owners' webhooks.
@@ -112,9 +126,11 @@ class SpacePlan:
 
     name: str
     listed: dict[str, str] = attrs.Factory(dict)
+    unknown: set[str] = attrs.Factory(set)
     current: Mapping[str, str] = attrs.Factory(dict)
     changes: dict[str, str | None] = attrs.Factory(dict)
     absent: list[str] = attrs.Factory(list)
+    unidentified: list[str] = attrs.Factory(list)
     skipped: dict[str, str] = attrs.Factory(dict)
     readmitted: list[str] = attrs.Factory(list)
     creates: bool = False
@@ -131,11 +147,10 @@ class SpacePlan:
                 self.skipped[user] = reason
             elif role != current.get(user):
                 self.changes[user] = role
-        self.absent = [
-            user
-            for user, role in current.items()
-            if role == MEMBER and user not in self.listed and user not in bots
-        ]
+        for user, role in current.items():
+            if role == MEMBER and user not in self.listed and user not in bots:
+                may_be_listed = (self.unknown or self.skipped) and user in accounts.unverified
+                (self.unidentified if may_be_listed else self.absent).append(user)
         if removes:
             self.changes |= dict.fromkeys(self.absent)
         roster = self.result
@@ -186,6 +201,9 @@ def group_by_space(
         name = space if space in existing else names.setdefault(folded(space), space)
         if name not in plans:
             plans[name] = SpacePlan(name, creates=name not in existing)
-        listed, user = plans[name].listed, accounts.spelled(typed)
-        listed[user] = max(role, listed.get(user, ""), key=_RANKS.index)
+        plan, user = plans[name], accounts.find(typed)
+        if user is None:
+            plan.unknown.add(typed)
+        else:
+            plan.listed[user] = max(role, plan.listed.get(user, ""), key=_RANKS.index)
     return list(plans.values())

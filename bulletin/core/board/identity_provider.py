@@ -1,9 +1,9 @@
-"""The configuration of the board's OpenID Connect provider."""
+"""The configuration of the board's OpenID Connect provider, and an account's identity there."""
 
 from typing import Final, NamedTuple
 
 DEFAULT_SCOPE: Final = "openid profile email"
-"""Google sends the claim ``hd`` only with ``email``. The board stores no address."""
+"""Google sends the claim ``hd`` only with ``email``. No address is stored, except as a name claim."""
 
 GOOGLE_ISSUER: Final = "https://accounts.google.com"
 
@@ -48,3 +48,19 @@ class Provider(NamedTuple):
     @property
     def creates_all_accounts(self) -> bool:
         return bool(self.name_claim or self.required_since)
+
+
+class LinkedIdentity(NamedTuple):
+    """An account's stored identity.
+
+    :param name_claim: the provider's name claim at the latest login, or empty.
+    :param claimed_name: that claim's value, or empty. It need not be the user name.
+    :param revoked_at: when the user last ended all other logins. Earlier ID tokens are refused.
+    """
+
+    hash: str
+    namespace: str
+    linked_at: float
+    name_claim: str = ""
+    claimed_name: str = ""
+    revoked_at: float = 0.0

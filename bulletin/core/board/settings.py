@@ -481,7 +481,7 @@ PROVIDER: Final = declare("provedor", Scope.BOARD, Key.NONE, INTERNAL,
 
 LINKED_IDENTITY: Final = declare("vinculo", Scope.USER, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
-    personal=[Personal(Place.SUBJECT, export=("", "issuer", "time"))])
+    personal=[Personal(Place.SUBJECT, export=("", "issuer", "time", "claim", "name", "revoked"))])
 """A user's `LinkedIdentity`."""
 
 IDENTITY_OWNER: Final = declare("identidade", Scope.BOARD, Key.OTHER, INTERNAL,

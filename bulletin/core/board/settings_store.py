@@ -15,7 +15,7 @@ from bulletin.core.board.content.polls import StoredPoll, read_poll
 from bulletin.core.board.content.reaction_index import ReactionIndex
 from bulletin.core.board.content.reports import ReportIndex
 from bulletin.core.board.group_index import GroupIndex
-from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.model import File, Post, ReactionCounts, StreamHead, post_key, split_post_key
 from bulletin.core.board.reading.seq_ranges import Ranges, range_of
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
@@ -34,6 +34,7 @@ from bulletin.core.board.settings import (
     GROUP,
     GROUP_CREATOR,
     LEGACY_WEBHOOK_DEVICE,
+    LINKED_IDENTITY,
     LOGIN_CUTOFF,
     MUTED,
     OPEN,
@@ -228,7 +229,9 @@ class SettingsStore:
         values = places.setdefault(row.subject, {})
         self._update_indexes(row, values)
         if row.setting == PROVIDER:
-            self.provider = row.value and Provider(*row.value)
+            self.provider = self._names.claimed.provider = row.value and Provider(*row.value)
+        elif row.setting == LINKED_IDENTITY:
+            self._names.claimed.put(row.subject, row.value and LinkedIdentity(*row.value))
         if row.setting in _COUNTED_SETTINGS:
             self._update_limit_indexes(row, values.get(row.which))
         if row.setting in INDEXED_SETTINGS:

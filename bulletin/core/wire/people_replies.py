@@ -1,6 +1,6 @@
 """The results of the operations in :mod:`bulletin.core.wire.people_requests`."""
 
-from typing import Annotated, Final
+from typing import Annotated, Any, Final
 
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.text import validation
@@ -31,9 +31,12 @@ def _optional_name(names: str) -> Field:
     return Field(names, validation.name, "", always=True)
 
 
-def objects_field(names: str, cls: type) -> Field:
+def objects_field(names: str, cls: type, **options: Any) -> Field:
     return Field(
-        names, list_of(object_of(cls)), pack=lambda items: [to_fields(item, aliases=True) for item in items]
+        names,
+        list_of(object_of(cls)),
+        pack=lambda items: [to_fields(item, aliases=True) for item in items],
+        **options,
     )
 
 
@@ -77,15 +80,25 @@ class Person:
 
 
 @value
+class ClaimedName:
+    """A user, and the value of their name claim at the identity provider."""
+
+    user: Annotated[str, Field("user", validation.name)]
+    name: Annotated[str, Field("name", validation.name)]
+
+
+@value
 class People(Reply):
     """One page of people, in order of registration.
 
-    :param unverified: for administrators, those whose user name the identity provider has yet to confirm.
+    :param unverified: for administrators, those whom the provider's name claim does not identify.
+    :param claimed: for administrators, those whom it identifies by another name than their user name.
     """
 
     people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]
     more: Annotated[bool, Field("mais more", FLAG)] = False
     unverified: Annotated[tuple[str, ...], Field("unverified", list_of(validation.name), ())] = ()
+    claimed: Annotated[tuple[ClaimedName, ...], objects_field("claimed", ClaimedName, default=())] = ()
 
 
 @value

@@ -56,7 +56,8 @@ class SsoResult(LoggedIn):
     :param user: the account; or the user name that a new one would get, if there is a suitable one.
     :param display_name: a free display name to suggest, if the user name is fixed.
     :param is_name_fixed: whether the provider fixes the user name.
-    :param obstacle: why no account can be created: ``uninvited``, ``name_taken`` or ``no_name``; or empty.
+    :param obstacle: why no account can be created: ``uninvited``, ``link_needs_account``, ``no_name``,
+        ``name_taken`` (by the account ``user``) or ``unlinked`` (from the account ``user``); or empty.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -203,7 +204,7 @@ class ListUnlinked(Query):
 @operation("liberar sso", "sso_release", result=Noted, budget=budgets.WRITE, first_level=20)
 @value
 class ReleaseIdentity(Write):
-    """A request to let the identity of the removed or erased user ``which`` get another account."""
+    """A request to let the identity of ``which`` get another account, after an unlinking or a removal."""
 
     user: Annotated[str, OPTIONAL_USER]
     which: Annotated[str, Field("qual which", validation.name)]

@@ -2,31 +2,19 @@
 
 An identity is stored only as a hash of its namespace and subject. `LINKED_IDENTITY` is the link itself.
 `IDENTITY_OWNER` finds an identity's latest account, and outlasts the link, so that neither unlinking nor an
-erasure lets a removed person return.
+erasure lets somebody escape a mute or a removal with another account.
 """
 
-from typing import Final, NamedTuple
+from typing import Final
 
 from bulletin.core.board.commands import secret_hash
-from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import IDENTITY_OWNER, LINKED_IDENTITY, OPEN, PASSWORD, TERMINAL_TOKEN
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 
 UNUSABLE_VERIFIER_PREFIX: Final = b"\0"
 """Begins the verifier of an account that the provider created. No password has this version byte."""
-
-
-class LinkedIdentity(NamedTuple):
-    """An account's identity.
-
-    :param name_claim: the claim that equalled the user name at the latest login, or empty.
-    """
-
-    hash: str
-    namespace: str
-    linked_at: float
-    name_claim: str
 
 
 def identity_hash(provider: Provider, subject: str) -> str:
@@ -45,12 +33,17 @@ def linked_identity(settings: SettingsStore, user: str) -> LinkedIdentity | None
     return identity if identity and provider and identity.namespace == provider.identity_namespace else None
 
 
+def latest_account(settings: SettingsStore, hash_: str) -> str:
+    """Return the account to which an identity is or was linked, unless it has been released."""
+    return settings.get(IDENTITY_OWNER, "", hash_) or ""
+
+
 def account_of_identity(settings: SettingsStore, hash_: str) -> str:
     """Return the account that an identity logs in to, or an empty string.
 
     :raises Refusal: its latest account was removed from the board.
     """
-    user: str = settings.get(IDENTITY_OWNER, "", hash_) or ""
+    user = latest_account(settings, hash_)
     if settings.is_banned(user):
         raise Refusal(Code.USER_REMOVED, "user")
     identity = linked_identity(settings, user)
@@ -60,6 +53,12 @@ def account_of_identity(settings: SettingsStore, hash_: str) -> str:
 def unlink(settings: SettingsStore, user: str) -> None:
     if settings.get(LINKED_IDENTITY, user) is not None:
         settings.set(LINKED_IDENTITY, user, "", None)
+
+
+def revoke_id_tokens(settings: SettingsStore, user: str, time: float) -> None:
+    """Refuse the ID tokens issued so far, which an intruder could keep in reserve for a new login."""
+    if identity := linked_identity(settings, user):
+        settings.set(LINKED_IDENTITY, user, "", list(identity._replace(revoked_at=time)))
 
 
 def is_sso_required(settings: SettingsStore, user: str) -> bool:
@@ -75,17 +74,6 @@ def can_log_in_with_password(settings: SettingsStore, user: str) -> bool:
 
 def is_terminal_token(settings: SettingsStore, user: str, token: str) -> bool:
     return token in settings.get_all(TERMINAL_TOKEN, user).values()
-
-
-def is_unverified_name(settings: SettingsStore, user: str) -> bool:
-    """Return whether the provider fixes user names, but has not confirmed this one.
-
-    A link alone is not enough: somebody may have taken another's name early, and linked their own identity.
-    """
-    provider, identity = settings.provider, linked_identity(settings, user)
-    if provider is None or not provider.name_claim:
-        return False
-    return identity is None or identity.name_claim != provider.name_claim
 
 
 def check_password_login(settings: SettingsStore, user: str, *, is_reset: bool) -> None:

@@ -11,7 +11,12 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.identities import check_access_policy, check_password_login, unlink
+from bulletin.core.board.access.identities import (
+    check_access_policy,
+    check_password_login,
+    revoke_id_tokens,
+    unlink,
+)
 from bulletin.core.board.access.join_links import JoinLink, find_join_link
 from bulletin.core.board.access.links import (
     LinkKind,
@@ -290,6 +295,7 @@ def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
     if new_token.verifier:
         settings.set(PASSWORD, user, "", new_token.verifier)
         drop_unused_links(settings, LinkKind.RESET, user)
+        revoke_id_tokens(settings, user, actor.time)
     settings.set(TOKEN, user, new_token.token, [new_token.device, actor.time, new_token.expires_at])
 
 

@@ -6,7 +6,12 @@ import attrs
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.grants import grants_of
-from bulletin.core.board.access.identities import check_password_login, is_terminal_token, unlink
+from bulletin.core.board.access.identities import (
+    check_password_login,
+    is_terminal_token,
+    revoke_id_tokens,
+    unlink,
+)
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
@@ -76,6 +81,7 @@ def _end_logins(board: BoardState, actor: Actor, command: Command, revocation: R
         unlink(settings, actor.user)
     for id_ in sorted(settings.get_all(TOKEN, actor.user).keys() - {_token_id_of(command)}):
         settings.set(TOKEN, actor.user, id_, None)
+    revoke_id_tokens(settings, actor.user, actor.time)
     grants = grants_of(settings, actor.user, actor.time) if revocation.revokes else []
     revoked = [grant for grant in grants if grant.id not in kept]
     for grant in revoked:

@@ -6,11 +6,12 @@ import attrs
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.identities import (
-    LinkedIdentity,
     account_of_identity,
     check_access_policy,
     is_terminal_token,
+    latest_account,
     linked_identity,
+    stored_identity,
     unlink,
 )
 from bulletin.core.board.access.permissions import has_admin_rights
@@ -18,7 +19,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, accept_login, link_of_login
-from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     BOT,
@@ -58,9 +59,11 @@ class IdentityLogin(Payload):
     :param new_token: the packed `NewToken`.
     :param identity: the hash of the namespace and the subject.
     :param nonce: the ID token's nonce, in hexadecimal.
+    :param issued_at: the ID token's ``iat``.
     :param has_password: whether the server has also checked the account's password.
     :param is_admitted: whether the identity matches the provider's join rule.
-    :param name_claim: the provider's name claim, if its value is the user name.
+    :param name_claim: the provider's name claim, or empty.
+    :param claimed_name: its value, or empty.
     :param display_name: for a new account, or empty.
     :param replaces: the id of the token that this login renews, or empty.
     """
@@ -69,9 +72,11 @@ class IdentityLogin(Payload):
     namespace: str
     identity: str
     nonce: str
+    issued_at: float
     has_password: bool = False
     is_admitted: bool = False
     name_claim: str = ""
+    claimed_name: str = ""
     display_name: str = ""
     replaces: str = ""
 
@@ -92,15 +97,14 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityL
         raise Refusal(Code.FORBIDDEN, "user", Reason.SSO_IDENTITY_TAKEN)
     if not holder:
         _check_new_link(board, actor, login, new_token)
-    previous, subscription = linked_identity(settings, user), settings.get(PUSH, user, login.replaces)
+    identity = _updated_identity(settings, actor, login, is_reset=bool(new_token.link))
+    subscription = settings.get(PUSH, user, login.replaces)
     # A control socket's permissions would skip the checks.
     visitor = attrs.evolve(actor, auth=AuthMethod.UNAUTHENTICATED)
     accept_login(board, visitor, new_token, is_admitted=login.is_admitted)
 
     settings.set(USED_NONCES, "", shard, [*used, [login.nonce, actor.time + NONCE_RETENTION_SECONDS]])
-    linked_at = previous.linked_at if holder and previous else actor.time
-    identity = LinkedIdentity(login.identity, login.namespace, linked_at, login.name_claim)
-    current = linked_identity(settings, user)  # A reset has just removed `previous`.
+    current = linked_identity(settings, user)  # A reset has just removed the earlier link.
     if identity != current:
         settings.set(LINKED_IDENTITY, user, "", list(identity))
     if current is None or not holder:
@@ -112,10 +116,27 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityL
     return Effect(existing=existed)
 
 
+def _updated_identity(
+    settings: SettingsStore, actor: Actor, login: IdentityLogin, *, is_reset: bool
+) -> LinkedIdentity:
+    """Return the identity to store for a login, or refuse a revoked ID token."""
+    identity = linked_identity(settings, actor.user)
+    if identity is None or identity.hash != login.identity:
+        identity = LinkedIdentity(login.identity, login.namespace, actor.time)
+    if login.issued_at < int(identity.revoked_at):  # Providers round down to whole seconds.
+        raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_EXPIRED)
+    revoked_at = login.issued_at if is_reset else identity.revoked_at
+    return identity._replace(
+        name_claim=login.name_claim, claimed_name=login.claimed_name, revoked_at=revoked_at
+    )
+
+
 def _check_new_link(board: BoardState, actor: Actor, login: IdentityLogin, new_token: NewToken) -> None:
     """Refuse to link an identity, except by a reset link, with the password, or to a new account."""
     if link_of_login(board.settings, actor, new_token) is not None:
         return
+    if latest_account(board.settings, login.identity) not in ("", actor.user):
+        raise Refusal(Code.FORBIDDEN, "user", Reason.SSO_IDENTITY_TAKEN)
     if not login.has_password:
         if board.has_inbox(actor.user):
             raise Refusal(Code.NAME_IN_USE, "user")
@@ -205,14 +226,18 @@ SET_PROVIDER: Final = CommandRule(
 
 
 def _release(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
-    """Forget the identities of a removed or erased user, so that they can get another account."""
+    """Let a user's unlinked identities get another account, and a removed user's linked one too."""
     settings, user = board.settings, command.target
-    hashes = sorted(hash_ for hash_, owner in settings.get_all(IDENTITY_OWNER).items() if owner == user)
-    if not (hashes and settings.is_banned(user)):
+    kept = None if settings.is_banned(user) else stored_identity(settings, user)
+    hashes = {hash_ for hash_, owner in settings.get_all(IDENTITY_OWNER).items() if owner == user}
+    if kept:
+        hashes.discard(kept.hash)
+    if not hashes:
         raise Refusal(Code.FORBIDDEN, "qual", Reason.SSO_NOT_BLOCKED)
-    for hash_ in hashes:
+    for hash_ in sorted(hashes):
         settings.set(IDENTITY_OWNER, "", hash_, None)
-    unlink(settings, user)
+    if not kept:
+        unlink(settings, user)
     audit(settings, actor, IDENTITY_OWNER, "", ERASED_NAME if settings.is_erased(user) else user, None)
 
 

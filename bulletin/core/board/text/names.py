@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from itertools import islice
 from typing import Final, Self
 
+from bulletin.core.board.text.claimed_names import ClaimedNames
 from bulletin.core.board.text.lookalikes import LookalikeIndex
 from bulletin.core.board.text.name_words import WordIndex, words_of
 
@@ -41,6 +42,7 @@ class NameIndex:
         self.removed: Final[set[str]] = set()
         """The users who were removed from the board."""
         self.bots: Final[set[str]] = set()
+        self.claimed: Final = ClaimedNames(self.removed)
         self.erased: Final[set[str]] = set()
         """No method finds these users. They stay in `users`, so that nobody can imitate their names."""
 

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.access.identities import is_sso_required
 from bulletin.core.board.access.join_links import find_join_link
 from bulletin.core.board.access.links import find_link
 from bulletin.core.board.actor import Actor
@@ -185,6 +186,9 @@ class PasswordLogins:
     ) -> Refusal | None:
         """Return a refusal that needs no key derivation. The state machine checks all but similar names again."""
         settings = board.settings
+        if needs_invitation and is_sso_required(settings, login.user):
+            # Counting these guesses would let any visitor keep the holder from linking the account.
+            return Refusal(Code.FORBIDDEN, "senha", Reason.SSO_REQUIRED)
         finding, refusal = request.finding, login_refusal(settings, login.user)
         # A stranger may learn that a person has the name, but not that a channel or a webhook does.
         if finding is not None and finding.similar and board.has_user(finding.similar):

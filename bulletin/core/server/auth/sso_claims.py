@@ -1,7 +1,8 @@
 """Reads an ID token's claims: how recent the login is, whether the person may join, and under which names."""
 
 import unicodedata
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from itertools import chain, count
 from typing import Final
 
 from bulletin.core.board.identity_provider import Provider
@@ -25,7 +26,7 @@ _AUTHENTICATION_SECONDS_MAX: Final = 600
 
 def _values(claims: Claims, name: str) -> list[str]:
     """Return a claim's values as texts. An e-mail address counts only if the provider has verified it."""
-    if name == "email" and claims.get("email_verified") is not True:
+    if name == "email" and _values(claims, "email_verified") != ["true"]:
         return []
     raw = claims.get(name)
     items = raw if isinstance(raw, list) else [raw]
@@ -57,24 +58,68 @@ def _is_valid_name(name: str) -> bool:
         return False
 
 
-def fixed_name(provider: Provider, claims: Claims) -> str:
-    """Return the user name that the provider fixes, or an empty string if it sends no valid one."""
+def claimed_name(provider: Provider, claims: Claims) -> str:
+    """Return the value of the name claim, or an empty string if that is no valid user name."""
     name = _single_value(claims, provider.name_claim) if provider.name_claim else ""
     return name if _is_valid_name(name) else ""
 
 
-def user_name_refusal(board: StateMachine, name: str, *, is_fixed: bool) -> Refusal | None:
-    """Return why a new account can't have a name, or None.
+def claim_problems(provider: Provider, claims: Claims) -> Iterator[str]:
+    """Yield why the configured claims are unusable, for the operator. Values are personal, and left out."""
+    if missing := [name for name in provider.configured_claims if name not in claims]:
+        yield f"lacks the claims {missing}"
+    elif "email" in provider.configured_claims and not _values(claims, "email"):
+        yield "has an unverified e-mail address"
+    else:
+        if provider.join_rule and not matches_join_rule(provider, claims):
+            yield f"does not match {provider.join_rule!r} exactly"
+        if provider.name_claim and not claimed_name(provider, claims):
+            yield f"has no single valid name of at most {NAME_BYTES_MAX} bytes in {provider.name_claim!r}"
 
-    A fixed name may resemble others, as ``jsmith1`` does ``jsmithl``, because its holder has no choice.
-    """
+
+def _is_in_use(board: StateMachine, name: str) -> bool:
     settings = board.settings
-    if name in board.streams.by_name or settings.is_webhook_name(name) or settings.user_by_display_name(name):
+    return (
+        name in board.streams.by_name
+        or settings.is_webhook_name(name)
+        or bool(settings.user_by_display_name(name))
+    )
+
+
+def _accounts_named(board: StateMachine, name: str) -> list[str]:
+    """Return the accounts with this user name in any case, even erased ones."""
+    spellings = name, board.similar_name(StreamKind.INBOX, name) or ""
+    return [each for each in spellings if each.lower() == name.lower() and board.has_inbox(each)]
+
+
+def colliding_account(board: StateMachine, claimed: str) -> str:
+    """Return an existing account that may belong to the holder of a claimed name, or an empty string."""
+    claims, settings = board.names.claimed, board.settings
+    if holders := claims.holders(claimed):
+        return holders[0]
+    named = _accounts_named(board, claimed)
+    return next((user for user in named if not (claims.name_of(user) or settings.owner_of(user))), "")
+
+
+def fixed_user_name(board: StateMachine, claimed: str) -> str:
+    """Return a new account's user name: the claimed name, with a number if a bot or the like has taken it.
+
+    It may resemble others, as ``jsmith1`` does ``jsmithl``, because its holder has no choice.
+    """
+    names = chain([claimed], (_with_suffix(claimed, f"-{number}") for number in count(2)))
+    return next(name for name in names if not (_is_in_use(board, name) or _accounts_named(board, name)))
+
+
+def _with_suffix(name: str, suffix: str) -> str:
+    room = NAME_BYTES_MAX - len(suffix.encode(errors="replace"))
+    return name.encode(errors="replace")[:room].decode(errors="ignore").rstrip() + suffix
+
+
+def user_name_refusal(board: StateMachine, name: str) -> Refusal | None:
+    """Return why a new account can't have a name that its holder has chosen, or None."""
+    if _is_in_use(board, name):
         return Refusal(Code.NAME_IN_USE, "user")
-    if not is_fixed:
-        return check_new_names(board, Login(name, careful=True))
-    similar = board.similar_name(StreamKind.INBOX, name) or ""
-    return Refusal(Code.NAME_IN_USE, "user") if similar.lower() == name.lower() else None
+    return check_new_names(board, Login(name, careful=True))
 
 
 def display_name_refusal(board: StateMachine, user: str, name: str) -> Refusal | None:
@@ -90,8 +135,7 @@ def suggest_name(claims: Claims, refusal_of: Callable[[str], Refusal | None], lo
     suffixes = ["", f" ({login_name})"] if login_name not in ("", name) else [""]
     suffixes += [f" {number}" for number in range(2, _NUMBERED_NAMES_MAX)]
     for suffix in suffixes if name else ():
-        room = NAME_BYTES_MAX - len(suffix.encode(errors="replace"))
-        candidate = name.encode(errors="replace")[:room].decode(errors="ignore").rstrip() + suffix
+        candidate = _with_suffix(name, suffix)
         if _is_valid_name(candidate) and refusal_of(candidate) is None:
             return candidate
     return ""

@@ -13,11 +13,13 @@ from bulletin.core.board.access.identities import (
     UNUSABLE_VERIFIER_PREFIX,
     account_of_identity,
     identity_hash,
+    latest_account,
 )
 from bulletin.core.board.access.join_links import find_join_link
 from bulletin.core.board.access.links import LinkKind, find_link
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.handlers.accounts import NewToken
+from bulletin.core.board.handlers.accounts import NewToken, link_of_login
 from bulletin.core.board.handlers.logins import token_expiry
 from bulletin.core.board.handlers.sso import SSO_LOGIN, IdentityLogin
 from bulletin.core.board.identity_provider import Provider
@@ -27,8 +29,11 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.auth.login import PasswordLogins, invite_hash_for
 from bulletin.core.server.auth.provider_keys import Claims, ProviderKeys
 from bulletin.core.server.auth.sso_claims import (
+    claim_problems,
+    claimed_name,
+    colliding_account,
     display_name_refusal,
-    fixed_name,
+    fixed_user_name,
     is_session_reused,
     matches_join_rule,
     suggest_name,
@@ -66,18 +71,22 @@ class SsoLogins:
         if (login.shared or login.key) and is_session_reused(claims):
             raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_STALE_SESSION)
         holder = account_of_identity(settings, identity_hash(provider, claims["sub"]))
+        for problem in () if holder else claim_problems(provider, claims):
+            text = f"A new identity's ID token {problem}. Its claims are {sorted(claims)!r:.500}."
+            self._notices.add_rate_limited(problem, text, context.now())
         if login.password or login.key:
             if not login.user:
                 raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
+            # Otherwise an old password and a private account at the provider would skip the second factor.
+            needs_admission = provider.join_rule and not (holder or login.key)
+            if needs_admission and self._admission_refusal(context, login, provider, claims):
+                raise Refusal(Code.WRONG_INVITE, "convite", Reason.SSO_NOT_ADMITTED)
             login = attrs.evolve(login, creates=False)
         elif holder:
             login = attrs.evolve(login, user=holder, creates=False)
         elif login.creates:
             login = attrs.evolve(login, user=self._new_user_name(context, login, provider, claims))
         else:
-            if missing := [name for name in provider.configured_claims if name not in claims]:
-                text = f"A new user's ID token lacks the claims {missing}. It has {sorted(claims)!r:.500}."
-                self._notices.add_rate_limited("missing claims", text, context.now())
             return self._offer_account(context, login, provider, claims)
         return await self._issue_token(context, login, provider, claims)
 
@@ -104,14 +113,18 @@ class SsoLogins:
             link=token_id(login.key) if login.key else "",
             request=bytes.fromhex(token_id(token)) if login.key else b"",
         )
+        # The state machine checks the name before the link, which would reveal private channels' names.
+        link_of_login(board.settings, Actor(user, request.auth_method, context.time(), 0), new_token)
         payload = IdentityLogin(
             new_token.pack(),
             provider.identity_namespace,
             identity_hash(provider, claims["sub"]),
             nonce,
+            float(claims["iat"]),
             has_password=bool(login.password),
             is_admitted=matches_join_rule(provider, claims),
-            name_claim=provider.name_claim if fixed_name(provider, claims) == user else "",
+            name_claim=provider.name_claim,
+            claimed_name=claimed_name(provider, claims),
             display_name=login.display_name if login.creates else "",
             replaces=token_id(request.incoming.token) if request.incoming.token else "",
         )
@@ -127,23 +140,26 @@ class SsoLogins:
             return None
         if context.board.settings.policy == INVITE_ONLY:
             return self._passwords.check_invitation(context.request, "", login.invite, context.board)
-        if provider.join_rule and not _has_invitation_link(context, login):
-            return Refusal(Code.WRONG_INVITE, "user")
-        return None
+        return _invitation_link_refusal(context, login) if provider.join_rule else None
 
     def _new_user_name(
         self, context: RequestContext, login: SsoLogin, provider: Provider, claims: Claims
     ) -> str:
         """Return the name of the account to create, or refuse to create one."""
-        board, is_fixed = context.board, bool(provider.name_claim)
-        user = fixed_name(provider, claims) if is_fixed else login.user
+        board = context.board
+        user = claimed_name(provider, claims) if provider.name_claim else login.user
         if not user:
             raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
-        refusal = (
-            self._admission_refusal(context, login, provider, claims)
-            or user_name_refusal(board, user, is_fixed=is_fixed)
-            or (login.display_name and display_name_refusal(board, user, login.display_name))
-        )
+        if refusal := self._admission_refusal(context, login, provider, claims):
+            raise refusal
+        if not provider.name_claim:
+            refusal = user_name_refusal(board, user)
+        elif colliding_account(board, user):
+            refusal = Refusal(Code.NAME_IN_USE, "user")
+        else:
+            user = fixed_user_name(board, user)
+        if not refusal and login.display_name:
+            refusal = display_name_refusal(board, user, login.display_name)
         if refusal:
             raise attrs.evolve(refusal, similar=None)  # "Did you mean" would suggest another's account
         return user
@@ -153,21 +169,27 @@ class SsoLogins:
     ) -> SsoResult:
         """Describe the account that an unknown identity could create. The uninvited learn no names."""
         board, offer = context.board, partial(SsoResult, existing=False)
-        if self._admission_refusal(context, login, provider, claims):
-            return offer(obstacle="uninvited")
+        if earlier := latest_account(board.settings, identity_hash(provider, claims["sub"])):
+            return offer(user=earlier, obstacle="unlinked")
+        if refusal := self._admission_refusal(context, login, provider, claims):
+            is_for_members = refusal.reason is Reason.LINK_NEEDS_ACCOUNT
+            return offer(obstacle="link_needs_account" if is_for_members else "uninvited")
         if not provider.name_claim:
-            return offer(user=suggest_name(claims, partial(user_name_refusal, board, is_fixed=False)))
-        user = fixed_name(provider, claims)
-        if not user or user_name_refusal(board, user, is_fixed=True):
-            return offer(user=user, is_name_fixed=True, obstacle="name_taken" if user else "no_name")
+            return offer(user=suggest_name(claims, partial(user_name_refusal, board)))
+        if not (claimed := claimed_name(provider, claims)):
+            return offer(is_name_fixed=True, obstacle="no_name")
+        if account := colliding_account(board, claimed):
+            return offer(user=account, is_name_fixed=True, obstacle="name_taken")
+        user = fixed_user_name(board, claimed)
         display_name = suggest_name(claims, partial(display_name_refusal, board, user), user)
         return offer(user=user, is_name_fixed=True, display_name=display_name)
 
 
-def _has_invitation_link(context: RequestContext, login: SsoLogin) -> bool:
-    """Return whether a login has a link that would also admit it to an invite-only board."""
+def _invitation_link_refusal(context: RequestContext, login: SsoLogin) -> Refusal | None:
+    """Return a refusal unless a login has a link that would also admit it to an invite-only board."""
     settings, id_ = context.board.settings, invite_hash_for(login.invite, context.board)
     if join_link := find_join_link(settings, id_, context.time()):
-        return join_link.is_by_administrator(settings) or bool(settings.get(MAY_INVITE, join_link.creator))
+        may_invite = join_link.is_by_administrator(settings) or settings.get(MAY_INVITE, join_link.creator)
+        return None if may_invite else Refusal(Code.WRONG_INVITE, "user", Reason.LINK_NEEDS_ACCOUNT)
     link = find_link(settings, id_, context.time())
-    return link is not None and link.kind == LinkKind.INVITE
+    return None if link and link.kind == LinkKind.INVITE else Refusal(Code.WRONG_INVITE, "user")

@@ -2,7 +2,6 @@
 
 from typing import Final
 
-from bulletin.core.board.access.identities import is_unverified_name
 from bulletin.core.board.access.join_links import find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind, find_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
@@ -24,7 +23,7 @@ from bulletin.core.limits import KIB
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
-from bulletin.core.wire.people_replies import About, Link, LinkChecked, LinkList, People, Person
+from bulletin.core.wire.people_replies import About, ClaimedName, Link, LinkChecked, LinkList, People, Person
 from bulletin.core.wire.people_requests import CheckLink, ListLinks, ListPeople, ShowAbout
 
 PEOPLE_BYTES_PER_PAGE: Final = 64 * KIB
@@ -104,9 +103,15 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
     # A name that was registered before a webhook took it can no longer be used by a person.
     people = [name for name in names if not settings.is_webhook_name(name)]
     listed = tuple(describe_person(board, name, request.time) for name in people[:PEOPLE_PER_PAGE])
-    checked = listed if has_admin_rights(settings, request.user, request.auth_method) else ()
-    unverified = tuple(person.name for person in checked if is_unverified_name(settings, person.name))
-    return People(listed, more or len(people) > PEOPLE_PER_PAGE, unverified)
+    claimed = board.names.claimed
+    shows_claims = claimed.is_enabled and has_admin_rights(settings, request.user, request.auth_method)
+    verified = {person.name: claimed.verified_name(person.name) for person in listed} if shows_claims else {}
+    return People(
+        listed,
+        more or len(people) > PEOPLE_PER_PAGE,
+        tuple(user for user, name in verified.items() if not name),
+        tuple(ClaimedName(user, name) for user, name in verified.items() if name not in ("", user)),
+    )
 
 
 def describe_person(board: StateMachine, name: str, time: float) -> Person:

@@ -1,8 +1,8 @@
 """Single sign-on at the servers: who gets which account, and for how long."""
 
-from bulletin.core.board.access.identities import is_unverified_name
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.settings import RULES
+from bulletin.core.board.personal_data import exported_values
+from bulletin.core.board.settings import LINKED_IDENTITY, RULES
 from bulletin.core.errors import Reason
 from bulletin.core.server.auth import provider_keys
 from tests.core.server.case import AccountsTestCase
@@ -116,6 +116,16 @@ class LoginTests(SsoTestCase):
         self.assertIn("'groups'", line)
         self.assertNotIn("chess", line)
 
+    def test_each_cause_of_an_unusable_claim_is_logged(self):
+        self.configure(join_rule="groups=students", name_claim="email")
+        good = {"groups": ["students"], "email": "bia@school.invalid", "email_verified": "true"}
+        self.assertNotIn("obstacle", self.sso("1", good))
+        for change in {"groups": ["/students"]}, {"email": "bia@" + "x" * 65}, {"email_verified": "false"}:
+            self.assertIn("obstacle", self.sso("1", good | change))
+        lines = {each for each in self.cluster.leader.events if "ID token" in each}
+        self.assertEqual(len(lines), 3)
+        self.assertNotIn("bia@", str(lines))
+
     def test_new_account_has_no_password_that_works_or_can_be_set(self):
         token = self.join("1", "bia")
         self.refused("nao_autorizado", "login", user="bia")
@@ -174,7 +184,7 @@ class LoginTests(SsoTestCase):
         space, key = self.done("create_space", token=self.root, space="7A")["space"], "j" * 22
         self.done("set", token=self.root, setting="papel", channel=space, which="ana", value="dono")
         self.done("create_link", token=self.ana, kind="join", space=space, key=key)
-        self.assertEqual(self.sso("5", invite=key)["obstacle"], "uninvited")
+        self.assertEqual(self.sso("5", invite=key)["obstacle"], "link_needs_account")
         self.operate("set", setting="convida", which="ana", value=True)
         self.join("5", "pupil", invite=key)
 
@@ -252,6 +262,30 @@ class LinkTests(SsoTestCase):
         self.assert_reason(self.sso("2", user="ana", password="segredo"), Reason.SSO_ACCOUNT_TAKEN)
         self.assert_reason(self.sso("1", user="root", password="segredo"), Reason.SSO_IDENTITY_TAKEN)
 
+    def test_join_rule_also_applies_to_linking_by_password(self):
+        self.configure(join_rule="hd=school.invalid")
+        for password in ("segredo", "wrong"):
+            self.assert_reason(self.sso("1", user="ana", password=password), Reason.SSO_NOT_ADMITTED)
+        self.operate("create_link", kind="invite", key=LINK)
+        self.assertEqual(self.account(self.sso("1", user="ana", password="segredo", invite=LINK)), "ana")
+        self.assertIn("token", self.sso("2", {"hd": "school.invalid"}, user="root", password="segredo"))
+
+    def test_invalid_reset_link_reveals_no_name(self):
+        self.done("channel", token=self.ana, channel="hidden", private=True)
+        for user in ("hidden", "ana", "nobody"):
+            self.assertEqual(self.sso("1", user=user, key=LINK)["erro"], "link_invalido")
+
+    def test_unlinked_identity_gets_no_other_account_until_released(self):
+        self.sso("1", user="ana", password="segredo")
+        self.done("end_logins", token=self.ana, unlink_password="segredo")
+        for fields in ({"user": "fresh", "create": True}, {"user": "root", "password": "segredo"}):
+            self.assert_reason(self.sso("1", **fields), Reason.SSO_IDENTITY_TAKEN)
+        self.assertEqual(self.sso("1")["obstacle"], "unlinked")
+        self.sso("2", user="ana", password="segredo")
+        self.done("sso_release", token=self.root, which="ana")
+        self.join("1", "fresh")
+        self.assertEqual(self.account(self.sso("2")), "ana")
+
     def test_guesses_count_towards_the_lockout(self):
         for number in range(12):
             self.sso("1", user="ana", password=f"guess {number}")
@@ -311,11 +345,63 @@ class FixedNameTests(SsoTestCase):
         self.assertEqual(
             self.account(self.sso("1", {"uid": "imported"}, **self.reset_link("imported"))), "imported"
         )
-        self.assertFalse(is_unverified_name(self.settings, "imported"))
+        self.assertNotIn("imported", self.operate("people")["unverified"])
 
-    def test_name_stays_unverified_if_somebody_else_links_it(self):
-        self.assertEqual(self.account(self.sso("1", {"uid": "eve"}, user="ana", password="segredo")), "ana")
-        self.assertTrue(is_unverified_name(self.settings, "ana"))
+    def link(self, user, uid):
+        self.assertEqual(self.account(self.sso(user, {"uid": uid}, user=user, password="segredo")), user)
+
+    def listed(self, text):
+        entries = self.done("read_class_list", token=self.root, text=text)["entries"]
+        return [entry.get("users", []) for entry in entries]
+
+    def test_collision_names_the_account_as_it_is_spelled(self):
+        self.assertEqual(self.sso("1", {"uid": "ANA"})["user"], "ana")
+        self.link("ana", "a100")
+        offer = self.sso("1", {"uid": "A100"})
+        self.assertEqual((offer["obstacle"], offer["user"]), ("name_taken", "ana"))
+
+    def test_squatter_neither_blocks_nor_replaces_the_holder_of_a_name(self):
+        self.link("ana", "eve")
+        for channel in ("a1", "a1-2"):
+            self.done("channel", token=self.ana, channel=channel, private=True)
+        self.done("add_bot", token=self.ana, name="A2", key=TERMINAL)
+        self.done("set", token=self.ana, setting="apelido", value="a3")
+        for uid, user in {"a1": "a1-3", "a2": "a2-2", "a3": "a3-2", "ana": "ana-2"}.items():
+            self.assertEqual(self.listed(uid), [[]])
+            self.assertEqual(self.holder(self.join(user, "x", {"uid": uid})), user)
+            self.assertEqual(self.listed(uid), [[user]])
+
+    def test_class_list_finds_an_earlier_account_by_its_claim(self):
+        self.link("ana", "202701")
+        self.link("root", "jsmith")
+        self.done("set", token=self.ana, setting="apelido", value="Ana Lima")
+        for text in (
+            "202701, jsmith",
+            "Ana Lima\nJSmith",
+            "Name,Username\nAna Sá Lima,202701\nJ Smith,jsmith",
+        ):
+            self.assertEqual(self.listed(text), [["ana"], ["root"]])
+
+    def test_claim_identifies_nobody_if_it_is_shared_or_no_longer_configured(self):
+        for user in ("ana", "root"):
+            self.link(user, "a100")
+        self.assertNotIn("claimed", self.operate("people"))
+        self.operate("set", setting="banido", which="ana", value=True)
+        self.assertEqual(self.operate("people")["claimed"], [{"user": "root", "name": "a100"}])
+        for fields in ({"name_claim": "other"}, {"name_claim": "uid", "namespace": "other"}):
+            self.configure(**fields)
+            self.assertIn("root", self.operate("people")["unverified"])
+
+    def test_claimed_name_is_exported_and_erased(self):
+        self.link("ana", "a100")
+        self.assertNotIn("claimed", self.done("people", token=self.ana))
+        ((_, entry),) = exported_values(self.settings, {"ana"}, (LINKED_IDENTITY, "", ""), 9)
+        self.assertEqual(entry["name"], "a100")
+        self.operate("set", setting="banido", which="ana", value=True)
+        while self.operate("erase_user", which="ana").get("more"):
+            pass
+        self.assertNotIn("'a100'", str([self.settings.by_subject(setting) for setting in RULES]))
+        self.assertEqual(self.sso("2", {"uid": "a100"})["user"], "a100")
 
     def test_missing_claim_or_unverified_address_creates_nothing(self):
         self.assertIsNone(self.account(self.sso("1", user="bia", create=True)))
@@ -354,6 +440,11 @@ class RequiredTests(SsoTestCase):
         self.token("root")
         self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
         self.assertEqual(self.operate("sso_unlinked")["unlinked"], [])
+
+    def test_visitors_guesses_do_not_prevent_linking(self):
+        for number in range(6):
+            self.assert_reason(self.ask("login", user="ana", password=f"guess {number}"), Reason.SSO_REQUIRED)
+        self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
 
     def test_promotion_revives_no_login(self):
         for user in ("ana", "root"):

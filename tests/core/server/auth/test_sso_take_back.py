@@ -33,6 +33,17 @@ class SsoTakeBackTests(SsoTestCase):
         self.configure()
         self.assertIsNone(self.account(self.sso("1")))
 
+    def test_id_token_from_before_the_take_back_is_refused(self):
+        for operation, fields in (
+            ("end_logins", {}),
+            ("login", {"password": "segredo", "new_password": "outra"}),
+        ):
+            held = self.provider.proof("1")
+            self.cluster.run(1)
+            self.done(operation, user="ana", token=self.ana, **fields)
+            self.assertEqual(self.account(self.sso("1")), "ana")
+            self.assert_reason(self.ask("sso_login", **held), Reason.SSO_EXPIRED)
+
     def test_identity_stays_if_it_is_the_only_way_in(self):
         bia = self.join("2", "bia")
         self.assertNotIn("may_unlink", self.done("grants", token=bia))

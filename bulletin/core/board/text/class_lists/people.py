@@ -14,6 +14,7 @@ from bulletin.core.board.text.names import NameIndex
 CANDIDATES_MAX: Final = 10
 """The maximum number of users that an ambiguous entry lists."""
 
+_LOGIN: Final = re.compile(r"[!-~]+")
 _QUALIFIER_EDGE: Final = re.compile(r"[][(),|/\d]|\s[-\u2013\u2014]\s")
 
 
@@ -78,9 +79,18 @@ class People:
     def display_name(self, user: str) -> str:
         return self._names.shown.get(user, "")
 
+    def login_name(self, user: str) -> str:
+        """Return the name by which the school knows a user."""
+        return self._names.claimed.name_of(user) or user
+
     def with_user_name(self, text: str) -> list[str]:
-        """Return the user with exactly this user name, or else those who have it in another case."""
+        """Return the user with exactly this user name, or else those who have it in another case.
+
+        Where single sign-on has a name claim, its values replace the user names.
+        """
         self._check_deadline()
+        if self._names.claimed.is_enabled:
+            return list(filter(self._names.is_listed, self._names.claimed.holders(text)))
         named = [user for user in self._names.called(text) if user.lower() == text.lower()]
         return list(filter(self._names.is_listed, [text]) if text in named else filter(self.is_person, named))
 
@@ -117,6 +127,11 @@ class People:
 
     def _look_up(self, readings: Sequence[str]) -> list[str]:
         names = self._names
+        if names.claimed.is_enabled:
+            holders = next(filter(None, map(self.with_user_name, readings)), None)
+            # Anybody could have chosen another's login as a user name or a display name.
+            if holders or _LOGIN.fullmatch(readings[-1]):
+                return holders or []
         for reading in readings:
             # Only a single word wins outright: anybody can register "1. VITORIA RAMOS", as a list spells it.
             if len(reading.split()) == 1 and names.is_listed(reading):

@@ -131,7 +131,7 @@ class _Reader:
         """
         users = self._people.with_user_name(bare(cell))
         is_exempt = cell == row.names[0] and all(name.islower() for name in row.names[1:2])
-        return bool(users) if is_exempt else users == [bare(cell)]
+        return bool(users) if is_exempt else list(map(self._people.login_name, users)) == [bare(cell)]
 
     def _may_be_fragment(self, cell: str, row: _Row) -> bool:
         """Return whether a cell may be part of a split name: "Nunes,Beatriz" is not nunes and beatriz."""
@@ -265,7 +265,7 @@ class _Reader:
         Accounts here are not the school's: its "beatriz" may be another Beatriz, or a student's mother.
         """
         people, own = self._people, set(words_of(user))
-        if _STUDENT_NUMBER.search(user):
+        if _STUDENT_NUMBER.search(people.login_name(user)):
             return True
         if not words:
             shown = (set(words_of(people.display_name(each))) for each in people.with_words(user))
