@@ -66,6 +66,11 @@ async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused |
     if len(problems) == 1:
         names = first.entry.split(", ")
         wrong = [name for name in names if name not in known or known[name].is_removed]
+        if len(names) == 1 and not wrong:
+            return UserError(
+                N_("{row} is uncertain in a list. Give each user name as a separate argument."),
+                row=first.entry,
+            )
         name = wrong[0] if len(wrong) == 1 else first.entry
         is_removed = name in known and known[name].is_removed
         return Refused(Refusal(Code.USER_REMOVED if is_removed else Code.NO_SUCH_USER, "membros"), "", name)

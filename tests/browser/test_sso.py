@@ -9,7 +9,8 @@ from urllib.error import HTTPError
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.cli.admin.sso_secret_probe import is_secret_rejected
+from bulletin.cli.admin.sso_secret_probe import probe_login
+from bulletin.core.errors import Reason
 from bulletin.torture.cluster import ProcessCluster, RoleProcess
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WebRole
@@ -77,7 +78,7 @@ class SsoCase(BrowserCase):
 class SsoTests(SsoCase):
     def test_joining_linking_and_renewing(self):
         self.assertEqual(self.admin("sso", "require", "--yes")[0], {"unlinked": "ana"})
-        self.assertIs(is_secret_rejected(f"{self.page.address}/"), False)
+        self.assertIs(probe_login(f"{self.page.address}/"), Reason.SSO_EXPIRED)
         space = self.api.write("create_space", token=self.root, space="7A")["space"]
         self.api.write("create_link", token=self.root, kind="join", space=space, key=JOIN_KEY)
         joao = self.person("joão")

@@ -44,7 +44,11 @@ export function login(again = '', invitation = '', texts = {}) {
     button.textContent = yes ? say('entering') : invitation ? sayEntry('join') : say('enter');
   };
   let about = {}; // the board's name and policy
-  const greeting = () => (invitation ? 'invited' : about.sso && about.policy === 'convite' ? 'welcomeMembers' : GREETINGS[about.policy]);
+  const greeting = () => {
+    if (invitation) return 'invited';
+    // The provider may admit newcomers without an invitation.
+    return about.sso && about.policy === 'convite' ? 'welcomeMembers' : GREETINGS[about.policy];
+  };
   const greet = () => {
     showBoardName(about.name);
     document.title = boardName();
