@@ -79,6 +79,8 @@ A smaller log also keeps a number of recent entries, in case an absent server re
 
 def _is_small_write(outcome: Outcome) -> bool:
     """Return whether a command has stored a read position, a reaction or a vote, and changed no post."""
+    # One such row is enough, since the command also updates counters. Delaying any row is safe: the log has
+    # it, and whatever needs current tables forces a write. Deletions are excluded so that erasure is prompt.
     rows = outcome.rows
     return set(map(type, rows)) <= {SettingRow, OperationRow, SessionsRow} and any(
         type(row) is SettingRow and row.setting in _SMALL_SETTINGS and row.value is not None for row in rows
@@ -144,6 +146,8 @@ class Replica:
         """Called with each batch that has reached the tables."""
         self.is_caught_up = False
         """Whether this server has applied all entries that were committed before it started."""
+        self.is_draining = False
+        """Whether the server is shutting down, so that no rows may stay in the buffer."""
         self._catch_up_index: int | None = None
         self._is_closed = False
 
@@ -350,11 +354,12 @@ class Replica:
             context.schedule_turn()
 
     def _write(self, now: Instant) -> None:
-        """Write buffered rows to the database if a read needs them, or if the buffer is old or large enough."""
+        """Write buffered rows if a read or a shutdown needs them, or if the buffer is old or large."""
         since = self._unwritten_since
         may_linger = self._has_only_small_writes and not self.table_barriers.waiting
         if since is None or not (
             self.reads.waits_for_tables
+            or self.is_draining
             or now.monotonic - since >= (SMALL_WRITE_DELAY_SECONDS if may_linger else WRITE_DELAY_SECONDS)
             or self._unwritten_bytes >= WRITE_BATCH_BYTES
         ):

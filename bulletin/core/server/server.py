@@ -672,6 +672,7 @@ class ServerCore:
             if self.pusher is not None:
                 self.pusher.hurry()
             if self.replica is not None:
+                self.replica.is_draining = True
                 self.replica.log.transfer_leadership(self.replica.peers.stepping_down(self.now))
 
     def is_drained(self, now: Instant) -> bool:

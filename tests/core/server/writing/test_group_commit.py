@@ -63,6 +63,16 @@ class GroupCommitTests(AccountsTestCase):
             self.cluster.run(0.45)
             self.assertEqual(leader.replica.written, leader.replica.applied, write)
 
+    def test_shutdown_leaves_no_rows_in_the_buffer(self):
+        leader = self.cluster.leader
+        self.cluster.run(2 * SMALL_WRITE_DELAY_SECONDS)
+        self.seconds_for(self.send(REACTION))
+        acknowledged = leader.replica.applied
+        for server in self.cluster.servers:
+            server.input(server.core.drain)
+        self.cluster.run(COMMIT_SECONDS)
+        self.assertGreaterEqual(leader.replica.written, acknowledged)
+
     def test_most_urgent_write_bounds_the_wait_of_all(self):
         for write, delay in ((POSITION, 0.25), (VOTE, 0.05), (REACTION, 0.05), (POST, 0)):
             self.contend()
