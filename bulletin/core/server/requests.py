@@ -147,11 +147,11 @@ class Requests:
 
     def resume(self, request: Request, result: Any) -> Step[Any] | Result | Refusal:
         """Resume a request with the result of its last step, and return its next step or its final result."""
-        if self.board is None:  # The installation of a snapshot began during that step.
-            result = request.refusal(Code.NO_SERVERS, had_no_effect=False)
         steps = request.steps
         if steps is None:
             return result  # type: ignore[no-any-return]
+        if self.board is None:  # The installation of a snapshot began during that step.
+            result = request.refusal(Code.NO_SERVERS, had_no_effect=False)
         try:
             return steps.throw(result) if isinstance(result, Refusal) else steps.send(result)
         except StopIteration as stop:

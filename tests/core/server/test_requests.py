@@ -100,6 +100,12 @@ class RequestsTests(SynchronousTestCase):
         refusal = self.requests.resume(request, bytes(64))
         self.assertEqual(self.requests.reply(request, refusal, NOW).result, broker.RETRY_ELSEWHERE)
 
+    def test_final_result_is_kept_while_there_is_no_board(self) -> None:
+        self.requests.board = None
+        request = self.open("login", user="ana")
+        for result in (self.requests.begin(request, NOW), self.first("unknown"), LoggedIn(existing=True)):
+            self.assertIs(self.requests.resume(request, result), result)
+
     def test_write_is_identified_by_user_and_request_id_or_by_the_brokers_id_if_the_client_sent_none(
         self,
     ) -> None:
