@@ -121,6 +121,8 @@ class ServerRole(Role):
             options["address"], closed_until_setup=options["closed-until-setup"]
         )
         self._push: WebPushGateway | None = None
+        self._self_check: SelfCheck | None = None
+        self._directory_bytes = 0
         self._last_tick = 0.0
         self._tick_gap = RecentMaximum()
         self.holds_upgrade = False
@@ -268,7 +270,6 @@ class ServerRole(Role):
         if not options["trace"]:
             self._log_trace_hint(1 if options["data-pool"] is None else TRACE_HINTS)
         self._last_tick = self.now().monotonic
-        self._directory_bytes = 0
         self.every(DISK_CHECK_INTERVAL_SECONDS, self._measure_directory)
         self.every(FREE_SPACE_INTERVAL_SECONDS, self._measure_free_space)
         self.every(DISK_CHECK_INTERVAL_SECONDS, lambda: server.update_installed_version(installed_version()))
@@ -313,6 +314,11 @@ class ServerRole(Role):
         store.close(lambda: closed.callback(None))
         return closed
 
+    def free_state(self) -> None:
+        """Free the state machine of this stopped server, to make room for another one in the process."""
+        self.core = self.links = self._self_check = None
+        collect_everything()
+
     def health(self) -> Health:
         """Return the server's readiness: it is ready if it could serve both reads and writes from a broker."""
         if self._disk_full_reason is not None:
@@ -345,7 +351,7 @@ class ServerRole(Role):
 
     def samples(self) -> Iterable[Sample]:
         now = self.now()
-        if self.core is None or self._store is None:
+        if self.core is None or self._store is None or self._self_check is None:
             yield disk_full_sample(full=self._disk_full_reason is not None)
             return
         yield from server_samples(self.core, self._store)

@@ -18,7 +18,6 @@ from bulletin.core.store.errors import StoreError
 from bulletin.roles.server.control import ControlService
 from bulletin.roles.server.service import ServerRole
 from bulletin.runtime import shutdown
-from bulletin.runtime.garbage_collector import collect_everything
 from bulletin.runtime.process import Process
 from bulletin.runtime.service import StartError
 from bulletin.storage.data_pool import PoolSlot, Vacancies
@@ -94,8 +93,7 @@ class VoterTakeover(Service):
         if not self.running:  # a signal arrived meanwhile
             slot.release()
             return
-        self._server.core = self._server.links = None
-        collect_everything()  # The learner's state machine makes room for the voter's.
+        self._server.free_state()
         options.use_slot(slot)
         self._server = ServerRole(options)
         self._process.replace_service(self._server)

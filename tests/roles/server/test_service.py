@@ -1,4 +1,5 @@
 import hashlib
+import weakref
 from concurrent.futures import Executor, Future
 from random import Random
 
@@ -168,6 +169,18 @@ class ServiceTests(SynchronousTestCase):
         self.pass_time(3)
         self.successResultOf(stopping)
         self.assertEqual(self.reactor.getDelayedCalls(), [])
+
+    def test_stopped_server_frees_its_state_machine_for_a_takeover(self):
+        self.become_ready()
+        list(self.server.samples())
+        settings = weakref.ref(self.server.core.replica.board.settings)
+        self.stop()
+        # The fake sockets keep their callbacks.
+        del self.sockets, self.broker, self.reference
+        vars(self.server.sockets).clear()
+        vars(self.server.transport).clear()
+        self.server.free_state()
+        self.assertIsNone(settings())
 
     def test_login_can_be_retried_after_key_derivation_fails(self):
         """Key derivation can fail temporarily, for example when memory is short."""

@@ -42,6 +42,9 @@ class FakeServer(Service):
     def now(self):
         return Instant(self.reactor.seconds(), 0)
 
+    def free_state(self):
+        self.core = None
+
     def stopService(self):
         return self.stopped
 
@@ -86,7 +89,7 @@ class TakeoverTests(SynchronousTestCase):
         self.pass_grace_period()
         self.assertEqual(self.started, [])
         self.learner.stopped.callback(None)
-        self.assertEqual(self.started, [VOTER])
+        self.assertEqual((self.started, self.learner.core), ([VOTER], None))
         self.options.place.mark_failed()
         self.options.release()
         self.assertEqual(self.next_claim(), VOTER)
