@@ -30,6 +30,8 @@ class Child:
 
     It is set to infinity after the "not ready" warning, so that the warning is not repeated.
     """
+    loading_deadline = 0.0
+    """The time until which a new process may load its data. Its first response resets this to 0."""
     reported_down = False
     """Whether the user was told that the role exited or is not ready."""
     restart_delay = 0.0
@@ -59,7 +61,7 @@ class Child:
 
         The result is discarded if the process exited or was restarted during the query.
         """
-        process = self.process
+        process, loading_deadline = self.process, 0.0
         try:
             response = await http_client.send_request(
                 reactor, (HOST, self.http_port), "GET /readyz", REQUEST_TIMEOUT_SECONDS
@@ -71,8 +73,9 @@ class Child:
             )
         except (ConnectError, ConnectionClosed, DeferredTimeoutError):
             health = Health(ready=False, reason="It does not answer.")
+            loading_deadline = self.loading_deadline
         if self.process is process:
-            self.health = health
+            self.health, self.loading_deadline = health, loading_deadline
 
     async def fetch_metrics(self, reactor: Any) -> str:
         """Return the role's metrics, or an empty string if it serves none."""

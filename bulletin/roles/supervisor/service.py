@@ -76,6 +76,9 @@ BANNER_TIMEOUT_SECONDS: Final = 7.0
 UNREADY_WARNING_SECONDS: Final = 15.0
 """The user is warned when a role has been unready for this long, which is longer than an election takes."""
 
+LOADING_GRACE_SECONDS: Final = 300.0
+"""How long a new process may stay silent. A server needs over a minute to load five years of a university."""
+
 SHUTDOWN_TIMEOUT_SECONDS: Final = PUSH_GRACE_SECONDS + 3.0
 """Roles that are still running this long after SIGTERM are killed."""
 
@@ -262,6 +265,7 @@ class Supervisor(Service):
         if self._options["http-base-port"] is None and not is_port_free(child.http_port):
             child.http_port = free_port()
         child.last_ready = self._reactor.seconds()
+        child.loading_deadline = child.last_ready + LOADING_GRACE_SECONDS
         argv = *child.role.argv(), f"--http={HOST}:{child.http_port}"
         log = logs.log_path(self._data, child.role.name)
         process = self._make_process(args=(self._reactor, child.role.name, argv, log))
@@ -345,11 +349,14 @@ class Supervisor(Service):
             self._publish_page()
 
     def _report_readiness(self, now: float) -> None:
+        is_loading = any(each.process is not None and now < each.loading_deadline for each in self._children)
         for child in self._children:
             if child.health.ready:
                 if child.reported_down:
                     self.report(f"{child.role.name} is ready again (pid {child.process.pid}).")
                 child.reported_down, child.last_ready = False, now
+            elif is_loading:  # The other roles may be waiting for the one that loads.
+                child.last_ready = max(child.last_ready, now)
             elif child.process is not None and now - child.last_ready >= UNREADY_WARNING_SECONDS:
                 self._warn(f"{child} is not ready: {child.health.reason}")
                 child.reported_down, child.last_ready = True, math.inf

@@ -25,6 +25,7 @@ from bulletin.roles.supervisor import banner, setup_link
 from bulletin.roles.supervisor.service import (
     BANNER_TIMEOUT_SECONDS,
     CHECK_INTERVAL_SECONDS,
+    LOADING_GRACE_SECONDS,
     RESTART_DELAY_MAX_SECONDS,
     RESTART_DELAY_MIN_SECONDS,
     SHUTDOWN_TIMEOUT_SECONDS,
@@ -255,6 +256,19 @@ class SupervisorTests(SynchronousTestCase):
         self.assertEqual(self.output_during(UNREADY_WARNING_SECONDS * 2), "")
         self.become_ready()
         self.assertIn("server1 is ready again (pid 1003)", self.output_during(CHECK_INTERVAL_SECONDS))
+
+    def test_loading_server_delays_the_warnings_but_not_forever(self):
+        self.become_ready()
+        del self.healths[SERVER1]
+        self.become_unready(SERVER2, "No quorum.")
+        self.assertNotIn(") is not ready", self.output_during(LOADING_GRACE_SECONDS))
+        self.assertEqual(self.output_during(2 * UNREADY_WARNING_SECONDS).count(") is not ready"), 2)
+
+    def test_role_that_has_answered_gets_no_time_to_load(self):
+        self.become_ready()
+        self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
+        del self.healths[SERVER1]
+        self.assertIn("server1 (pid 1003) is not ready", self.output_during(2 * UNREADY_WARNING_SECONDS))
 
     def test_late_health_response_of_a_dead_process_is_ignored(self):
         self.become_ready()
