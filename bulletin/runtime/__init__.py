@@ -14,4 +14,5 @@
     clock, version                        the system's clocks; the installed version
     allocator, media_types                tuning malloc for files; guessing an attachment's type
     garbage_collector                     short collection pauses in a server
+    log_context                           a patch that makes Twisted dispatch socket events faster
 """

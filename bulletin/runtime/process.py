@@ -2,18 +2,17 @@
 
 import os
 import resource
-from collections.abc import Callable
 from typing import Any, Final
 
 from twisted.application.service import MultiService
 from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
-from twisted.python import log as legacy_log
 
 from bulletin.runtime import shutdown
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.daemon import Daemon
+from bulletin.runtime.log_context import disable_log_context
 from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.systemd import SystemdNotifier
@@ -23,18 +22,6 @@ WAITING_CHECK_SECONDS: Final = 3.0
 """A missing role is logged if two consecutive checks find it missing, so a normal start logs none."""
 
 _log = Logger()
-
-
-def call_without_log_context(_source: object, function: Callable[..., object], *arguments: object) -> object:
-    """Replace ``callWithLogger``, through which the reactor dispatches every socket event.
-
-    That sets up a prefix which only Twisted's legacy logging reads, and takes 4 % of a role's CPU time.
-    """
-    try:
-        return function(*arguments)
-    except Exception:  # noqa: BLE001 - logged
-        _log.failure("Internal error while handling a connection. Please report it with this traceback")
-        return None
 
 
 class Process(MultiService):
@@ -67,7 +54,7 @@ class Process(MultiService):
         """
         if self._reactor is None:
             self._reactor = monotonic_reactor()
-            legacy_log.callWithLogger = call_without_log_context
+            disable_log_context()
             # Each client needs a file descriptor, and shells allow only 1,024. The systemd units set this
             # limit too.
             soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

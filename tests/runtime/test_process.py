@@ -9,7 +9,7 @@ from twisted.internet.testing import MemoryReactorClock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.runtime.daemon import Daemon
-from bulletin.runtime.process import Process, call_without_log_context
+from bulletin.runtime.process import Process
 from bulletin.runtime.service import Role, StartError
 from bulletin.transport.endpoints import EndpointError
 
@@ -30,13 +30,6 @@ class FailingRole(Role):
 
     def open(self):
         raise EndpointError("the port is taken")
-
-
-class DispatchTests(SynchronousTestCase):
-    def test_failure_of_a_socket_event_is_logged_and_spares_the_reactor(self):
-        self.assertEqual(call_without_log_context(None, divmod, 7, 2), (3, 1))
-        call_without_log_context(None, divmod, 7, 0)
-        self.assertEqual(len(self.flushLoggedErrors(ZeroDivisionError)), 1)
 
 
 class ProcessTests(SynchronousTestCase):

@@ -54,10 +54,10 @@ def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str,
 
 
 def thread_followers(settings: SettingsStore, key: str, among: AbstractSet[str]) -> Mapping[str, int]:
-    """Return the :data:`FOLLOWING` value of each of these users who has one for a thread. Do not keep it."""
+    """Return the :data:`FOLLOWING` value of each of these users who has one for a thread."""
     followers = settings.attention.followers.get(key, {})
     if followers.keys() <= among:
-        return followers
+        return followers.copy()  # much faster than filtering
     return {user: followers[user] for user in followers.keys() & among}
 
 

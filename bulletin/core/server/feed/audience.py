@@ -25,8 +25,8 @@ class Listeners:
         self._settings: Final = settings
         self.users: Final = tuple(
             [
-                self._admit_name(one[1:])
-                if one[:1] == NAME_PREFIX
+                self._admit_name(one.removeprefix(NAME_PREFIX))
+                if one.startswith(NAME_PREFIX)
                 else settings.login_owner(token_id(one), time)
                 for one in credentials
             ]

@@ -214,6 +214,28 @@ class FollowTests(ThreadCase):
         self.change(self.ana, "papel", None, channel="sala", which="bia")
         self.assertEqual((self.listed("mentions", self.bia), self.unread(self.bia)), ([], []))
 
+    def test_index_of_followers_matches_their_settings(self):
+        root = self.say(self.bia, "pergunta")
+        key, users = f"geral {root}", {"ana", "bia", "dora"}
+
+        def followers():
+            settings = self.cluster.leader.replica.board.settings
+            stored = {user: threads.thread_value(settings, "seguindo", user, key) for user in users}
+            indexed = threads.thread_followers(settings, key, users)
+            self.assertEqual(indexed, {user: seq for user, seq in stored.items() if seq is not None})
+            return indexed
+
+        self.say(self.dora, "resposta", reply=root)
+        before = followers()
+        self.done("follow", **self.bia, channel="geral", seq=root, remove=True)
+        self.assertEqual((before, followers()), ({"bia": root, "dora": root}, {"bia": 0, "dora": root}))
+        self.cluster.run(2)
+        self.restart()
+        self.assertEqual(followers(), {"bia": 0, "dora": root})
+        while self.administer("erase_user", which="dora").get("more"):
+            pass
+        self.assertEqual(followers(), {"bia": 0})
+
     def test_events_announce_the_thread_before_its_reply(self):
         root = self.say(self.bia, "pergunta")
         cursor = self.done("changes", **self.bia)["cursor"]
