@@ -199,7 +199,7 @@ networks:
   # The trial's etcd has no authentication, so no role that faces the clients is on its network.
   trial:
     internal: true
-  # The servers' route to a site's own etcd and bucket.
+  # The servers' route to a site's own etcd and bucket. It reaches whatever the host does, also in a trial.
   site:
 
 volumes:

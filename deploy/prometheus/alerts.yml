@@ -124,6 +124,10 @@ groups:
         expr: max by (code, about) (bulletin_problem{code="limit"})
         for: 5m
         annotations: {summary: "the board is near its limit for {{ $labels.about }}"}
+      - alert: BulletinReportsNeglected
+        expr: max by (code, about) (bulletin_problem{code=~"reports_unreviewable|reports_overdue"})
+        for: 5m
+        annotations: {summary: "reported posts have no reviewer, or have waited over a week"}
       - alert: BulletinChecksStale
         expr: bulletin_checks_age_seconds > 600
         for: 5m

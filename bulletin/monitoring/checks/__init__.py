@@ -9,4 +9,5 @@ Each finding's code needs a rule in ``deploy/prometheus/alerts.yml``.
     backups         no backup has failed or is overdue
     etcd            etcd's members serve requests, and have room
     limits          no board-wide limit is near
+    moderation      reported posts get reviewed
 """

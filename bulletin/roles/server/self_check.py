@@ -4,7 +4,7 @@ The probe writes to etcd and S3, and may take seconds. So a scrape gets the cach
 run in the background if one is due. A server that is never scraped runs none.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from math import inf
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -19,7 +19,8 @@ from bulletin.monitoring.checks.attachments import check_attachments, check_buck
 from bulletin.monitoring.checks.backups import check_backups, read_record
 from bulletin.monitoring.checks.etcd import check_etcd
 from bulletin.monitoring.checks.limits import check_limits
-from bulletin.monitoring.checks.verdicts import Finding, Verdict
+from bulletin.monitoring.checks.moderation import check_reports
+from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 from bulletin.monitoring.metrics import Sample, gauge
 from bulletin.roles.server.probes import describe_attachments, probe
 from bulletin.storage.blobs.s3_bucket import Bucket
@@ -57,7 +58,9 @@ class SelfCheck:
     ) -> None:
         self._name, self._data, self._core, self._now = name, data, core, now
         self._etcd, self._bucket = etcd, bucket
-        self._problems: set[tuple[str, str]] = set()
+        self._problems: dict[str, set[tuple[str, str]]] = {}
+        """For each check, the ``code`` and ``about`` of its findings when it last had input."""
+        self._is_incomplete: dict[str, bool] = {}
         self._finished_at = now().monotonic
         self._due_at = self._bucket_due_at = -inf
         self._is_running = False
@@ -71,35 +74,51 @@ class SelfCheck:
         yield gauge(
             "checks_age_seconds", "Seconds since the server last finished its checks, or started.", age
         )
-        for code, about in sorted(self._problems):
+        for code, about in sorted(set().union(*self._problems.values())):
             yield gauge("problem", "1 for each finding, named as by 'doctor'.", 1, code=code, about=about)
+        for name, is_incomplete in self._is_incomplete.items():
+            yield gauge(
+                "check_incomplete", "1 if the check's last run lacked input.", is_incomplete, check=name
+            )
 
     async def _refresh(self) -> None:
         self._is_running = True
         try:
-            verdicts = await self._run_checks()
+            await self._run_checks()
         except Exception:  # noqa: BLE001 - logged; the age of the findings raises an alert
             _log.failure("Internal error in the checks for alerts; please report it")
         else:
-            self._problems = {(each.code, each.about) for each in verdicts if isinstance(each, Finding)}
             self._finished_at = self._now().monotonic
         finally:
             self._is_running = False
 
-    async def _run_checks(self) -> list[Verdict]:
+    async def _run_checks(self) -> None:
         core, now = self._core, self._now()
         probed = await probe(core, self._etcd, self._bucket if now.monotonic >= self._bucket_due_at else None)
         if probed and not probed["files_failure"] and now.monotonic >= self._bucket_due_at:
             self._bucket_due_at = now.monotonic + BUCKET_INTERVAL_SECONDS
         listing = await self._list_servers()
         state = describe_attachments(listing, self._bucket)
-        return [
-            *check_backups(read_record(self._data), now.wall),
-            *check_attachments(state, [(row.name, row.files_missing) for row in listing.rows]),
-            *check_bucket(self._name, probed.get("files_failure") or state["files_failure"]),
-            *check_etcd(probed),
-            *(() if core.replica is None else check_limits(probed, core.replica.board.level)),
-        ]
+        missing = [(row.name, row.files_missing) for row in listing.rows]
+        self._record("backups", check_backups(read_record(self._data), now.wall))
+        self._record("attachments", check_attachments(state, missing) if listing.rows else None)
+        self._record("reports", check_reports(probed) if probed else None)
+        replica = core.replica
+        self._record("limits", check_limits(probed, replica.board.level) if probed and replica else None)
+        if self._bucket is not None:
+            failure = probed.get("files_failure") or state["files_failure"]
+            self._record("s3", check_bucket(self._name, failure) if probed or failure else None)
+        if self._etcd is not None:
+            self._record("etcd", check_etcd(probed) if probed else None)
+
+    def _record(self, check: str, verdicts: Iterable[Verdict] | None) -> None:
+        """Store a check's result. None means that it had no input, which must not resolve its alerts."""
+        if verdicts is None:
+            self._is_incomplete[check] = True
+            return
+        verdicts = list(verdicts)
+        self._is_incomplete[check] = any(isinstance(each, Unchecked) for each in verdicts)
+        self._problems[check] = {(each.code, each.about) for each in verdicts if isinstance(each, Finding)}
 
     async def _list_servers(self) -> ServerList:
         """Return the leader's list, or an empty one if no leader answers."""

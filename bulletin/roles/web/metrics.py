@@ -8,7 +8,7 @@ from typing import Final, Literal, get_args
 
 from bulletin.monitoring.metrics import Histogram, Sample, counter
 
-RouteKind = Literal["api", "page", "events", "download", "upload", "webhook", "unknown"]
+RouteKind = Literal["api", "page", "events", "download", "upload", "webhook", "render", "unknown"]
 """The values of the label ``route``. A path would let clients create time series."""
 
 BUCKET_SECONDS: Final = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 30.0)

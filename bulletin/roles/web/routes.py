@@ -145,7 +145,9 @@ class RootResource(Resource):
             "/api/qr": Route(
                 WRITE_METHODS, partial(draw_qr_code, link, DrawingBudget(lambda: now().monotonic))
             ),
-            "/api/render": Route(WRITE_METHODS, partial(serve_renderings, renderer, streams.identify_reader)),
+            "/api/render": Route(
+                WRITE_METHODS, partial(serve_renderings, renderer, streams.identify_reader), kind="render"
+            ),
             "/api/push": Route(READ_METHODS + WRITE_METHODS, partial(handle_push, link)),
             "/api/sso_start": Route(WRITE_METHODS, sso.start),
             "/api/sso_exchange": Route(WRITE_METHODS, sso.exchange),

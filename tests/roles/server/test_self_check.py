@@ -8,7 +8,7 @@ from twisted.internet.defer import Deferred, maybeDeferred, succeed
 from bulletin.core.clocks import Instant
 from bulletin.core.store.blobs import BlobsUnavailable
 from bulletin.monitoring.checks.backups import STATUS_FILE
-from bulletin.roles.server import probes
+from bulletin.roles.server import probes, self_check
 from bulletin.roles.server.self_check import BUCKET_INTERVAL_SECONDS, INTERVAL_SECONDS, SelfCheck
 from bulletin.storage.blobs.s3_bucket import Failure
 from tests.core.server.blobs.test_blobs import BlobTestCase, blobs_of
@@ -43,8 +43,25 @@ class SelfCheckTests(BlobTestCase):
         self.seconds += seconds
         list(self.check.samples())
         self.cluster.run(0.1)
-        self.age, *problems = self.check.samples()
-        return {each.labels["code"] for each in problems}
+        self.age, *samples = self.check.samples()
+        self.incomplete = {each.labels["check"] for each in samples if "check" in each.labels and each.value}
+        return {each.labels["code"] for each in samples if "code" in each.labels}
+
+    def test_hidden_quota_makes_the_etcd_check_incomplete(self):
+        self.assertEqual((self.codes_after(0), self.incomplete), (set(), {"etcd"}))
+        self.etcd_reply.side_effect = lambda: succeed({"etcd": {"e": None}, "etcd_space": {"e": (1, 9)}})
+        self.assertEqual((self.codes_after(INTERVAL_SECONDS), self.incomplete), (set(), set()))
+
+    def test_findings_outlast_a_run_without_a_board(self):
+        self.patch(probes, "measure_limits", lambda *_: {"users": (9, 10)})
+        self.patch(probes, "neglected_reports", lambda *_: {"unreviewable": 1, "overdue": {"geral": 1}})
+        self.etcd_reply.side_effect = lambda: succeed({"etcd": {"e": "no answer"}})
+        self.bucket.put.side_effect = BlobsUnavailable("denied")
+        codes = {"limit", "reports_unreviewable", "reports_overdue", "etcd", "files_unavailable"}
+        self.assertEqual((self.codes_after(0), self.incomplete), (codes, set()))
+        self.patch(self_check, "probe", lambda _core, *stores: probes.probe(None, *stores))
+        self.assertEqual(self.codes_after(INTERVAL_SECONDS), codes)
+        self.assertEqual(self.incomplete, {"limits", "reports", "etcd", "s3"})
 
     def test_findings_are_cached_until_the_next_run(self):
         (self.data / STATUS_FILE).write_text('{"failed": 1}')
@@ -74,7 +91,7 @@ class SelfCheckTests(BlobTestCase):
         self.assertEqual(len(self.flushLoggedErrors(KeyError)), 1)
         self.assertEqual((self.codes_after(0), self.age.value), ({"etcd"}, 0))
 
-    def test_missing_copies_are_found(self):
+    def test_missing_copies_are_found_and_outlast_an_election(self):
         self.attach(PHOTO)
         self.cluster.run(1)
         for follower in self.followers():
@@ -85,3 +102,8 @@ class SelfCheckTests(BlobTestCase):
         self.cluster.run(4)
         self.watch(self.followers()[0])
         self.assertEqual(self.codes_after(0), {"files_at_risk", "files_missing"})
+        self.cluster.leader.kill()
+        self.codes_after(INTERVAL_SECONDS)
+        self.cluster.run(15)
+        self.assertEqual(self.codes_after(0), {"files_at_risk", "files_missing"})
+        self.assertIn("attachments", self.incomplete)

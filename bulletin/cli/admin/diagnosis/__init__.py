@@ -12,5 +12,4 @@ The checks that also raise alerts are in :mod:`bulletin.monitoring.checks`.
     copies          every server has the latest posts and all attachments, and S3 works
     clocks          the clocks agree
     room            there is room on the disks and under the board-wide limits
-    moderation      reported posts get reviewed
 """

@@ -7,12 +7,13 @@ import attrs
 from bulletin.cli.admin.diagnosis.clocks import check_clocks
 from bulletin.cli.admin.diagnosis.copies import check_copies
 from bulletin.cli.admin.diagnosis.evidence import Evidence
-from bulletin.cli.admin.diagnosis.moderation import check_reports
 from bulletin.cli.admin.diagnosis.presence import check_presence
 from bulletin.cli.admin.diagnosis.room import check_room
+from bulletin.cli.output import name_list
 from bulletin.client.connection import NO_ANSWER_MESSAGE
 from bulletin.core.wire.reference import NO_BROKER
 from bulletin.monitoring.checks.etcd import check_etcd
+from bulletin.monitoring.checks.moderation import check_reports
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked
 
 _CODES_BY_SEVERITY: Final = (
@@ -40,8 +41,9 @@ def diagnose(evidence: Evidence) -> tuple[list[Finding], list[Unchecked]]:
     """Return the problems, most severe first, and what could not be checked."""
     if evidence.cluster.is_membership_outdated:
         evidence = attrs.evolve(evidence, cluster=attrs.evolve(evidence.cluster, servers=[]))
-    checks = check_presence, check_copies, check_room, check_clocks, check_reports
+    checks = check_presence, check_copies, check_room, check_clocks
     verdicts = [verdict for check in checks for verdict in check(evidence)]
+    verdicts += check_reports(evidence.probe, name_list)
     if evidence.cluster.uses_etcd or evidence.probe.get("etcd"):
         verdicts += check_etcd(evidence.probe)
     findings = [each for each in verdicts if isinstance(each, Finding)]

@@ -1,16 +1,18 @@
 """Checks that reported posts get reviewed. It names no person, since the operator may be the accused."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any
 
-from bulletin.cli.admin.diagnosis.evidence import Evidence
-from bulletin.cli.output import name_list
 from bulletin.core.board.access.reviewers import OVERDUE_DAYS
 from bulletin.core.errors import N_
 from bulletin.monitoring.checks.verdicts import Finding
 
 
-def check_reports(evidence: Evidence) -> Iterator[Finding]:
-    reports = evidence.probe.get("reports", {})
+def check_reports(
+    probe: Mapping[str, Any], format_names: Callable[[Sequence[str]], str] = ", ".join
+) -> Iterator[Finding]:
+    """Judge a server's reply to ``POST /probe``."""
+    reports = probe.get("reports", {})
     overdue = dict(reports.get("overdue", {}))
     if number := reports.get("unreviewable"):
         template = N_("Reports that nobody can review: {number}. Appoint another administrator: {command}")
@@ -31,6 +33,6 @@ def check_reports(evidence: Evidence) -> Iterator[Finding]:
         values = {
             "number": sum(overdue.values()),
             "days": OVERDUE_DAYS,
-            "channels": name_list(sorted(overdue)),
+            "channels": format_names(sorted(overdue)),
         }
         yield Finding("reports_overdue", "moderators", template, values)
