@@ -24,7 +24,7 @@ _COMPOSE_START: Final = ("docker", "compose", "up", "-d", "--wait")
 _SYSTEMD_START: Final = ("sudo", "systemctl", "start", "bulletin.target")
 
 _NEW_ETCD_NAME: Final = N_(
-    "etcd may still hold the old board's data. To keep the new board apart from it, start all"
+    "If the new board uses etcd too, it must stay apart from the old board's data. In that case, start all"
     " servers with an unused NAME in this option: --log etcd://HOST/NAME"
 )
 
