@@ -103,14 +103,17 @@ def measure(
     before = {name: cpu_seconds(pid) for name, pid in pids.items()}
     started = time.monotonic()
     posts, latencies = drive(endpoint, in_flight, seconds, keys)
-    rate = posts / (time.monotonic() - started)
+    figures = summarize(latencies, time.monotonic() - started)
     cpu = {name: round((cpu_seconds(pid) - before[name]) / posts * 1e6, 1) for name, pid in pids.items()}
+    return {"in_flight": in_flight, **figures, "cpu_ms": cpu}
+
+
+def summarize(latencies: list[float], seconds: float) -> dict:
+    """Return the throughput, median and 99th percentile of a run, from its sorted latencies."""
     return {
-        "in_flight": in_flight,
-        "per_second": round(rate),
+        "per_second": round(len(latencies) / seconds),
         "p50_ms": round(latencies[len(latencies) // 2] * 1000, 2),
         "p99_ms": round(latencies[len(latencies) * 99 // 100] * 1000, 2),
-        "cpu_ms": cpu,
     }
 
 
