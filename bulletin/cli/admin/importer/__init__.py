@@ -12,6 +12,7 @@
     whatsapp_dates              the many spellings of a message's date and time
     names                       the names that authors and channels get on the board
     names_file                  parses the file of ``--names``
+    phone_numbers               recognizes phone numbers in names
     plan, target, preview       what the import will write; what is on the board already; how both are shown
     conflicts                   the names that stop an import, and the lines that resolve them
     writer                      sends the plan through the control socket

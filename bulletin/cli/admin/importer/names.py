@@ -9,6 +9,7 @@ from unicodedata import category
 from bulletin.cli.admin.importer.archive import LISTED_MAX
 from bulletin.cli.admin.importer.model import Person
 from bulletin.cli.admin.importer.names_file import NamesFile
+from bulletin.cli.admin.importer.phone_numbers import is_phone_number
 from bulletin.core.board.text.chosen_text import check_name, is_board_voice
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
@@ -25,16 +26,6 @@ PLACEHOLDER: Final = N_("NEW-NAME")
 REDACTED: Final = "[…]"
 
 _AMBIGUOUS: Final = N_("{old} in the file of names fits several people. Write one of these instead: {names}")
-
-_PHONE_NUMBER: Final = re.compile(r"(?<!\w)\+?(?:[\s().\u2010-\u2015-]*\d){8,15}")
-
-
-def is_phone_number(name: str) -> bool:
-    return _PHONE_NUMBER.fullmatch(name) is not None
-
-
-def has_phone_number(name: str) -> bool:
-    return _PHONE_NUMBER.search(name) is not None
 
 
 def without_tilde(name: str) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from bulletin.cli.admin.importer.phone_numbers import has_phone_number
 from bulletin.core.board.text.class_lists.table import TITLE_ROWS_MAX, find_columns, split_rows
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import visible_form, writable_name
@@ -26,11 +27,22 @@ _HEADING_WORDS: Final = _NEW_WORDS | {
     *("contact", "contato", "phone", "telefone"),
 }
 
+_CONTACT_AS_NAME: Final = N_(
+    "Line {line} of {file} would rename somebody to {name}, which looks like a phone number or an e-mail "
+    "address. Put the headings Old and New above the two columns to use."
+)
+
 
 class _Row(NamedTuple):
     line: int
     text: str
     cells: list[str]
+
+
+class _Columns(NamedTuple):
+    indexes: list[int]
+    is_guess: bool
+    """Whether only its position suggests the column of new names."""
 
 
 class NamesFile(NamedTuple):
@@ -49,7 +61,7 @@ def read_names_file(path: Path) -> NamesFile:
     :raises UserError: it is unreadable, or a row after the titles lacks a valid new name.
     """
     rows = sorted(_rows(_read_text(path)))
-    header, columns = _find_header(rows)
+    header, (columns, is_guess) = _find_header(rows)
     if columns:
         above, rows = [row for row in rows[:header] if not _is_title(row)], rows[header + 1 :]
     else:
@@ -62,6 +74,9 @@ def read_names_file(path: Path) -> NamesFile:
         cells = row.cells if _is_assignment(row.text) else [_cell(row, column) for column in columns]
         if len(cells) < 2 or not cells[0] or not _is_valid(new := visible_form(cells[1]).lstrip("#@")):
             raise _invalid(path, row)
+        # Authors' names are public.
+        if is_guess and len(row.cells) > 2 and (has_phone_number(new) or "@" in new):
+            raise UserError(_CONTACT_AS_NAME, line=row.line, file=path, name=new)
         pairs.append((cells[0], new))
     return NamesFile(pairs, titles)
 
@@ -103,16 +118,16 @@ def _is_title(row: _Row) -> bool:
     return sum(map(bool, row.cells)) == 1 and not _is_assignment(row.text)
 
 
-def _find_header(rows: list[_Row]) -> tuple[int, list[int] | None]:
+def _find_header(rows: list[_Row]) -> tuple[int, _Columns]:
     for index, row in enumerate(rows[:TITLE_ROWS_MAX]):
         if _is_assignment(row.text):
             break
         if columns := _header_columns(row.cells):
             return index, columns
-    return 0, None
+    return 0, _Columns([], is_guess=True)
 
 
-def _header_columns(cells: list[str]) -> list[int] | None:
+def _header_columns(cells: list[str]) -> _Columns | None:
     """Return the columns of the old and the new name, or None if this row is no header."""
     words = {index: set(words_of(cell)) for index, cell in enumerate(cells) if cell}
     known = find_columns(cells)
@@ -120,10 +135,10 @@ def _header_columns(cells: list[str]) -> list[int] | None:
     headings = [i for i, each in words.items() if i in names + users or (each and each <= _HEADING_WORDS)]
     if len(headings) < 2 or words[headings[0]] == words[headings[1]]:  # `Aluno;aluno` is a pair
         return None
-    new = next((index for index in headings if words[index] & _NEW_WORDS), None)
-    if new is None:
-        new = next((index for index in headings[1:] if index in users), headings[1])
-    return [next(index for index in headings if index != new), new]
+    labeled = [index for index in headings if words[index] & _NEW_WORDS]
+    labeled += [index for index in headings[1:] if index in users]
+    new = labeled[0] if labeled else headings[1]
+    return _Columns([next(index for index in headings if index != new), new], is_guess=not labeled)
 
 
 def _cell(row: _Row, column: int) -> str:

@@ -4,7 +4,7 @@ from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer.model import Omission, Person
-from bulletin.cli.admin.importer.names import has_phone_number, is_phone_number
+from bulletin.cli.admin.importer.phone_numbers import has_phone_number, is_phone_number
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import format_time

@@ -22,7 +22,8 @@ from typing import Final, NamedTuple
 from bulletin.cli.admin.importer import whatsapp_phrases as phrases
 from bulletin.cli.admin.importer.archive import Archive, check_listed
 from bulletin.cli.admin.importer.model import Message, Omission, Omissions, Person
-from bulletin.cli.admin.importer.names import Namer, as_mention, has_phone_number, without_tilde
+from bulletin.cli.admin.importer.names import Namer, as_mention, without_tilde
+from bulletin.cli.admin.importer.phone_numbers import has_phone_number
 from bulletin.cli.admin.importer.whatsapp_authors import AuthorSplitter, author_name
 from bulletin.cli.admin.importer.whatsapp_dates import (
     MARKS,

@@ -39,28 +39,31 @@ class AuthorSplitter:
         self._signatures: Final[dict[str, str]] = {}
         """The names that sign notices, with their separator, by their part before the first colon."""
         shared_starts: dict[str, str] = {}
-        notice_counts: dict[str, int] = {}
-        opening = None
+        confirmed: set[str] = set()
+        opening, has_marked_file = None, False
         for index, (line, is_file) in enumerate(entries):
             author = _AUTHOR.match(line)
             if author is None or len(shared_starts) > LISTED_MAX:
                 continue
             head = author[1]
+            has_marked_file |= is_file
             shared = shared_starts.get(head, line[: _AUTHOR_LENGTH_MAX + len(": ")])
             while not line.startswith(shared):
                 shared = shared[:-1]
             shared_starts[head] = shared
             if not is_file and (notice := _SIGNED_NOTICE.match(line)):
                 opening = notice[0] if index == 0 else opening
-                notice_counts[head] = notice_counts.get(head, 0) + 1
+                if head in self._signatures or phrases.NOTICE_WORD.search(line, notice.end()):
+                    confirmed.add(head)
                 self._signatures.setdefault(head, notice[0])
-        # Pasted text can have a mark after a colon too. But a chat opens with a notice, and a name recurs.
+        # Pasted text can have a mark after a colon too. But a chat opens with a notice,
+        # and any other signature must recur or precede a known phrase.
         for head, signature in list(self._signatures.items()):
             is_consistent = shared_starts[head].startswith(signature)
-            if signature != opening and not (is_consistent and (notice_counts[head] > 1 or not opening)):
+            if signature != opening and not (is_consistent and head in confirmed):
                 del self._signatures[head]
         # On a phone, a dash begins the name of a contact that is meant to sort first.
-        self._is_from_computer: Final = bool(shared_starts) and not opening
+        self._is_from_computer: Final = bool(shared_starts) and not (self._signatures or has_marked_file)
 
     def split(self, line: str) -> tuple[str, str]:
         """Return the author, who is empty for an unsigned notice, and the text."""

@@ -28,11 +28,17 @@ STATUS: Final = re.compile(
 )
 """Matches the notices that have an author, like a message."""
 
-GROUP_EVENT: Final = re.compile(
-    r"(?=.*\b(?:added|removed|changed|created|joined|left|linked|Welcome\sto"
+_EVENT_VERB: Final = (
+    r"\b(?:added|removed|changed|created|joined|left|linked|Welcome\sto"
     r"|adicionou|adicionad[oa]|removeu|removid[oa]|mudou|alterou|criou|entrou|saiu|Boas-vindas"
     r"|añadió|añadid[oa]|añadiste|agregó|eliminó|quitó|cambió|cambiaste|creó"
-    r"|creaste|unió|uniste|bienvenida)\b)"
+    r"|creaste|unió|uniste|bienvenida)\b"
+)
+
+NOTICE_WORD: Final = re.compile(rf"{_EVENT_VERB}|encrypted|criptografia|cifrad[oa]s|\badmin")
+
+GROUP_EVENT: Final = re.compile(
+    rf"(?=.*{_EVENT_VERB})"
     r".*\b(?:group|community|subject|description|grupo|comunidade?|assunto|asunto|descrição|descripción"
     r"|settings|configurações|definições|ajustes|configuración)\b"
 )

@@ -1,6 +1,7 @@
 """Tests of how the file of names is read."""
 
 from bulletin.cli.admin.importer.names_file import read_names_file
+from bulletin.i18n import UserError
 from tests.cli.admin.importer.case import ImportCase
 
 
@@ -16,6 +17,15 @@ class NamesFileTests(ImportCase):
         ):
             pairs = read_names_file(self.write("names.csv", text)).pairs
             self.assertEqual(pairs, [("Lima, Dora", "dora"), ("#a", "b")], text)
+
+    def test_contact_details_become_names_only_under_an_explicit_heading(self):
+        for contact in ("+55 11 99999-0000", "ana@a.example"):
+            row = f"\nAna Souza;{contact};ana"
+            for header in ("", "Contato;Telefone;Nome", "Nome;Telefone;Apelido"):
+                self.assertRaises(UserError, read_names_file, self.write("names.csv", header + row))
+            for header, new in (("Old;Telefone;New", "ana"), ("Antigo;Novo;Obs", contact)):
+                pairs = read_names_file(self.write("names.csv", header + row)).pairs
+                self.assertEqual(pairs, [("Ana Souza", new)])
 
     def test_pair_that_resembles_a_header_is_kept(self):
         for pair in (("Aluno", "aluno"), ("Dora", "aluna"), ("Aluno 1", "aluno1")):

@@ -169,6 +169,8 @@ class ChatTests(ImportCase):
             ([opening], ["SD: sou um contato"]),
             (["Gil joined", "A: b: c: \u200eGil left"], ["Gil: veja: \u200eisto", "Gil: oi"]),
             (["Prof: Rui: \u200eMessages are encrypted."], ["Prof: Rui: prova: amanhã"]),
+            (["Gil joined"], ["Edu: veja: \u200eRua A"]),
+            (["Gil joined", "Turma: \u200eGil left"], ["- Pai: chego às 8"]),
         )
         for index, (notices, kept) in enumerate(cases):
             chat = "".join(f"[6/15/23, 1:17:00 PM] {line}\n" for line in notices + kept)
@@ -176,6 +178,7 @@ class ChatTests(ImportCase):
             self.assertEqual(self.lines(f"c{index}"), [line.replace("Gil", f"Gil{index}") for line in kept])
             self.assertEqual(self.omitted(), {"notices": len(notices)})
         self.assertEqual(self.posts("c4")[0]["user"], "Prof: Rui")
+        self.assertEqual(self.posts("c5")[0]["user"], "Edu")
 
     def test_computer_export_keeps_captions_and_files_and_needs_a_name_for_you(self):
         texts = (
