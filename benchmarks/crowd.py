@@ -9,6 +9,7 @@ a real Chromium has the board open too, and its requests in each part are printe
 import argparse
 import asyncio
 import contextlib
+import inspect
 import itertools
 import json
 import random
@@ -256,9 +257,9 @@ class Hall:
     async def measure_formulas(self, idle_rate):
         """Alternate plain posts and posts with a new formula. The first formula starts the worker."""
 
-        async def cost(text, has_formula):
+        async def cost(text, is_rendered):
             before, started = sum(self.cpu().values()), time.monotonic()
-            expected = self.pages[0].renderings + has_formula
+            expected = self.pages[0].renderings + is_rendered
             seq = await self.announce(text)
             await self.until(lambda page: seq in page.arrivals and page.renderings == expected)
             await asyncio.sleep(0.3)
@@ -271,6 +272,14 @@ class Hall:
                 formula += await cost(rf"Como resolvo $\frac{{x^2-{number}}}{{x-1}}$?", True) / 30
             notes.append(f"beyond idling, {plain:.3f} s for a plain post, and {formula:.3f} s for a formula")
             notes.append(f"{formula / plain:.1f} times as much; {first:.2f} s for the first formula")
+        with self.part("10 kB of code, 5 times without a language and 5 times with one") as notes:
+            code, plain, colored = inspect.getsource(argparse.HelpFormatter)[:10_000], 0, 0
+            for number in range(5):
+                plain += await cost(f"```\n{number}\n{code}\n```", False) / 5
+                colored += await cost(f"```py\n{number}\n{code}\n```", True) / 5
+            notes.append(
+                f"beyond idling, {plain:.3f} s and {colored:.3f} s: {colored / plain:.1f} times as much"
+            )
 
     async def spread(self, pages, seconds, act):
         async def one(page):

@@ -68,6 +68,11 @@ def blocks(text: str) -> Iterator[Block]:
     yield from _unfenced(text[end:])
 
 
+def fenced_length(text: str) -> int:
+    """Count the characters in a text's code blocks, without parsing the rest."""
+    return sum(len(inside) for inside in _FENCED.findall(text) if "\n" in inside)
+
+
 def _code_block(inside: str) -> Block:
     opening = _OPENING.match(inside)
     language = (opening[1] or "") if opening else ""

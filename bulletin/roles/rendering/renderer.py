@@ -38,7 +38,7 @@ _log = Logger()
 class _Batch:
     """The sources of one request or post, and their results so far."""
 
-    lane: tuple[str, str]
+    lane: tuple[str, ...]
     missing: deque[Source]
     bytes_left: int
     results: list[bytes] = attrs.Factory(list)
@@ -79,10 +79,10 @@ class Renderer:
         self.outcomes: Final = Counter(rendered=0, rejected=0, failed=0)
         """The number of the worker's jobs, by outcome."""
 
-    async def render(self, sources: Iterable[Source], lane: tuple[str, str], bytes_max: int) -> bytes:
+    async def render(self, sources: Iterable[Source], lane: tuple[str, ...], bytes_max: int) -> bytes:
         """Return a JSON list of ``[language, source, result]``, without those that lacked time or room.
 
-        :param lane: a group of users, and a member. Groups take turns, which their members share.
+        :param lane: the keys for `FairQueue`, from the widest group down to the user.
         """
         batch = _Batch(lane, deque(), bytes_max)
         for source in dict.fromkeys(sources):

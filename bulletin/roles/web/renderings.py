@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.formatting.blocks import FENCE, blocks
+from bulletin.core.formatting.blocks import FENCE, Kind, blocks, fenced_length
 from bulletin.core.formatting.spans import spans
 from bulletin.core.limits import ITEMS_MAX, KIB, NESTING_MAX
 from bulletin.roles.rendering.renderer import Renderer, Source
@@ -21,9 +21,9 @@ SOURCES_MAX: Final = 100
 BODY_BYTES_MAX: Final = 256 * KIB
 RESPONSE_BYTES_MAX: Final = 512 * KIB
 
-EVENT_BYTES_MAX: Final = 30 * KIB
-PUSHES_PER_POLL_MAX: Final = 4
-"""Together, they stay well below the unread bytes that a stream may have."""
+PUSHES_PER_POLL_MAX: Final = 16
+PUSHED_BYTES_MAX: Final = 120 * KIB
+"""Shared by the pushes of one poll. It is well below the unread bytes that a stream may have."""
 
 SCANNED_CHARACTERS_MAX: Final = 8000
 """Bounds the parsing for one poll. Pages request whatever is not pushed."""
@@ -37,7 +37,7 @@ async def serve_renderings(
     request: StreamingRequest,
 ) -> HttpResponse:
     """Answer ``{"sources": [[language, source], …]}`` for a user who may read the board."""
-    lane = await identify(request)
+    lane = ("requests", *await identify(request))  # one group, so that pushes get every other turn
     if request.channel is None:
         return HttpResponse(204)  # the client has disconnected, and its body is closed
     fields = unpack_json(
@@ -66,35 +66,51 @@ def sources_of(text: str) -> Iterator[Source]:
     for block in blocks(text):
         if block.language:
             yield block.language, block.text
-        else:
+        elif block.kind is not Kind.CODE:
             yield from (("", span.text) for span in spans(block) if "formula" in span.styles)
 
 
 class Push:
     """The sources of one post, and the streams that have received it."""
 
-    def __init__(self, delivery: int, author: str, sources: list[Source]) -> None:
+    def __init__(self, delivery: int, author: str, sources: list[Source], bytes_max: int) -> None:
         self.delivery: Final = delivery
         self.streams: Final[list[EventStream]] = []
-        self._author, self._sources = author, sources
+        self._author, self._sources, self._bytes_max = author, sources, bytes_max
 
     async def send(self, renderer: Renderer) -> None:
         if self.streams:
-            results = await renderer.render(self._sources, ("posts", self._author), EVENT_BYTES_MAX)
+            results = await renderer.render(self._sources, ("posts", self._author), self._bytes_max)
             event = b"event: rendered\ndata: %s\n\n" % results
             for stream in self.streams:
                 stream.write(event)
 
 
+def _scan_cost(text: str) -> int:
+    """Count a text's characters. Those in code blocks count an eighth, since they have no markup to parse."""
+    return len(text) - fenced_length(text) * 7 // 8
+
+
 def find_pushes(deliveries: Iterable[Iterable[dict[str, Any]]]) -> list[Push]:
     """Return a push for each new or edited post of a poll that has something to render."""
-    pushes: list[Push] = []
+    posts = (
+        (number, event["post"])
+        for number, events in enumerate(deliveries)
+        for event in events
+        if "post" in event
+    )
+    candidates = [
+        (post["message"], number, post.get("src") or post.get("user", ""))
+        for number, post in posts
+        if any(mark in post.get("message", "") for mark in ("$", "\\(", "\\[", FENCE))
+    ]
+    found: list[tuple[int, str, list[Source]]] = []
     budget = SCANNED_CHARACTERS_MAX
-    for number, events in enumerate(deliveries):
-        for post in (event["post"] for event in events if "post" in event):
-            text = post.get("message", "")
-            if len(text) <= budget and any(mark in text for mark in ("$", "\\(", "\\[", FENCE)):
-                budget -= len(text)
-                if sources := list(sources_of(text))[:SOURCES_MAX]:
-                    pushes.append(Push(number, post.get("src") or post.get("user", ""), sources))
-    return pushes[:PUSHES_PER_POLL_MAX]
+    # Shortest first, so that one long post doesn't use up the budget of the others.
+    for text, number, author in sorted(candidates, key=lambda candidate: len(candidate[0])):
+        budget -= _scan_cost(text)
+        if budget < 0 or len(found) == PUSHES_PER_POLL_MAX:
+            break
+        if sources := list(sources_of(text))[:SOURCES_MAX]:
+            found.append((number, author, sources))
+    return [Push(*each, PUSHED_BYTES_MAX // len(found)) for each in found]

@@ -52,6 +52,19 @@ test('an announced rendering is requested only if it does not arrive', async (t)
   assert.deepEqual([page.requests, page.shown], [[['b']], ['a', 'b']]);
 });
 
+test('only the request for a new post has a random delay', async (t) => {
+  const page = setUp(t);
+  t.mock.method(Math, 'random', () => 0.5);
+  page.receive('changes', { events: [{}, { post: { message: 'a new one' } }] });
+  for (const source of ['old', 'new']) {
+    page.want(source);
+    await page.wait(1000);
+  }
+  assert.deepEqual(page.shown, ['old']);
+  await page.wait(1000);
+  assert.deepEqual(page.shown, ['old', 'new']);
+});
+
 test('a page that was offline retries', async (t) => {
   const page = setUp(t);
   page.isOffline = true;

@@ -46,6 +46,19 @@ class RenderingTests(FeedTestCase):
         )
         self.assertEqual(self.jobs, ["$x$"])
 
+    def test_long_code_and_a_burst_after_a_long_post_are_pushed(self):
+        code, formulas = "a = 1\n" * 5000, [f"${number}$" for number in range(5)]
+        for texts, sources in (
+            ([f"```py\n{code}\n```"], [code]),
+            (["R$ " + "a" * 7996, *formulas], formulas),
+        ):
+            for text in texts:
+                self.say(self.ana, text)
+            self.relay(1)
+            for _ in sources:
+                self.finish_job()
+            self.assertEqual([data[0][1] for data in self.pushed(self.pages[1])[-len(sources) :]], sources)
+
     def test_private_formula_reaches_no_other_page(self):
         self.request(
             "/api/message", body={"src": "ana", "dst": "ana", "message": "$x$", "token": self.ana["token"]}

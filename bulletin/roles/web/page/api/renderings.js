@@ -8,9 +8,12 @@ const SOURCES_MAX = 100;
 const CHARACTERS_MAX = 32_000;
 const CACHED_MAX = 2000;
 const PUSH_TIMEOUT_MS = 4000;
+const SPREAD_MS = 3000;
 
 /** @typedef {[language: string, source: string, result: any][]} Results A formula's language is empty. */
-/** @typedef {{key: string, node: {isConnected: boolean}, show: (result: any) => void}} Waiter */
+/**
+ * @typedef {{key: string, node: {isConnected: boolean}, show: (result: any) => void, isLive: boolean}} Waiter
+ */
 
 export class Renderings {
   /** @type {Map<string, any>} A source that can't be rendered has null. */
@@ -18,6 +21,8 @@ export class Renderings {
   /** @type {Waiter[]} */
   #waiting = [];
   #user = '';
+  /** The texts of the posts that arrived last. */
+  #liveText = '';
   #announced = 0;
   #failures = 0;
   #isAsking = false;
@@ -35,7 +40,7 @@ export class Renderings {
    */
   want(language, source, node, show) {
     if (source.length > CHARACTERS_MAX) return;
-    const waiter = { key: JSON.stringify([language, source]), node, show };
+    const waiter = { key: JSON.stringify([language, source]), node, show, isLive: this.#liveText.includes(source) };
     if (this.#serve(waiter)) return;
     this.#waiting.push(waiter);
     this.#schedule();
@@ -47,6 +52,9 @@ export class Renderings {
    */
   follow(message, user) {
     this.#user = user;
+    if (message.kind === 'changes') {
+      this.#liveText = message.data.events.map((event) => event.post?.message).join('') || this.#liveText;
+    }
     if (message.kind === 'rendering') this.#announced += 1;
     if (message.kind === 'rendered') {
       this.#store(message.data);
@@ -81,7 +89,9 @@ export class Renderings {
   #schedule() {
     if (this.#isAsking || !this.#waiting.length) return;
     const backoff = this.#failures && retryDelay(2, this.#failures);
-    this.#timer ??= setTimeout(() => this.#ask(), backoff + (this.#announced && PUSH_TIMEOUT_MS));
+    // If a new post exceeds the limits of a push, every page that shows it has to ask.
+    const jitter = this.#waiting[0].isLive ? Math.random() * SPREAD_MS : 0;
+    this.#timer ??= setTimeout(() => this.#ask(), backoff + jitter + (this.#announced && PUSH_TIMEOUT_MS));
   }
 
   async #ask() {
