@@ -24,6 +24,7 @@ const TICK_MS = 200;
  * @property {HTMLElement} bar
  * @property {HTMLElement} status
  * @property {AbortController} stopper
+ * @property {boolean} [hasStarted]
  * @property {File} [file] Set once the recording has ended.
  * @property {boolean} [sendsWhenStopped]
  */
@@ -86,6 +87,7 @@ export class VoiceDrafts {
       };
       timer = setInterval(tick, TICK_MS);
       tick();
+      voice.hasStarted = true;
       bar.className = 'recording';
       status.textContent = say('recording');
       stop.hidden = false;
@@ -140,7 +142,7 @@ export class VoiceDrafts {
     const bytesMax = this.hooks.bytesMax() ?? Infinity;
     if (!voice) {
       this.show(); // dismisses an error
-    } else if (voice.bar.className === 'recording') {
+    } else if (voice.hasStarted && !voice.file) {
       voice.sendsWhenStopped = true;
       voice.stopper.abort();
     } else if (voice.file && voice.file.size > bytesMax) {
