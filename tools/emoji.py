@@ -11,6 +11,8 @@ from bulletin.core.board.text.chosen_text import is_emoji
 from bulletin.roles.web.service import PAGE_DIRECTORY
 
 TARGET = PAGE_DIRECTORY / "widgets/emoji"
+"""`bulletin.runtime.short_codes` also reads the table from here, and relies on its first and last column."""
+
 COMPONENTS = 2
 """The group of skin tones and hair styles, which don't stand alone."""
 

@@ -7,6 +7,7 @@ from importlib.resources import files
 from typing import Final
 
 from bulletin.core.board.text.indentation import is_preformatted
+from bulletin.core.formatting.formulas import mask_formulas
 
 _CODES_OR_LITERAL: Final = re.compile(
     r"```.*?(?:```|\Z)|`[^`\n]*`|[\w)\]]\[[^\[\]\n]*|://\S+"
@@ -25,10 +26,11 @@ def short_codes() -> dict[str, str]:
 
 
 def expand_short_codes(text: str) -> str:
-    """Replace the known short codes in a text that a person has typed. Pasted code stays unchanged."""
+    """Replace the known short codes in a text that a person has typed. Code and formulas stay unchanged."""
+    masked = mask_formulas(text)
 
     def expand(match: re.Match[str]) -> str:
-        names = match[0][1:-1].split("::") if match["codes"] else ()
+        names = match[0][1:-1].split("::") if match["codes"] and masked[match.start()] == ":" else ()
         return "".join(short_codes().get(name, f":{name}:") for name in names) or match[0]
 
     is_code = any(map(is_preformatted, text.split("```")[::2]))

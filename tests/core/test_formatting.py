@@ -25,6 +25,28 @@ TOKENS = [
     *("|", "a|b\n-|-:\n", "\n|c|d|", "a\tb\n", "\nc\t7", '\t"a\nb"', "~a~", "~a/"),
 ]  # fmt: skip
 
+FORMULAS = [
+    *(Path(__file__).parents[1] / "support/course_formulas.txt").read_text(encoding="utf-8").splitlines(),
+    *("$ x^2 $", "$$\n  a\n- b^2\n$$", "$2 + 2$", r"\( -x \)", "$a *b* c$", "$2+2=$", "$0^-$", "$ x + 1 $"),
+    *("$$\n2x - 3\n$$", "$$ f(x) $$", r"\[ 2x \]", "$$\nx=1;\ny=2\n$$", r"$$f=1 \text{ se $x>0$}$$"),
+]
+NO_FORMULAS = [
+    *("R$ 5 e R$ 10", "R$5,00 ou R$6", "$5-$10", "$5 ou R$ 25", "5 $ + 3 $", "$5 or 5$", "$$ ou $$$"),
+    *("$HOME/$USER", "$A:${B}", 'cp "$a" "$@"', "$dir/$*", "=$A$1", "$ ls\n$ pwd", r"\$x\$", "`$x$`"),
+    *(r"sed 's/\(a\)/b/'", r"sed 's/a \(.*\) b//'", r"find . \( -name a \)", r"\[INFO\] ok"),
+    *("https://a.example/$x$/", "AS $$\nSELECT a+1;\n$$", "```\n$x$\n```", "if a:\n  $x$"),
+    *("$a=$_GET[x]", "$x->$_", "echo $1-$?", "echo $$; kill -9 $$", "$$ = 0;\n$$ = 1;", "$$\nSELECT 1\n$$"),
+    *(r"s/\(a\)-\(b\)-\(c\)/", r"sed 's,\(a\),b,'", r'grep "\(a\)"', r"\[ \] a", "$$ (caro) ou $$"),
+]
+TABLES = [
+    *("Nome\t# faltas\t# aulas\nRui\t\t3", "Nome\tNota\tObs\nRui\t\tok;"),
+    *("Turma\tNome\nA\tLima, Rui\n\tAna", "Item\tValor\nGiz\t   5,00"),
+]
+NO_TABLES = [
+    *("SELECT\ta,\n\tb\nFROM\tt", "CFLAGS =\t-O2 \\\n\t-Wall", "loop\tadd\tr1,r2\n\tsub\tr2,r3"),
+    *("1\tif x:\n2\t    y = 1", "static\tint\ta;\nint\t\tb;", "a\t1\t# b\nc\t2"),
+]
+
 PAGE_SCRIPT = """
     import { readFileSync } from 'node:fs';
     const { blocks, parts } = await import(process.argv[1]);
@@ -42,16 +64,35 @@ def parsed(text):
 
 
 class FormattingTests(SynchronousTestCase):
-    def test_random_texts_are_formatted_as_in_the_page(self):
-        random = Random(1)
-        texts = ["".join(random.choices(TOKENS, k=random.randint(1, 16))) for _ in range(20_000)]
-        texts += ["[a](www.aあ[b](www.b))", "[a](www.a/b[0](c))"]
-        texts += [f"http://u@{'a.' * 254}{end}:80/b" for end in ("a", "aa")]  # around the longest host
+    def assert_page_agrees(self, texts):
         module = (Path(web.__file__).parent / "page" / "model/formatting/markup.js").as_uri()
         command = [NODE.path, "--input-type=module", "--eval", PAGE_SCRIPT, module]
         output = subprocess.run(command, input=json.dumps(texts).encode(), capture_output=True, check=True)
         for text, expected in zip(texts, json.loads(output.stdout), strict=True):
             self.assertEqual(parsed(text), expected, repr(text))
+
+    def test_formulas_are_told_from_prices_and_commands(self):
+        cases = {f"Por R$ 5, *veja* {formula}? ok": [formula] for formula in FORMULAS}
+        cases |= {text: [] for text in NO_FORMULAS}
+        cases[r"\(a\),\(b\)-\(c\)"] = [r"\(a\)", r"\(b\)", r"\(c\)"]
+        cases["$$ ou $x^2$ e $$"] = ["$x^2$"]
+        cases["a|b\n-|-\n$\\|v\\|$|c"] = [r"$\|v\|$"]
+        for text, expected in cases.items():
+            found = [span.text for block in blocks(text) for span in spans(block) if "formula" in span.styles]
+            self.assertEqual(found, expected, text)
+        self.assert_page_agrees(list(cases))
+
+    def test_pasted_cells_are_told_from_code(self):
+        for text in TABLES + NO_TABLES:
+            self.assertEqual(any(block.table for block in blocks(text)), text in TABLES, text)
+        self.assert_page_agrees(TABLES + NO_TABLES)
+
+    def test_random_texts_are_formatted_as_in_the_page(self):
+        random = Random(1)
+        texts = ["".join(random.choices(TOKENS, k=random.randint(1, 16))) for _ in range(20_000)]
+        texts += ["[a](www.aあ[b](www.b))", "[a](www.a/b[0](c))"]
+        texts += [f"http://u@{'a.' * 254}{end}:80/b" for end in ("a", "aa")]  # around the longest host
+        self.assert_page_agrees(texts)
 
     def test_time_grows_linearly_with_the_text(self):
         def seconds(piece, length):
@@ -62,7 +103,7 @@ class FormattingTests(SynchronousTestCase):
         for piece in (
             "*a* ",
             "_a ",
-            *("$a ", "\\$", " \\(", " \\\\[", "$$a^\n$$ "),
+            *("$a ", "\\$", " \\(", " \\\\[", "$$a^\n$$ ", "$$a $b$ ", "\\\\$$a$ \\$"),
             "`a ",
             "```a",
             "[",

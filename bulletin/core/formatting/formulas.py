@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import Final
 
 _CANDIDATE: Final = re.compile(
-    r"\$\$(?:\\[\s\S]|[^$\\])+\$\$|\$(?:\\.|[^$\\\n])+\$"
+    r"\$\$(?:\\[\s\S]|[^$\\]|\$(?!\$))+\$\$|\$(?:\\.|[^$\\\n])+\$"
     r"|\\\[(?:\\[^\[\]]|[^\\])+\\\]|\\\((?:\\[^()\n]|[^\\\n])+\\\)|\\."
 )
 """Matches a delimited text, or an escape to skip. It stops at the next delimiter, so time stays linear."""
@@ -19,20 +19,24 @@ r"""The same for the delimiters with a backslash. It rejects ``s/\(a\)/b/``."""
 _NOT_TEX: Final = re.compile(
     r"""
     [@`] | ://                                           # mentions, code and links take precedence
-    | [^\\];\n                                           # the body of an SQL function
+    | ^(?!..\n(?!\s*(?:[a-zA-Z]{4}|--)))[\s\S]*[^\\];\n  # statements; in a block, only after an SQL keyword
+    | ^\$\$(?:\\(?!text)[\s\S]|[^$\\])*\$[^$]            # a single dollar before any \text
     | ^\$[^$]*[/"({:]\$$ | ^\$['"] | ^\$\(['"]           # $dir/$*, '$' and $('a')
     | ^\$[\d.,]+\ [^\\^_=+<>]*(?:R|US|[a-z]\ [\d.,]+)\$$ # $5 ou R$ 25, and $5 or 5$
     | ^\\\(\ (?:!\ )?-[a-z]{4}                           # find \( -name a \)
-    | ^\\\[[a-zA-Z\d\ ]+\\\]                             # escaped brackets: \[INFO\]
+    | ^\\\[(?!\ \w)[a-zA-Z\d\ ]+\\\]                     # escaped brackets: \[INFO\]
     | ^\\.*(?:\.\*|\[(?:\^|0-9|a-z))                     # a group in a regular expression
     """,
     re.VERBOSE | re.ASCII,
 )
 
+_SPECIAL_VARIABLE: Final = re.compile(r"[^^](?:[-+=>.,]\$_|-\$\?)")
+"""Matches around the second dollar of ``$a=$_GET`` and ``$1-$?``, but not of ``$2+2=$?`` or ``$0^-$?``."""
+
 # Dollars with a blank on their inner side are usually currency or prompts, so these need a sign of mathematics.
 _PADDED: Final = re.compile(r"^\$+[ \t\n]|[ \t\n]\$+$")
-_PADDED_DISPLAY: Final = re.compile(r"[\\^_=+<>]")
-_PADDED_INLINE: Final = re.compile(r"^\$ (?=.* \$$).*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=)")
+_PADDED_DISPLAY: Final = re.compile(r"[\\^_=+<>]|^(?![\s\S]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])")
+_PADDED_INLINE: Final = re.compile(r"^\$ (?=.* \$$)(?:[0-9]*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))")
 
 
 def _is_formula(source: str, neighbors: str) -> bool:
@@ -40,7 +44,7 @@ def _is_formula(source: str, neighbors: str) -> bool:
         return False
     if source[0] == "\\":
         return bool(_BRACKET_NEIGHBORS.match(neighbors))
-    if not _DOLLAR_NEIGHBORS.match(neighbors):
+    if not _DOLLAR_NEIGHBORS.match(neighbors) or _SPECIAL_VARIABLE.match(source[-3:] + neighbors[1]):
         return False
     evidence = _PADDED_DISPLAY if source[1] == "$" else _PADDED_INLINE
     return not _PADDED.search(source) or bool(evidence.search(source))
@@ -52,13 +56,23 @@ def split_formulas(text: str, is_wanted: Callable[[re.Match[str]], bool] = bool)
     end = position = 0
     while match := _CANDIDATE.search(text, position):
         start, position = match.span()
-        neighbors = (text[start - 1 : start] or " ") + (text[position : position + 1] or " ")
+        continues_list = end and start == end + 1 and text[start] == "\\"  # as in \(a\),\(b\)
+        neighbors = (" " if continues_list or not start else text[start - 1]) + (
+            text[position : position + 1] or " "
+        )
         if not _is_formula(match[0], neighbors):
             position = start + (1 if text[start] == "$" else 2)
         elif is_wanted(match):
             pieces += text[end:start], match[0]
             end = position
     return [*pieces, text[end:]]
+
+
+def mask_formulas(text: str) -> str:
+    """Replace each character of a text's formulas with a dollar."""
+    return "".join(
+        "$" * len(piece) if index % 2 else piece for index, piece in enumerate(split_formulas(text))
+    )
 
 
 def split_formula_blocks(text: str) -> list[str]:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from bulletin.core.board.text.indentation import is_preformatted
+from bulletin.core.formatting.formulas import split_formulas
 from bulletin.core.value_class import value
 
 COLUMNS_MAX: Final = 100
@@ -24,10 +25,15 @@ _TAB_CELL: Final = re.compile(r'(?:"((?:[^"\t]|"")*)"|[^\t\n]*)([\t\n])')
 """Matches a cell and its separator. Spreadsheets quote a cell that has a line break."""
 
 _CODE_OR_LIST: Final = re.compile(
-    r"^(?:  |> |#[a-z]+[ \t]|(?:[-*•◦▪·]|\w{1,2}[.)])\t[^\t\n]*$)|[;{}]$|\t(?://|/\*|[#;] |:?=[ \t])",
+    r"^(?:  |> |#[a-z]+[ \t]|(?:[-*•◦▪·]|\w{1,2}[.)])\t[^\t\n]*$)|\t  +[a-zA-Z_]",
     re.MULTILINE | re.ASCII,
 )
-"""Matches in code that is aligned with tabs, and in a list from a word processor."""
+"""Matches in code, also after line numbers, and in a list from a word processor."""
+
+_STATEMENT_END: Final = re.compile(r"[;{}]$|\t(?://|/\*|[#;] |:?=[ \t]).*", re.MULTILINE)
+"""Matches once in a line that ends like code, or has an aligned comment or assignment."""
+
+_CONTINUATION_OR_REGISTER: Final = re.compile(r"[,\\]$|\t[$%]?(?:[a-z][0-9]+|[er]?[a-d]x),", re.MULTILINE)
 
 _AMOUNT: Final = re.compile(r"(?![0-9]{4}$)[0-9.,]+")
 """Matches a number other than a year. A first row with one is no header."""
@@ -88,7 +94,12 @@ def _pipe_cells(line: str, width: int = COLUMNS_MAX) -> list[str]:
             cells.pop()
         if len(cells) <= width:
             break
-    return [cell.replace("\\|", "|") for cell in cells]
+    return [_unescape_pipes(cell) if "\\|" in cell else cell for cell in cells]
+
+
+def _unescape_pipes(cell: str) -> str:
+    pieces = split_formulas(cell)  # in TeX, \| is a norm
+    return "".join(piece if index % 2 else piece.replace("\\|", "|") for index, piece in enumerate(pieces))
 
 
 def _markdown_tables(text: str) -> _Found:
@@ -129,7 +140,12 @@ def _pasted_table(source: str, cells: list[list[str]]) -> Table | None:
         not any(row[0] for row in cells)
         or any(row[0].endswith(":") for row in cells)
         or any(len(row) < len(first) for row in indented)
+        or _CONTINUATION_OR_REGISTER.search(source)
     )
+    # An empty cell under a full header outweighs one line that resembles code, such as "# absences".
+    has_gap = is_full and not indented and "\t\t" in source
+    if len(_STATEMENT_END.findall(source)) > (1 if has_gap else 0):
+        return None
     if not is_even or is_code or _CODE_OR_LIST.search(source) or not (rows := _padded(source, cells)):
         return None
     return Table(source, rows, not any(map(_AMOUNT.fullmatch, rows[0])))

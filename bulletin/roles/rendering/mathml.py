@@ -15,6 +15,9 @@ EXPANSION_MAX: Final = 16
 """Elements and characters for each character of the source, so that a short post stays cheap to lay out."""
 
 _REWRITES: Final = (
+    # The blank keeps the rules below from reading a line break's second backslash as the start of a command.
+    (r"\\\\(?:\[ *-?[\d.]+ *(?:pt|em|ex|mm|cm|in) *\])?", r"\\\\ "),
+    (r"(?<![\\\w])\$([^$]+)\$(?=[^}]*\})", r"}\1\\text{"),  # a formula inside \text
     (r"(?<!\\)%", r"\\%"),  # in a chat it is a percentage, and a comment would hide the rest
     (r"\\(begin|end)\{(?:align|aligned|split)\}", r"\\\1{align*}"),
     (r"\\(begin|end)\{(?:gather|gathered|eqnarray)\*?\}", r"\\\1{matrix}"),

@@ -42,8 +42,14 @@ test('channels and emoji are completed', () => {
 });
 
 test('pasted short codes are expanded outside code and links', () => {
-  const literal = '`:x:` a[:100:] 1:100: https://a.example/:x:/b :our_logo:\n    :tada:';
+  const literal = '$(1):x:(2)$ `:x:` a[:100:] 1:100: https://a.example/:x:/b :our_logo:\n    :tada:';
   assert.equal(expandShortCodes(`:thinking_face: :coração::tada: ${literal}`), `🤔 ❤️🎉 ${literal}`);
+});
+
+test('a short code after an open dollar waits until the post is sent', () => {
+  assert.equal(closedShortCode('$(1):x:'), null);
+  assert.equal(expandShortCodes('$5 :tada:'), '$5 🎉');
+  assert.equal(closedShortCode('$x$ por R$ 5 :tada:').emoji, '🎉');
 });
 
 test('times, smileys, unknown codes and code are not taken for emoji', () => {

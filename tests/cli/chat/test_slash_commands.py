@@ -266,7 +266,7 @@ class ReplyReactionAndFileTests(AuthenticatedTestCase):
         self.assertEqual(len(self.errors), 2)
 
     def test_short_codes_become_emoji_outside_code_and_links(self):
-        literal = "`:x:` a[:100:] 1:100: https://a.example/:x:/b :our_logo:"
+        literal = "$(1):x:(2)$ `:x:` a[:100:] 1:100: https://a.example/:x:/b :our_logo:"
         self.type("/react 1 :+1:", f":thinking_face: {literal}", "/reply 1 :festa::tada:", seconds=1)
         first, *others = self.board.posts[GERAL]
         self.assertEqual(first.reactions, (("👍", ("ana",)),))

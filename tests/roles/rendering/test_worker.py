@@ -16,7 +16,8 @@ from bulletin.roles.rendering.process import WorkerFailed, WorkerProcess
 from bulletin.roles.rendering.worker import render
 from bulletin.roles.web.renderings import sources_of
 
-COURSE = (Path(__file__).parents[2] / "support/course_formulas.txt").read_text().splitlines()
+SUPPORT = Path(__file__).parents[2] / "support"
+COURSE = (SUPPORT / "course_formulas.txt").read_text().splitlines()
 
 ELEMENTS = re.compile(
     "math|mi|mn|mo|mtext|mrow|mstyle|msqrt|mroot|mfrac|mphantom|mspace|mtable|mtr|mtd"
@@ -64,24 +65,17 @@ def random_tex(random, depth=2):
 
 
 class FormulaTests(SynchronousTestCase):
-    def test_formulas_of_a_course_are_found_and_rendered(self):
-        for formula in [*COURSE, "$ x^2 $", "$$\n  a\n- b^2\n$$", "$2 + 2$", r"\( -x \)", "$a *b* c$"]:
-            self.assertEqual(list(sources_of(f"Por R$ 5, *veja* {formula}, ok")), [("", formula)])
-            self.assertEqual(rendered(formula)[0], "math", formula)
-
-    def test_prices_and_commands_are_no_formulas(self):
-        for text in (
-            *("R$ 5 e R$ 10", "R$5,00 ou R$6", "$5-$10", "$5 ou R$ 25", "5 $ + 3 $", "$5 or 5$", "$$ ou $$$"),
-            *("$HOME/$USER", "$A:${B}", 'cp "$a" "$@"', "$dir/$*", "=$A$1", "$ ls\n$ pwd", r"\$x\$", "`$x$`"),
-            *(r"sed 's/\(a\)/b/'", r"sed 's/a \(.*\) b//'", r"find . \( -name a \)", r"\[INFO\] ok"),
-            *("https://a.example/$x$/", "AS $$\nSELECT a+1;\n$$", "```\n$x$\n```", "if a:\n  $x$"),
-        ):
-            self.assertEqual(list(sources_of(text)), [], text)
+    def test_formulas_of_a_course_keep_their_symbols(self):
+        expected = (SUPPORT / "course_formula_texts.txt").read_text().splitlines()
+        self.assertEqual(["".join(text_of(rendered(formula)).split()) for formula in COURSE], expected)
 
     def test_text_is_kept_and_styled_with_unicode(self):
         for source, text in {
             r"$\text{<b>x</b>}$": "<b>x</b>",
             r"$\big\langle x\Big\| \not= \R$": "⟨x‖≠ℝ",
+            r"$$\begin{pmatrix}A&B\\C&\C\end{pmatrix}$$": "(ABCℂ)",
+            r"$$P\\Q\\sen\\[2pt]\R\\\R\\[0,1]$$": "PQsenℝℝ[0,1]",
+            r"$$1\text{($x^{2}$,$y$)}\text{$z$}$$": "1(x2,y)z",
             "$5% + 1$": "5%+1",
             r"$\mathbf{v1}\mathbb{RA}$": "𝐯𝟏ℝ𝔸",
             r"$\begin{aligned}a&=b\end{aligned}$": "a=b",

@@ -4,6 +4,7 @@ import { find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { session } from '../../basics/storage.js';
 import { direction } from '../../model/formatting/direction.js';
+import { isInFormulaBlock } from '../../model/formatting/formulas.js';
 import { isProgram } from '../../model/formatting/markup.js';
 import { withMention } from '../../model/formatting/mention.js';
 import { excerpt } from '../../model/formatting/plain.js';
@@ -20,7 +21,7 @@ import { DRAWINGS } from '../conversation/actions.js';
 import { renderText } from '../conversation/log.js';
 import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
-import { formulaPreview, isInFormulaBlock } from './formula-preview.js';
+import { formulaPreview } from './formula-preview.js';
 import { fittedLabel } from './placeholder.js';
 import { isInCodeBlock } from './suggestions.js';
 

@@ -9,13 +9,6 @@ const PAUSE_MS = 300;
 const say = sentenceTable({ preview: 'Preview' }, { preview: 'Prévia' });
 
 /**
- * Whether a text ends after a line with only `$$` or `\[` that is not closed yet.
- * @param {string} text
- */
-export const isInFormulaBlock = (text) =>
-  (text.split('$$').length % 2 === 0 && /^\$\$$/m.test(text)) || /^\\\[$(?![^]*?\\\])/m.test(text);
-
-/**
  * Adds the preview above a field's row, and returns the function that updates it.
  * @param {HTMLTextAreaElement} field
  * @param {(text: string) => HTMLElement} format

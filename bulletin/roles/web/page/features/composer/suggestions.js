@@ -2,6 +2,7 @@
 // What the composer offers for the word before the cursor: people after @, channels after #, and emoji after a colon.
 
 import { complete, fold } from '../../basics/text.js';
+import { maskFormulas, mayEndInFormula } from '../../model/formatting/formulas.js';
 import { timesCalled } from '../../model/formatting/markup.js';
 import { displayName, everyoneWords, namesOf } from '../../model/names/directory.js';
 import { EMOJI } from '../../widgets/emoji/table.js';
@@ -125,7 +126,7 @@ export function suggest(before, sources) {
 export function closedShortCode(before) {
   const [, typed = '', code = ''] = before.slice(-100).match(/(?:^|[^\p{L}\p{N}:/])(:([\p{L}\d_+-]{1,60}):)$/u) ?? [];
   const emoji = EMOJI.get(fold(code));
-  return emoji && !endsInCode(before) ? { typed, emoji } : null;
+  return emoji && !endsInCode(before) && !mayEndInFormula(before) ? { typed, emoji } : null;
 }
 
 const SHORT_CODES = /:\/\/\S+|(^|[^\p{L}\p{N}:/])((?::[\p{L}\d_+-]{1,60}:){1,50})(?![\p{L}\p{N}])/gu;
@@ -134,11 +135,14 @@ const SHORT_CODES = /:\/\/\S+|(^|[^\p{L}\p{N}:/])((?::[\p{L}\d_+-]{1,60}:){1,50}
 export const mayHaveShortCodes = (text) => [...text.matchAll(SHORT_CODES)].some((match) => match[2]);
 
 /**
- * Replaces the known short codes outside code and URLs.
+ * Replaces the known short codes outside code, formulas and URLs.
  * @param {string} text
  */
-export const expandShortCodes = (text) => text.replace(SHORT_CODES, (all, before, codes, index) => {
-  if (!codes) return all;
-  const expanded = `${codes}`.replace(/:(.+?):/g, (typed, code) => EMOJI.get(fold(code)) ?? typed);
-  return expanded === codes || endsInCode(text.slice(0, index) + before) ? all : before + expanded;
-});
+export function expandShortCodes(text) {
+  const masked = maskFormulas(text);
+  return text.replace(SHORT_CODES, (all, before, codes, index) => {
+    if (!codes || masked[index + before.length] !== ':') return all;
+    const expanded = `${codes}`.replace(/:(.+?):/g, (typed, code) => EMOJI.get(fold(code)) ?? typed);
+    return expanded === codes || endsInCode(text.slice(0, index) + before) ? all : before + expanded;
+  });
+}

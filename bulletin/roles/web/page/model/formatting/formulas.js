@@ -2,25 +2,29 @@
 // Finds TeX formulas in a text. Python has the same rules, with examples, in core/formatting/formulas.py.
 
 const CANDIDATE = new RegExp([
-  /\$\$(?:\\[^]|[^$\\])+\$\$/, /\$(?:\\.|[^$\\\n])+\$/,
+  /\$\$(?:\\[^]|[^$\\]|\$(?!\$))+\$\$/, /\$(?:\\.|[^$\\\n])+\$/,
   /\\\[(?:\\[^[\]]|[^\\])+\\\]/, /\\\((?:\\[^()\n]|[^\\\n])+\\\)/, /\\./,
 ].map(({ source }) => source).join('|'), 'g');
 
 const DOLLAR_NEIGHBORS = /^[^a-zA-Z\d$\u00c0-\u052f][^a-zA-Z\d$\u00c0-\u052f{(@#]/;
 const BRACKET_NEIGHBORS = /^[ \t\n(*_~:\u00a0-\u00bf\u0e01-\uffff][^/\\]/;
 const NOT_TEX = new RegExp([
-  /[@`]|:\/\/|[^\\];\n|^\$[^$]*[/"({:]\$$|^\$['"]|^\$\(['"]/,
+  /[@`]|:\/\/|^\$[^$]*[/"({:]\$$|^\$['"]|^\$\(['"]/,
+  /^(?!..\n(?![ \t\n]*(?:[a-zA-Z]{4}|--)))[^]*[^\\];\n|^\$\$(?:\\(?!text)[^]|[^$\\])*\$[^$]/,
   /^\$[\d.,]+ [^\\^_=+<>]*(?:R|US|[a-z] [\d.,]+)\$$/,
-  /^\\(?:\( (?:! )?-[a-z]{4}|\[[a-zA-Z\d ]+\\\]|.*(?:\.\*|\[(?:\^|0-9|a-z)))/,
+  /^\\(?:\( (?:! )?-[a-z]{4}|\[(?! \w)[a-zA-Z\d ]+\\\]|.*(?:\.\*|\[(?:\^|0-9|a-z)))/,
 ].map(({ source }) => source).join('|'));
+const SPECIAL_VARIABLE = /^[^^](?:[-+=>.,]\$_|-\$\?)/;
+const PADDED_DISPLAY = /[\\^_=+<>]|^(?![^]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])/;
+const PADDED_INLINE = /^\$ (?=.* \$$)(?:\d*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))/;
 
 /** @type {(source: string, neighbors: string) => boolean} */
 const isFormula = (source, neighbors) => {
   if (source.length < 3 || NOT_TEX.test(source)) return false;
   if (source[0] === '\\') return BRACKET_NEIGHBORS.test(neighbors);
-  if (!DOLLAR_NEIGHBORS.test(neighbors)) return false;
+  if (!DOLLAR_NEIGHBORS.test(neighbors) || SPECIAL_VARIABLE.test(source.slice(-3) + neighbors[1])) return false;
   if (!/^\$+[ \t\n]|[ \t\n]\$+$/.test(source)) return true;
-  return (source[1] === '$' ? /[\\^_=+<>]/ : /^\$ (?=.* \$$).*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=)/).test(source);
+  return (source[1] === '$' ? PADDED_DISPLAY : PADDED_INLINE).test(source);
 };
 
 /**
@@ -34,7 +38,8 @@ export function splitFormulas(text, isWanted = () => true) {
   for (let found; (found = CANDIDATE.exec(text)); ) {
     const { 0: source, index } = found;
     const after = index + source.length;
-    if (!isFormula(source, (text[index - 1] ?? ' ') + (text[after] ?? ' '))) {
+    const continuesList = end && index === end + 1 && source[0] === '\\';
+    if (!isFormula(source, (continuesList || !index ? ' ' : text[index - 1]) + (text[after] ?? ' '))) {
       CANDIDATE.lastIndex = index + (source[0] === '$' ? 1 : 2);
     } else if (isWanted(source, index)) {
       pieces.push(text.slice(end, index), source);
@@ -51,3 +56,24 @@ export function splitFormulas(text, isWanted = () => true) {
 export const splitFormulaBlocks = (text) =>
   splitFormulas(text, (source, index) =>
     source.includes('\n') && !' \t>'.includes(text[text.lastIndexOf('\n', index) + 1]));
+
+/**
+ * Replaces each character of a text's formulas with a dollar.
+ * @param {string} text
+ */
+export const maskFormulas = (text) =>
+  splitFormulas(text).map((piece, index) => (index % 2 ? '$'.repeat(piece.length) : piece)).join('');
+
+/**
+ * Whether a closing delimiter could still make the end of a text part of a formula.
+ * @param {string} text
+ */
+export const mayEndInFormula = (text) =>
+  ['$', '$$', '\\)', '\\]'].some((delimiter) => !splitFormulas(`${text}x${delimiter}`).at(-1));
+
+/**
+ * Whether a text ends after a line with only `$$` or `\[` that is not closed yet.
+ * @param {string} text
+ */
+export const isInFormulaBlock = (text) =>
+  (text.split('$$').length % 2 === 0 && /^\$\$$/m.test(text)) || /^\\\[$(?![^]*?\\\])/m.test(text);

@@ -1,6 +1,7 @@
 // @ts-check
 // Finds Markdown tables and pasted cells. core/formatting/tables.py has the same rules, and explains them.
 
+import { splitFormulas } from './formulas.js';
 import { isPreformatted } from './indentation.js';
 
 const COLUMNS_MAX = 100;
@@ -8,8 +9,9 @@ const MARKDOWN =
   /^(?! {2}|\t|> )(?=.*\|).*\n(?=.*\|)(?: ?\|)? *:?-+:? *(?:\| *:?-+:? *)*(?:\| *)?$(?:\n(?=.*\|).*)*/gm;
 const PIPE_CELLS = [/((?:\\.|[^|])*)\|/g, /((?:`[^`]+`|\$[^$]+\$|\\.|[^|])*)\|/g];
 const TAB_CELL = /(?:"((?:[^"\t]|"")*)"|[^\t\n]*)([\t\n])/g;
-const CODE_OR_LIST =
-  /^(?: {2}|> |#[a-z]+[ \t]|(?:[-*•◦▪·]|\w{1,2}[.)])\t[^\t\n]*$)|[;{}]$|\t(?:\/\/|\/\*|[#;] |:?=[ \t])/m;
+const CODE_OR_LIST = /^(?: {2}|> |#[a-z]+[ \t]|(?:[-*•◦▪·]|\w{1,2}[.)])\t[^\t\n]*$)|\t {2,}[a-zA-Z_]/m;
+const STATEMENT_END = /[;{}]$|\t(?:\/\/|\/\*|[#;] |:?=[ \t]).*/gm;
+const CONTINUATION_OR_REGISTER = /[,\\]$|\t[$%]?(?:[a-z]\d+|[er]?[a-d]x),/m;
 const AMOUNT = /^(?!\d{4}$)[\d.,]+$/;
 
 /**
@@ -26,11 +28,15 @@ const padded = (text, cells, alignments = []) => {
   return { kind: 'table', text, rows, hasHeader, alignments };
 };
 
+/** @param {string} cell */
+const unescapePipes = (cell) =>
+  splitFormulas(cell).map((piece, index) => (index % 2 ? piece : piece.replaceAll('\\|', '|'))).join('');
+
 /** @param {string} line */
 function pipeCells(line, width = COLUMNS_MAX) {
   const [strict, lenient] = PIPE_CELLS.map((pattern) => {
     const found = `${line.trim().replace(/^\|/, '')} |`.matchAll(pattern);
-    const cells = [...found].map(([, cell]) => cell.replaceAll('\\|', '|'));
+    const cells = [...found].map(([, cell]) => unescapePipes(cell));
     return cells.at(-1) === ' ' ? cells.slice(0, -1) : cells;
   });
   return strict.length > width ? lenient : strict;
@@ -51,8 +57,10 @@ const pastedTable = (source, cells) => {
   const isFull = cells[0].slice(1).every(Boolean);
   const indented = cells.filter((row) => !row[0] && row.some(Boolean));
   const isEven = cells.every((row) => row.length === width || (row.length < width && isFull));
-  const isCode = indented.length && (!cells.some((row) => row[0]) ||
+  const isCode = indented.length && (!cells.some((row) => row[0]) || CONTINUATION_OR_REGISTER.test(source) ||
     cells.some((row) => row[0].endsWith(':')) || indented.some((row) => row.length < width));
+  const hasGap = isFull && !indented.length && source.includes('\t\t');
+  if ([...source.matchAll(STATEMENT_END)].length > (hasGap ? 1 : 0)) return false;
   return isEven && !isCode && !CODE_OR_LIST.test(source) && padded(source, cells);
 };
 
