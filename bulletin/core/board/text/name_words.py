@@ -133,10 +133,6 @@ class WordIndex:
         text, typed = self._texts.get(user, ""), f" {' '.join(words)}"
         return text.startswith(typed) or text.startswith(typed, text.find("\n") + 1)
 
-    def has_words(self, user: str, words: Sequence[str]) -> bool:
-        """Return whether each word is a whole word of a user's name or display name."""
-        return set(words).issubset(self._texts.get(user, "").split())
-
     def rank(self, user: str, prefixes: Sequence[str]) -> tuple[bool, str]:
         """Return a sort key: names that begin with what was typed come first, in alphabetical order."""
         return not self.begins(user, prefixes), self._texts.get(user, "")

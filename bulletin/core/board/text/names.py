@@ -141,16 +141,17 @@ class NameIndex:
                 users.add(user)
         return users
 
-    def with_words(self, typed: str, *, whole: bool) -> set[str]:
-        """Return users who have each typed word anywhere in their names, such as a surname.
+    def with_words(self, typed: str) -> set[str]:
+        """Return users who have each typed word anywhere in their names, such as a surname."""
+        return set(self._unerased(islice(self.words.with_words(words_of(typed)), _WORD_MATCHES_MAX)))
+
+    def with_prefixes(self, typed: str) -> set[str]:
+        """Return users in whose names each typed word begins a word.
 
         Only the thread that changes the index may call this.
-
-        :param whole: whether to exclude the names in which a typed word is only a prefix.
         """
-        words = words_of(typed)
-        users = self._unerased(islice(self.words.with_prefixes(words), _WORD_MATCHES_MAX)) if words else ()
-        return {user for user in users if not whole or self.words.has_words(user, words)}
+        users = self.words.with_prefixes(words) if (words := words_of(typed)) else ()
+        return set(self._unerased(islice(users, _WORD_MATCHES_MAX)))
 
     def _unerased(self, users: Iterable[str]) -> tuple[str, ...]:
         return tuple(user for user in users if user not in self.erased)

@@ -164,10 +164,10 @@ class _Authors:
         whole = self.with_words(typed)
         if whole and not whole & beginning:  # "Silva" means Rui Silva rather than Silvana
             return whole
-        return beginning or names.with_words(typed, whole=False)
+        return beginning or names.with_prefixes(typed)
 
     def with_words(self, typed: str) -> set[str]:
-        return self._board.names.with_words(typed, whole=True)
+        return self._board.names.with_words(typed)
 
 
 class _Channels:
