@@ -40,13 +40,13 @@ class AuthorSplitter:
         """The names that sign notices, with their separator, by their part before the first colon."""
         shared_starts: dict[str, str] = {}
         confirmed: set[str] = set()
-        opening, has_marked_file = None, False
+        opening, has_phone_mark = None, False
         for index, (line, is_file) in enumerate(entries):
             author = _AUTHOR.match(line)
             if author is None or len(shared_starts) > LISTED_MAX:
                 continue
             head = author[1]
-            has_marked_file |= is_file
+            has_phone_mark |= is_file or line.startswith("\u200e", author.end())
             shared = shared_starts.get(head, line[: _AUTHOR_LENGTH_MAX + len(": ")])
             while not line.startswith(shared):
                 shared = shared[:-1]
@@ -63,7 +63,7 @@ class AuthorSplitter:
             if signature != opening and not (is_consistent and head in confirmed):
                 del self._signatures[head]
         # On a phone, a dash begins the name of a contact that is meant to sort first.
-        self._is_from_computer: Final = bool(shared_starts) and not (self._signatures or has_marked_file)
+        self._is_from_computer: Final = bool(shared_starts) and not (self._signatures or has_phone_mark)
 
     def split(self, line: str) -> tuple[str, str]:
         """Return the author, who is empty for an unsigned notice, and the text."""

@@ -170,7 +170,7 @@ class ChatTests(ImportCase):
             (["Gil joined", "A: b: c: \u200eGil left"], ["Gil: veja: \u200eisto", "Gil: oi"]),
             (["Prof: Rui: \u200eMessages are encrypted."], ["Prof: Rui: prova: amanhã"]),
             (["Gil joined"], ["Edu: veja: \u200eRua A"]),
-            (["Gil joined", "Turma: \u200eGil left"], ["- Pai: chego às 8"]),
+            (["Gil joined", "Turma: \u200eGil ist gegangen"], ["- Pai: chego às 8"]),
         )
         for index, (notices, kept) in enumerate(cases):
             chat = "".join(f"[6/15/23, 1:17:00 PM] {line}\n" for line in notices + kept)
