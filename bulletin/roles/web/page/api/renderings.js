@@ -40,7 +40,8 @@ export class Renderings {
    */
   want(language, source, node, show) {
     if (source.length > CHARACTERS_MAX) return;
-    const waiter = { key: JSON.stringify([language, source]), node, show, isLive: this.#liveText.includes(source) };
+    const isLive = this.#liveText.includes(source);
+    const waiter = { key: JSON.stringify([language, source]), node, show, isLive };
     if (this.#serve(waiter)) return;
     this.#waiting.push(waiter);
     this.#schedule();
@@ -53,7 +54,8 @@ export class Renderings {
   follow(message, user) {
     this.#user = user;
     if (message.kind === 'changes') {
-      this.#liveText = message.data.events.map((event) => event.post?.message).join('') || this.#liveText;
+      const texts = message.data.events.map((event) => ('post' in event ? event.post?.message : ''));
+      this.#liveText = texts.join('') || this.#liveText;
     }
     if (message.kind === 'rendering') this.#announced += 1;
     if (message.kind === 'rendered') {

@@ -22,7 +22,8 @@ const PADDED_INLINE = /^\$ (?=.* \$$)(?:\d*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[
 const isFormula = (source, neighbors) => {
   if (source.length < 3 || NOT_TEX.test(source)) return false;
   if (source[0] === '\\') return BRACKET_NEIGHBORS.test(neighbors);
-  if (!DOLLAR_NEIGHBORS.test(neighbors) || SPECIAL_VARIABLE.test(source.slice(-3) + neighbors[1])) return false;
+  if (!DOLLAR_NEIGHBORS.test(neighbors)) return false;
+  if (SPECIAL_VARIABLE.test(source.slice(-3) + neighbors[1])) return false;
   if (!/^\$+[ \t\n]|[ \t\n]\$+$/.test(source)) return true;
   return (source[1] === '$' ? PADDED_DISPLAY : PADDED_INLINE).test(source);
 };
