@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import './navigator.js';
+import { newStorage } from './page.js';
 import { address, parseAddress, postAddress } from '../../../bulletin/roles/web/page/basics/address.js';
 import { channelLabels, linkChannels } from '../../../bulletin/roles/web/page/model/formatting/channel-links.js';
+import { resolveAddress } from '../../../bulletin/roles/web/page/state/address.js';
+import { Store } from '../../../bulletin/roles/web/page/state/store.js';
 
 const among = (...names) => (name) => names.includes(name);
 
@@ -45,4 +47,11 @@ test('only known channels after a # become links, and the text stays as it is', 
     assert.equal(parts.map((part) => part.text).join(''), text);
   }
   assert.deepEqual(linkChannels({ text: '#geral', code: true }, labels), [{ text: '#geral', code: true }]);
+});
+
+test('an address like @bia/12 names a post until bia turns out not to exist', () => {
+  const store = new Store('ana', newStorage());
+  assert.deepEqual(resolveAddress('#@bia/12', store), { name: '@bia', post: 12, chain: false });
+  store.directory.absent.add('bia');
+  assert.deepEqual(resolveAddress('#@bia/12', store), { name: '@bia/12' });
 });

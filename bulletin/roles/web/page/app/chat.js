@@ -3,7 +3,7 @@
 import { Refused, ignoreRefusal } from '../api/ask.js';
 import { retryNow } from '../api/backoff.js';
 import { Stream } from '../api/stream.js';
-import { address, parseAddress, postAddress } from '../basics/address.js';
+import { address, postAddress } from '../basics/address.js';
 import { find } from '../basics/dom.js';
 import { navigate, onNavigation } from '../basics/navigation.js';
 import { say } from '../basics/sentences.js';
@@ -15,9 +15,11 @@ import { Topic } from '../features/channels/topic.js';
 import { Composer, notice } from '../features/composer/composer.js';
 import { MentionHint } from '../features/composer/mention-hint.js';
 import { showMute } from '../features/composer/mute-notice.js';
+import { showReadOnly } from '../features/composer/read-only-notice.js';
 import { Sender } from '../features/composer/sender.js';
 import { Unsent } from '../features/composer/unsent.js';
 import { Conversation } from '../features/conversation/conversation.js';
+import { showHeading } from '../features/conversation/heading.js';
 import { Log } from '../features/conversation/log.js';
 import { openCard } from '../features/conversation/person-card.js';
 import { PostActions } from '../features/conversation/post-actions.js';
@@ -31,12 +33,12 @@ import { Sidebar } from '../features/sidebar/sidebar.js';
 import { ThreadButtons } from '../features/threads/buttons.js';
 import { Overview } from '../features/threads/overview.js';
 import { ThreadPane } from '../features/threads/pane.js';
-import { say as sayOfThreads } from '../features/threads/sentences.js';
 import { splitMention, withoutMention } from '../model/formatting/mention.js';
 import { plainText } from '../model/formatting/plain.js';
 import { isSamePost, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
+import { resolveAddress } from '../state/address.js';
 import { Loader } from '../state/loader.js';
 import { OfflineCopy } from '../state/offline/copy.js';
 import { keepPresenceCurrent } from '../state/presence.js';
@@ -354,13 +356,6 @@ export class Chat {
     this.go(placeOf(post, this.user), place(post));
   }
 
-  /** '@bia/12' is a post, unless somebody is known to have that whole name, or there is no bia. */
-  #addressed() {
-    const { board } = this;
-    const where = parseAddress(location.hash, (name) => board.exists(name));
-    return where?.post && !board.mayExist(where.name) ? parseAddress(location.hash, board.mayExist) : where;
-  }
-
   #postAddress = (where) => postAddress(where, (name) => this.board.exists(name));
 
   /** The reader has moved on from the post in the address, so a reload should open at the first unread one. */
@@ -387,7 +382,7 @@ export class Chat {
     const { board } = this;
     const last = `last/${this.user}`;
     const exists = (name) => Boolean(name) && (!board.ready || board.mayExist(name));
-    const addressed = this.#addressed();
+    const addressed = resolveAddress(location.hash, board);
     if (!board.ready && !local.get(last)) {
       find('composer').hidden = true;
       return; // only the board knows where the unread posts begin
@@ -442,22 +437,10 @@ export class Chat {
       });
       this.conversation = conversation;
       this.composer.open(name, chain);
-      this.#name(name);
+      showHeading(board, conversation, this.composer);
       this.#start(post);
     } else showMissing(name, board, () => this.route());
     this.show();
-  }
-
-  /** Its title may change while it is open. */
-  #name(name) {
-    const shown = this.board.shown(name);
-    const [heading, title] = [find('title'), this.board.title(name)];
-    if (heading.textContent === title && heading.title === shown) return;
-    Object.assign(heading, { textContent: title, title: shown });
-    find('scroller').setAttribute('aria-label', say('posts', { name: shown }));
-    const { chain, isThreaded } = this.conversation;
-    this.composer.call(isThreaded && !chain ? sayOfThreads('write') : say(chain ? 'writeReply' : 'write', { name: shown }));
-    find('chain-back').lastElementChild.textContent = isThreaded ? sayOfThreads('threads') : say('backTo', { name: shown });
   }
 
   async #start(post) {
@@ -506,10 +489,8 @@ export class Chat {
         conversation.show();
       }
       find('conversation').classList.toggle('archived', archived);
-      const partnerRemoved = this.board.isRemoved(conversation?.name);
-      find('conversation').classList.toggle('only-reads', (this.topic.onlyReads || partnerRemoved) && !archived);
+      showReadOnly(this.board, this.topic, conversation?.name);
       showMute(this.board, this.topic.settings);
-      find('only-reads').textContent = partnerRemoved ? say('partnerRemoved', { name: this.board.shown(conversation.name) }) : say(this.topic.settings.vistos_desde ? 'onlyReadsSeen' : 'onlyReads');
       this.#previewMentions(); // the permission may have changed
       const isVolatile = offline
         ? this.copy.hasFailed || this.outbox.isVolatile
@@ -529,7 +510,7 @@ export class Chat {
       this.threads.show(chain?.first);
       this.threadButtons.show(chain?.root, { isThreaded, moderates: this.topic.moderates });
       find('new-poll').hidden = conversation.name[0] !== '#';
-      this.#name(conversation.name);
+      showHeading(this.board, conversation, this.composer); // the title may have changed
       const below = chain ? 0 : this.board.unread.count(conversation.name);
       const { atEnd, items } = conversation.posts;
       if (atEnd && items.length && !conversation.loading && this.log.isAtEnd()) this.#dropPostAddress();

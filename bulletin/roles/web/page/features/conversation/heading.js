@@ -1,0 +1,24 @@
+// @ts-check
+// Names the open conversation in the heading, and in the labels around it.
+
+import { find } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { say as sayOfThreads } from '../threads/sentences.js';
+
+/**
+ * Does nothing while the heading is current. The heading omits the space, which its tooltip names.
+ * @param {import('../../state/store.js').Store} board
+ * @param {{name: string, chain?: object, isThreaded: boolean}} conversation
+ * @param {{call: (label: string) => void}} composer
+ */
+export function showHeading(board, { name, chain, isThreaded }, composer) {
+  const heading = /** @type {HTMLElement} */ (find('title'));
+  const [title, fullTitle] = [board.title(name), board.shown(name)];
+  if (heading.textContent === title && heading.title === fullTitle) return;
+  Object.assign(heading, { textContent: title, title: fullTitle });
+  const values = { name: fullTitle };
+  find('scroller')?.setAttribute('aria-label', say('posts', values));
+  composer.call(isThreaded && !chain ? sayOfThreads('write') : say(chain ? 'writeReply' : 'write', values));
+  const back = /** @type {HTMLElement} */ (find('chain-back')?.lastElementChild);
+  back.textContent = isThreaded ? sayOfThreads('threads') : say('backTo', values);
+}
