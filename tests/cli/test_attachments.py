@@ -4,27 +4,20 @@ import io
 from base64 import b64encode
 from pathlib import Path
 
-import attrs
-
 from bulletin.cli.output import Console
 from bulletin.client.attachments import CANCEL_TIMEOUT_SECONDS
-from bulletin.core.board.model import File
+from bulletin.core.board.model import File, StreamKind
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
-    PAGE_URL,
 )
+from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire import file_requests, requests, setting_requests
+from bulletin.core.wire import requests
 from bulletin.core.wire.file_requests import Upload
-from bulletin.core.wire.replies import (
-    FileRead,
-    PieceStored,
-)
 from bulletin.core.wire.requests import History, Publish
 from tests.cli.admin.test_backup import TtyBuffer
-from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
-from tests.support.command_test_case import CommandTestCase
+from tests.support.command_test_case import CommandTestCase, CoreCommandTestCase
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 
 BROKER = "tcp://127.0.0.1:1"
@@ -146,45 +139,11 @@ class AttachmentTests(CommandTestCase):
             self.assertEqual((self.statuses.pop(), self.board.file_bytes), (1, kept))
 
 
-class FileStoringBoard(CannedAccountBoard):
-    """An `CannedAccountBoard` that also stores and serves attachments."""
-
-    def __init__(self):
-        super().__init__()
-        self.pieces = {}
-        self.settings = {PAGE_URL: BOARD_URL}
-
-    def apply(self, request, id_):
-        match request:
-            case file_requests.Upload(_, file, _, number, data):
-                self.pieces.setdefault(file, {})[number] = data
-                return PieceStored(len(self.pieces[file]))
-            case file_requests.Download(_, _, file, since):
-                pieces = self.pieces[file]
-                return FileRead("x", "text/plain", 0, (pieces[since + 1],), since + 1 < len(pieces))
-            case setting_requests.ShowSettings(_, _, channel) if channel and channel not in self.channels:
-                return Refusal(Code.NO_SUCH_CHANNEL, "canal")
-        return super().apply(request, id_)
-
-    def page(self, query):
-        """Return a page of posts with their attachments, as a real board does."""
-        page = super().page(query)
-        requests_by_id = {each.header.id: each.request for each in self.seen}
-        posts = []
-        for post in page.posts:
-            files = getattr(requests_by_id.get(post.id), "files", ())
-            files = tuple(File(file.id, file.name, file.type, 3_000_000) for file in files)
-            posts.append(attrs.evolve(post, files=files))
-        return attrs.evolve(page, posts=tuple(posts))
-
-
-class TransferTests(AccountTestCase):
-    """Runs the commands against a fake board, to inspect their requests and to send hostile replies."""
-
+class TransferTests(CoreCommandTestCase):
     def setUp(self):
         super().setUp()
-        self.board = self.sockets.board = FileStoringBoard()
-        self.board.channels = ["geral"]
+        self.log_in()
+        self.board.with_page().write("geral", "um", "dois", "três")
         self.folder = Path(self.mktemp()).absolute()
         self.folder.mkdir()
         self.file = self.folder / "plano é.pdf"
@@ -202,7 +161,7 @@ class TransferTests(AccountTestCase):
         first, _ = request.message.split("\n")
         self.assertEqual(first, f"plano é.pdf {BOARD_URL}/api/file/{request.files[0].id}/plano%20%C3%A9.pdf")
         for names in (("plano é.pdf", "vazio"), ("plano é (2).pdf", "vazio (2)")):
-            lines = self.run_command("download", "geral", "1", "--to", str(self.folder / "to"))
+            lines = self.run_command("download", "geral", "4", "--to", str(self.folder / "to"))
             self.assertEqual([Path(line).name for line in lines], list(names))
             self.assertEqual(Path(lines[0]).read_bytes(), self.file.read_bytes())
             self.assertEqual(Path(lines[1]).read_bytes(), b"")
@@ -217,22 +176,21 @@ class TransferTests(AccountTestCase):
         self.assertEqual(first, second)
 
     def test_download_of_a_post_without_attachments_fails(self):
-        self.board.write("geral", "oi")
         self.run_command("download", "geral", "1", status=1)
 
     def test_unknown_channel_is_detected_before_the_upload(self):
         self.run_command("publish", "--file", str(self.file), "nada", "oi", status=1)
-        self.assertEqual(self.board.pieces, {})
+        self.assertNotIn(Upload, [type(each.request) for each in self.board.seen])
 
+
+class HostileBoardTests(CommandTestCase):
     def test_download_never_writes_outside_the_target_folder(self):
         """A real board rejects such file names, but the client can't trust the board."""
-        self.board.write("geral", "oi")
-        self.board.pieces["f" * 32] = {1: ""}
-        page = self.board.page
+        folder = Path(self.mktemp()).absolute()
+        self.board.channels = ["geral"]
+        self.board.files["f" * 32] = (0, [""])
         for name in ("../x", "/etc/x", "x" * 300 + ".pdf", ".."):
-            file = File("f" * 32, name, "", 0)
-            self.board.page = lambda query, file=file: attrs.evolve(
-                page(query), posts=(attrs.evolve(page(query).posts[0], files=(file,)),)
-            )
-            (line,) = self.run_command("download", "geral", "1", "--to", str(self.folder / "to"))
-            self.assertEqual(Path(line).parent, self.folder / "to")
+            files = (File("f" * 32, name, "", 0),)
+            post = self.board.post(Stream(StreamKind.CHANNEL, "geral"), "bob", "oi", "b:1", files=files)
+            (line,) = self.run_command("download", "geral", str(post.seq), "--to", str(folder))
+            self.assertEqual(Path(line).parent, folder)

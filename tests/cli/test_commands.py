@@ -15,8 +15,7 @@ from bulletin.core.wire import requests
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import CHANGES_TOPIC, HEADS_TOPIC
 from bulletin.core.wire.requests import History, ListChannels, Login, Publish, Send
-from tests.support.canned_accounts import AccountTestCase
-from tests.support.command_test_case import CommandTestCase
+from tests.support.command_test_case import CommandTestCase, CoreCommandTestCase
 
 
 class OneShotCommandTests(CommandTestCase):
@@ -465,13 +464,16 @@ class TailTests(CommandTestCase):
         self.assertIn('"message": "um"', self.screen.lines[0])
 
 
-class PostChangeTests(AccountTestCase):
+class PostChangeTests(CoreCommandTestCase):
     def setUp(self):
         super().setUp()
-        self.board.channels = ["geral"]
+        self.ana = self.log_in()
+        self.board.write("geral", *"123456", **self.ana)
+        self.board.do("message", user="bia", dst="ana", message="oi")
 
     def test_edit_and_delete_work_in_channels_and_inboxes(self):
-        self.board.users = ["bia"]
+        for text in "12345":
+            self.board.do("message", **self.ana, dst="bia", message=text)
         (line,) = self.run_command("--json", "edit", "geral", "#3", "Boa noite")
         self.assertEqual(json.loads(line), {"seq": 3})
         self.assertEqual(
@@ -501,12 +503,12 @@ class PostChangeTests(AccountTestCase):
         )
 
 
-class SearchTests(AccountTestCase):
+class SearchTests(CoreCommandTestCase):
     def test_search_prints_matches_with_the_newest_last(self):
         self.board.write("geral", "bom dia", "boa noite", "bom dia a todos")
         lines = self.run_command("search", "bom", "dia")
         self.assertEqual([line.rpartition(": ")[2] for line in lines], ["bom dia", "bom dia a todos"])
         self.run_command("search", "--limit", "1", "bom dia")
-        self.assertIn("--before 103", self.screen.stderr_lines[0])
+        self.assertIn(f"--before {self.board.posts()[2]['clock']}", self.screen.stderr_lines[0])
         self.assertEqual(self.run_command("search", "nada"), [])
         self.assertEqual(len(self.screen.stderr_lines), 1)

@@ -15,14 +15,17 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.wire import setting_requests
 from bulletin.core.wire.english import english_settings
-from tests.support.canned_accounts import AccountTestCase
+from bulletin.core.wire.replies import SettingsShown
+from tests.support.command_test_case import CommandTestCase, CoreCommandTestCase
 from tests.support.fake_board import WALL_TIME
 
 
-class ModerationTests(AccountTestCase):
+class ModerationTests(CoreCommandTestCase):
     def setUp(self):
         super().setUp()
-        self.board.channels = ["geral"]
+        self.owner = {**self.log_in(), "channel": "geral"}
+        self.board.do("channel", **self.owner)
+        self.board.account("bia")
 
     def test_each_subcommand_sends_its_setting(self):
         for words, change in (
@@ -50,27 +53,10 @@ class ModerationTests(AccountTestCase):
                     setting_requests.SetSetting("ana", what, "geral", which, value),
                 )
 
-    def test_channel_command_shows_topic_roles_and_active_mutes(self):
-        self.board.settings = {
-            TOPIC: "Avisos\x1b",
-            PRIVATE: True,
-            ROLE: {"ana": "dono", "bia": "membro", "caio": "membro"},
-            MUTED: {"eva": WALL_TIME + 60, "ivo": WALL_TIME - 60, "leo": WALL_TIME + 1e10},
-            KEEP_DAYS: 30,
-        }
-        lines = self.run_command("channel", "geral")
-        self.assertIn("Avisos\\x1b", lines[0])
-        self.assertIn("bia, caio", " ".join(lines))
-        self.assertIn("30", " ".join(lines))
-        self.assertEqual([name in " ".join(lines) for name in ("eva", "ivo", "leo")], [True, False, True])
-        (line,) = self.run_command("channel", "geral", "--json")
-        self.assertEqual(json.loads(line), {"channel": "geral", **english_settings(self.board.settings)})
-        del self.board.settings[ROLE]["ana"]  # the line about a missing owner replaces the list of owners
-        self.assertEqual(len(self.run_command("channel", "geral")), len(lines))
-
     def test_muted_user_is_told_the_expiry_unless_banned(self):
-        for until, lines in ((WALL_TIME + 7200, 2), (WALL_TIME + 1e10, 1)):
-            self.board.settings = {MUTED: {"ana": until}}
+        self.environment = {"BULLETIN_USER": "bia", "BULLETIN_TOKEN": self.board.account("bia")}
+        for seconds, lines in ((7200, 2), (10**10, 1)):
+            self.board.do("set", **self.owner, setting=MUTED, which="bia", value=seconds)
             self.run_command("publish", "geral", "oi", status=1)
             self.assertEqual(len(self.screen.stderr_lines), lines)
 
@@ -85,3 +71,24 @@ class ModerationTests(AccountTestCase):
         self.assertEqual(self.last_request(setting_requests.SetSetting).what, TITLE)
         (line,) = self.run_command("--json", "channel", "geral", "delete", "--yes")
         self.assertEqual(json.loads(line), {"channel": "geral", REMOVED: True})
+
+
+class ChannelDetailsTests(CommandTestCase):
+    def test_channel_command_shows_topic_roles_and_active_mutes(self):
+        settings = {
+            TOPIC: "Avisos\x1b",
+            PRIVATE: True,
+            ROLE: {"ana": "dono", "bia": "membro", "caio": "membro"},
+            MUTED: {"eva": WALL_TIME + 60, "ivo": WALL_TIME - 60, "leo": WALL_TIME + 1e10},
+            KEEP_DAYS: 30,
+        }
+        self.board.canned[setting_requests.ShowSettings] = SettingsShown(settings)
+        lines = self.run_command("channel", "geral")
+        self.assertIn("Avisos\\x1b", lines[0])
+        self.assertIn("bia, caio", " ".join(lines))
+        self.assertIn("30", " ".join(lines))
+        self.assertEqual([name in " ".join(lines) for name in ("eva", "ivo", "leo")], [True, False, True])
+        (line,) = self.run_command("channel", "geral", "--json")
+        self.assertEqual(json.loads(line), {"channel": "geral", **english_settings(settings)})
+        del settings[ROLE]["ana"]  # the line about a missing owner replaces the list of owners
+        self.assertEqual(len(self.run_command("channel", "geral")), len(lines))

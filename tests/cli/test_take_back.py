@@ -2,16 +2,15 @@
 
 from bulletin.cli import login
 from bulletin.cli.command_runner import CommandRunner
-from tests.support.canned_accounts import AccountTestCase
+from tests.support.command_test_case import CoreCommandTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
 
 
-class TakeBackTests(AccountTestCase):
+class TakeBackTests(CoreCommandTestCase):
     def setUp(self):
         super().setUp()
-        self.board = self.sockets.board = CoreBoard()
-        self.environment["BULLETIN_TOKEN"] = self.board.account("ana")
+        self.log_in()
         token = self.board.account("ana")
         for name in ("meu", "intruso"):
             self.board.do("add_bot", token=token, name=name, key=f"bib_{name:x<32}")

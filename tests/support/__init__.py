@@ -2,7 +2,7 @@
 
 ::
 
-    a board, for clients       fake_board, fake_accounts, canned_accounts, core_backed_board
+    a board, for clients       fake_board, core_backed_board
     the real core in memory    memory_cluster, memory_etcd_cluster
     a role's surroundings      fake_broker_peers, fake_server_core, memory_sockets, memory_transport
     users                      fake_browser, fake_terminal, command_test_case, command_process

@@ -1,5 +1,8 @@
 """A base class for tests that run client commands in memory."""
 
+import io
+import sys
+
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -7,6 +10,7 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import Options
 from bulletin.cli.output import Printer
 from bulletin.core.clocks import Instant
+from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import WALL_TIME, CapturedConsole, FakeBoard, MemorySockets
 
 
@@ -63,3 +67,25 @@ class CommandTestCase(SynchronousTestCase):
         self.begin(*arguments, **options)
         self.assertEqual(self.statuses, [status])
         return self.screen.lines
+
+    def set_stdin(self, text):
+        """Replace standard input with a pipe that contains this text."""
+        self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(text.encode())))
+
+    def last_request(self, kind):
+        """Return the last request of this type that the board received."""
+        return [incoming.request for incoming in self.board.seen if isinstance(incoming.request, kind)][-1]
+
+
+class CoreCommandTestCase(CommandTestCase):
+    """Runs client commands against a `CoreBoard`, with empty standard input."""
+
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard()
+        self.set_stdin("")
+
+    def log_in(self, **data):
+        """Give ana a password and the commands her token, and return her credentials."""
+        token = self.environment["BULLETIN_TOKEN"] = self.board.account("ana", **data)
+        return {"user": "ana", "token": token}

@@ -1,6 +1,6 @@
 """The real broker and server logic in memory, in place of `FakeBoard`, for tests that depend on the board's rules."""
 
-from bulletin.core.board.settings import PAGE_URL
+from bulletin.core.board.settings import PAGE_URL, PASSWORD
 from bulletin.core.wire import replies, request_codec
 from tests.support.fake_board import WALL_TIME
 from tests.support.memory_cluster import MemoryCluster
@@ -45,9 +45,27 @@ class CoreBoard(MemoryCluster):
         assert answer["status"] in {"OK", "sucesso"}, answer
         return answer
 
-    def account(self, user):
-        """Register a user with a password, and return the token."""
-        return self.do("login", user=user, password="a password")["token"]
+    def account(self, user, password="a password", **data):
+        """Log in with a password, which registers a new user, and return the token."""
+        return self.do("login", user=user, password=password, **data)["token"]
+
+    def has_password(self, user, password):
+        """Return whether a user has set this password."""
+        is_set = self.settings.get(PASSWORD, user, "")  # otherwise the login would set it
+        return bool(is_set) and "token" in self.ask("login", user=user, password=password)
+
+    def write(self, channel, *messages, user="bob", **data):
+        """Post to a channel, which is created if necessary, and return the publications."""
+        self.ask("channel", channel=channel)
+        self.take_publications()
+        for message in messages:
+            self.do("publish", user=user, channel=channel, message=message, **data)
+        return self.take_publications()
+
+    def take_publications(self):
+        """Return the publications since the last call."""
+        published, self.leader.published = self.leader.published, []
+        return published
 
     @property
     def settings(self):

@@ -35,6 +35,10 @@ NAMES_PER_PAGE = 3
 class FakeBoard:
     """Answers encoded requests from a few lists in memory.
 
+    It has no accounts, permissions or settings: use `CoreBoard` for those. It is for tests that need many
+    posts, or states that a correct board never reaches.
+
+    :ivar canned: fixed results, by type of request.
     :ivar refusal: while it is set, every request is refused with it.
     :ivar gone: the number of oldest posts that have been removed, by stream.
     :ivar seen: all requests received, in order, including retries.
@@ -46,6 +50,7 @@ class FakeBoard:
         self.posts = {}
         self.gone = {}
         self.files = {}
+        self.canned = {}
         self.refusal = None
         self.seen = []
         self.results_by_id = {}
@@ -65,6 +70,8 @@ class FakeBoard:
 
     def apply(self, request, id_):
         match request:
+            case _ if type(request) in self.canned:
+                return self.canned[type(request)]
             case requests.Login(user, careful):
                 return self.refuse_if_similar(self.users, user, careful) or LoggedIn(
                     self.register(self.users, user)

@@ -14,9 +14,14 @@ from bulletin.cli.chat.renderer import Renderer, Style, plain
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import Options
 from bulletin.cli.output import CONTINUATION_PREFIX, Printer
+from bulletin.core.board.settings import PASSWORD, TOPIC
 from bulletin.core.clocks import Instant
-from tests.support.fake_accounts import BoardWithAccounts
-from tests.support.fake_board import WALL_TIME, CapturedConsole, MemorySockets
+from bulletin.core.wire.channel_replies import UnreadChannels
+from bulletin.core.wire.channel_requests import CountUnread
+from bulletin.core.wire.replies import Noted, SettingsShown
+from bulletin.core.wire.requests import Present
+from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
+from tests.support.fake_board import WALL_TIME, CapturedConsole, FakeBoard, MemorySockets
 
 BROKER = "tcp://127.0.0.1:1"
 PROXY = "tcp://127.0.0.1:2"
@@ -86,7 +91,13 @@ class SessionTestCase(SynchronousTestCase):
     """Runs chat sessions against a board in memory, by default as the user ana at a terminal."""
 
     def setUp(self):
-        self.board = BoardWithAccounts()
+        self.board = FakeBoard()
+        self.board.canned = {
+            ShowSettings: SettingsShown({PASSWORD: False, TOPIC: "", "privados": [], "novos": []}),
+            SetSetting: Noted(),
+            Present: Noted(),
+            CountUnread: UnreadChannels(()),
+        }
         self.sockets = MemorySockets(self.board)
         self.clock = Clock()
         folder = tempfile.TemporaryDirectory()

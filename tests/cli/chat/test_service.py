@@ -6,6 +6,7 @@ from bulletin.cli.output import CONTINUATION_PREFIX
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
+from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import BROKER, SessionTestCase
 
 GERAL = Stream(StreamKind.CHANNEL, "geral")
@@ -58,7 +59,8 @@ class UserNameTests(SessionTestCase):
         self.assertEqual((self.errors, self.status), ([IN_USE], 0))
 
     def test_cancelling_the_password_prompt_allows_another_name(self):
-        self.board.passwords["bia"] = "segredo"
+        self.board = self.sockets.board = CoreBoard()
+        self.board.account("bia")
         self.begin(None, "bia", "ana")
         self.answer("")
         self.assertEqual(self.session.prompt, "ana> ")

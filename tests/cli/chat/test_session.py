@@ -12,6 +12,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MIB
 from bulletin.core.wire import requests
 from bulletin.core.wire.publications import write_post
+from bulletin.core.wire.setting_requests import ShowSettings
 from tests.support.fake_terminal import BROKER, PROXY, SessionTestCase
 
 GERAL = Stream(StreamKind.CHANNEL, "geral")
@@ -122,10 +123,10 @@ class ConversationTests(SessionTestCase):
             self.pass_time(0.1)
             return bool(session.pending_rows())
 
-        self.board.settings_for = lambda *_: {"pode_todos": False}
+        self.board.canned[ShowSettings].settings["pode_todos"] = False
         texts = "@her", "@here", "@here, oi", "@here-x", "`@all`", "/msg bob @all", "@all", ""
         self.assertEqual([text for text in texts if is_warned(text)], ["@here", "@here, oi", "@all"])
-        self.board.settings_for = lambda *_: {"pode_todos": True}
+        self.board.canned[ShowSettings].settings["pode_todos"] = True
         self.assertFalse(is_warned("@here"))
 
     def test_say_command_and_double_slash_post_text_but_invalid_utf8_is_rejected(self):

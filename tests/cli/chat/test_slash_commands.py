@@ -3,52 +3,49 @@
 import re
 import unicodedata
 
-import attrs
-
 from bulletin.cli.chat.presence import PRESENCE_TIMEOUT_SECONDS
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
+    ADMINISTRATOR,
     INVITE_ONLY,
     MUTED,
     POLICY,
     PRIVATE,
     READ_POSITION,
     ROLE,
-    TOKEN,
     TOPIC,
 )
 from bulletin.core.client.reader import REVISION_PAUSE_SECONDS
-from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests, setting_requests
-from bulletin.core.wire.publications import ChangeNotice, Head, Presence, write, write_post
+from bulletin.core.wire.publications import ChangeNotice, Head, Presence, write
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import WALL_TIME
 from tests.support.fake_terminal import SessionTestCase
 
-GERAL = Stream(StreamKind.CHANNEL, "geral")
-ANA = Stream(StreamKind.INBOX, "ana")
-
 
 class PasswordTests(SessionTestCase):
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard()
+
     def test_new_password_is_validated_and_its_token_logs_in_the_next_session(self):
         """The password needs eight characters, and must be typed twice."""
         self.begin()
         self.assertTrue(any("/password" in notice for notice in self.notices))
         self.type("/password")
         self.answer("segredo", "segredos", "other", "segredos", "segredos")
-        self.assertEqual((self.board.passwords, len(self.errors)), ({"ana": "segredos"}, 2))
+        self.assertEqual((self.board.has_password("ana", "segredos"), len(self.errors)), (True, 2))
         self.begin()
         self.assertEqual((self.screen.questions, self.errors), ([], []))
         (path,) = self.folder.glob("bulletin/token-*")
         self.assertEqual(path.stat().st_mode & 0o077, 0)
 
     def test_login_prompts_until_the_password_is_correct(self):
-        self.board.users.append("ana")
-        self.board.passwords["ana"] = "segredo"
+        self.board.account("ana", "segredo")
         self.begin()
         self.answer("wrong")
         self.assertEqual(len(self.errors), 1)
@@ -59,16 +56,18 @@ class PasswordTests(SessionTestCase):
         self.assertEqual(self.texts(), ["um", "oi"])
 
     def test_new_user_of_an_invite_only_board_needs_the_code_and_a_password(self):
-        self.board.invite = "abre"
+        token = self.board.account("root")
+        self.board.configure(ADMINISTRATOR, True, "root")
+        for setting, value in (("convite", "abre-te sésamo"), (POLICY, INVITE_ONLY)):
+            self.board.do("set", user="root", token=token, setting=setting, value=value)
         self.begin()
-        self.answer("?", "wrong", "segredos", "segredos", "abre")
-        self.assertEqual((self.board.passwords, len(self.errors)), ({"ana": "segredos"}, 2))
+        self.answer("?", "wrong", "segredos", "segredos", "abre-te sésamo")
+        self.assertEqual((self.board.has_password("ana", "segredos"), len(self.errors)), (True, 2))
         self.begin("bia")
         self.answer("?", "", "")
         self.assertEqual(self.status, 1)
 
     def test_invite_only_board_shows_members_and_strangers_the_same_after_a_failed_login(self):
-        self.board = self.sockets.board = CoreBoard()
         self.board.account("Vitória Conceição")
         self.board.configure(POLICY, INVITE_ONLY)
         transcripts = []
@@ -84,7 +83,7 @@ class PasswordTests(SessionTestCase):
         self.begin()
         self.type("/password")
         self.answer("segredos", "segredos")
-        self.board.passwords["ana"] = "another"
+        self.board.account("ana", "segredos", new_password="another")
         self.begin()
         self.answer("another")
         self.assertIsNone(self.status)
@@ -98,13 +97,13 @@ class PasswordTests(SessionTestCase):
         self.type("/password")
         self.answer("wrong", "segredos", "outro segredo", "outro segredo")
         self.assertEqual(len(self.errors), 1)
-        self.assertEqual(self.board.passwords, {"ana": "outro segredo"})
+        self.assertTrue(self.board.has_password("ana", "outro segredo"))
         self.type("/password")
         self.answer("")
-        self.assertEqual((self.board.passwords, len(self.errors)), ({"ana": "outro segredo"}, 2))
+        self.assertEqual((self.board.has_password("ana", "outro segredo"), len(self.errors)), (True, 2))
         self.type("/password")
         self.answer("outro segredo", "as maçãs", unicodedata.normalize("NFD", "as maçãs"))
-        self.assertEqual(self.board.passwords, {"ana": "as maçãs"})
+        self.assertTrue(self.board.has_password("ana", "as maçãs"))
 
     def test_cancelled_password_change_keeps_the_user_logged_in(self):
         self.begin()
@@ -117,30 +116,33 @@ class PasswordTests(SessionTestCase):
 
 
 class AuthenticatedTestCase(SessionTestCase):
-    """Starts a session in which ana has a password and has joined geral."""
+    """Starts a session in which ana has a password and a second device, and has joined her channel geral."""
+
+    is_first_post_own = False
 
     def setUp(self):
         super().setUp()
-        self.board.write("geral", "um")
+        self.board = self.sockets.board = CoreBoard()
+        self.ana = {"user": "ana", "token": self.board.account("ana", "segredos", device="celular")}
+        self.board.do("login", user="bob")
         self.begin()
-        self.type("/password")
-        self.answer("segredos", "segredos")
+        self.answer("segredos")
+        self.board.do("channel", **self.ana, channel="geral")
+        self.board.write("geral", "um", **self.ana if self.is_first_post_own else {})
         self.type("/join geral")
         del self.lines[:]
 
+    def inbox(self, user):
+        return self.board.do("history", user=user)["messages"]
+
 
 class DeviceTests(AuthenticatedTestCase):
-    def setUp(self):
-        super().setUp()
-        for id_, name in (("aa11", "casa"), ("bb22", "celular")):
-            device = {"aparelho": name, "desde": WALL_TIME, "ate": WALL_TIME + 1e6, "este": name == "casa"}
-            self.board.settings[TOKEN, "ana", id_] = device
-
     def test_another_device_can_be_listed_and_logged_out(self):
         self.type("/devices")
         self.assertEqual(len(self.lines), 3)  # includes the echoed command
         self.type("/logout celular")
-        self.assertIsNone(self.board.settings[TOKEN, "ana", "bb22"])
+        self.assertEqual(len(self.board.settings.tokens("ana")), 1)
+        self.assertNotIn("seq", self.board.ask("publish", **self.ana, channel="geral", message="oi"))
 
     def test_logout_makes_the_next_session_prompt_for_the_password(self):
         self.type("/logout")
@@ -150,27 +152,28 @@ class DeviceTests(AuthenticatedTestCase):
 
 
 class EditAndDeleteTests(AuthenticatedTestCase):
-    def change_post(self, seq, **changes):
-        """Change a post as another user would, and publish the change."""
-        posts = self.board.posts[GERAL]
-        posts[seq - 1] = attrs.evolve(posts[seq - 1], **changes)
+    is_first_post_own = True
+
+    def change_post(self, operation, seq, **data):
+        """Change a post outside the session, and publish the change."""
+        self.board.do(operation, channel="geral", seq=seq, **data)
         self.sockets.publish(write(ChangeNotice((Head(StreamKind.CHANNEL, "geral", seq),), 200, WALL_TIME)))
         self.pass_time(0.2)
 
     def test_delete_removes_the_last_message_or_a_numbered_one(self):
         self.type("ops", "/delete", seconds=1)
-        self.assertTrue(self.board.posts[GERAL][1].deleted)
+        self.assertTrue(self.board.posts()[1].get("deleted"))
         self.type("/delete 1", seconds=1)
-        self.assertTrue(self.board.posts[GERAL][0].deleted)
+        self.assertTrue(self.board.posts()[0].get("deleted"))
         self.assertEqual(self.errors, [])
-        self.type("/apagar #1", "/delete", seconds=1)
-        self.assertEqual(len(self.errors), 2)  # #1 is already deleted, and so is the last message
+        self.type("/apagar #9", "/delete", seconds=1)
+        self.assertEqual(len(self.errors), 2)  # there is no #9, and the last message is already deleted
 
     def test_edit_applies_a_given_text_or_prefills_the_input_line(self):
         self.type("Bom dai", "/edit Bom dia", seconds=1)
-        self.assertEqual(self.board.posts[GERAL][1].message, "Bom dia")
+        self.assertEqual(self.board.texts()[1], "Bom dia")
         self.type("/editar #1 2 vezes", "/edit", seconds=1)
-        self.assertEqual(self.board.posts[GERAL][0].message, "2 vezes")
+        self.assertEqual(self.board.texts()[0], "2 vezes")
         self.assertEqual(self.screen.prefilled, ["/edit #2 Bom dia"])
 
     def test_ambiguous_edit_command_changes_nothing_and_suggests_two_unambiguous_commands(self):
@@ -195,21 +198,21 @@ class EditAndDeleteTests(AuthenticatedTestCase):
             shown = len(self.errors)
             self.type(f"/edit {name} 1 Nova hora", seconds=1)
             self.assertIn(f"/edit #0 {name} 1 Nova hora", "\n".join(self.errors[shown:]))
-        self.assertEqual([post.message for post in self.board.posts[GERAL]], ["um", "dois"])
+        self.assertEqual(self.board.texts(), ["um", "dois"])
         self.type("/edit #1 Nova hora", "/edit #0 1 Nova hora", seconds=1)
-        self.assertEqual([post.message for post in self.board.posts[GERAL]], ["Nova hora", "1 Nova hora"])
+        self.assertEqual(self.board.texts(), ["Nova hora", "1 Nova hora"])
         for text in ("10h na sala 3", "1,5 kg"):
             self.type(f"/edit {text}", seconds=1)
-            self.assertEqual(self.board.posts[GERAL][1].message, text)
+            self.assertEqual(self.board.texts()[1], text)
 
     def test_edit_without_arguments_after_a_private_message_edits_that_message_and_no_channel_post(self):
         self.type("/msg bob 1 quilo", "/edit", seconds=1)
         (prefilled,) = self.screen.prefilled
         self.type(prefilled + " e meio", seconds=1)
-        self.assertEqual(self.board.posts[Stream(StreamKind.INBOX, "bob")][0].message, "1 quilo e meio")
-        self.assertEqual(self.board.posts[GERAL][0].message, "um")
+        self.assertEqual(self.inbox("bob")[0]["message"], "1 quilo e meio")
+        self.assertEqual(self.board.texts()[0], "um")
         self.type("/delete", seconds=1)
-        self.assertTrue(self.board.posts[Stream(StreamKind.INBOX, "bob")][0].deleted)
+        self.assertTrue(self.inbox("bob")[0].get("deleted"))
 
     def test_delete_is_refused_while_the_last_message_is_unsent(self):
         """It must not fall back to the message before."""
@@ -218,13 +221,17 @@ class EditAndDeleteTests(AuthenticatedTestCase):
         self.type("dois", "/delete", seconds=6)
         self.set_connected(True)
         self.pass_time(6)
-        self.assertFalse(any(post.deleted for post in self.board.posts[GERAL]))
+        self.assertFalse(any(post.get("deleted") for post in self.board.posts()))
         self.assertIn("/discard", self.errors[0])
 
     def test_edits_and_deletions_by_others_are_shown(self):
-        self.change_post(1, message="dois", edited=WALL_TIME)
+        bob = {"user": "bob", "token": self.board.account("bob")}
+        self.sockets.publish(*self.board.write("geral", "dios", **bob))
+        self.pass_time(0.2)
+        del self.lines[:]
+        self.change_post("edit", 2, **bob, message="dois")
         self.assertTrue(self.texts()[-1].startswith("dois "))
-        self.change_post(1, deleted=True)
+        self.change_post("delete", 2, **bob)
         self.pass_time(REVISION_PAUSE_SECONDS)
         self.assertNotIn("dois", self.texts()[-1])
         self.assertEqual(len(self.texts()), 2)
@@ -232,12 +239,12 @@ class EditAndDeleteTests(AuthenticatedTestCase):
     def test_user_without_a_password_can_change_only_own_recent_messages(self):
         self.begin("bia")
         self.type("/join geral", "Bom dai", "/edit Bom dia", seconds=1)
-        self.assertEqual((self.board.posts[GERAL][1].message, self.errors), ("Bom dia", []))
+        self.assertEqual((self.board.texts()[1], self.errors), ("Bom dia", []))
         self.type("/delete 1", seconds=1)
         self.assertIn("/password", self.errors[0])
 
     def test_revoked_login_is_reported_and_the_user_can_log_in_again(self):
-        self.board.passwords["ana"] = "another"
+        self.board.account("ana", "segredos", new_password="another")
         self.type("dois", seconds=1)
         self.assertIn("/password", self.errors[-1])
         self.type("/password")
@@ -254,13 +261,14 @@ class ReplyReactionAndFileTests(AuthenticatedTestCase):
         self.begin()
         self.pass_time(1)
         self.assertEqual(
-            [(post.reply, post.message) for post in self.board.posts[GERAL][1:]], [(1, "Sim"), (1, "2 vezes")]
+            [(post["responde"], post["message"]) for post in self.board.posts()[1:]],
+            [(1, "Sim"), (1, "2 vezes")],
         )
 
     def test_repeating_a_reaction_removes_it(self):
-        for reactions in ((("👍", ("ana",)),), ()):
+        for reactions in ({"👍": ["ana"]}, None):
             self.type("/react 1 👍", seconds=1)
-            self.assertEqual(self.board.posts[GERAL][0].reactions, reactions)
+            self.assertEqual(self.board.posts()[0].get("reacoes"), reactions)
             self.assertEqual("👍" in self.lines[-1], bool(reactions))
         self.type("/react 1 :our_logo:", "/react 👍", seconds=1)
         self.assertEqual(len(self.errors), 2)
@@ -268,16 +276,16 @@ class ReplyReactionAndFileTests(AuthenticatedTestCase):
     def test_short_codes_become_emoji_outside_code_and_links(self):
         literal = "$(1):x:(2)$ `:x:` a[:100:] 1:100: https://a.example/:x:/b :our_logo:"
         self.type("/react 1 :+1:", f":thinking_face: {literal}", "/reply 1 :festa::tada:", seconds=1)
-        first, *others = self.board.posts[GERAL]
-        self.assertEqual(first.reactions, (("👍", ("ana",)),))
-        self.assertEqual([post.message for post in others], [f"🤔 {literal}", "🎉🎉"])
+        first, *others = self.board.posts()
+        self.assertEqual(first.get("reacoes"), {"👍": ["ana"]})
+        self.assertEqual([post["message"] for post in others], [f"🤔 {literal}", "🎉🎉"])
 
     def test_file_is_posted_with_its_text_and_missing_files_are_reported(self):
         file = self.folder / "o plano.txt"
         file.write_text("Plano")
         self.type(f'/file "{file}" Leiam', f"/arquivo {file.parent}/nada", seconds=1)
-        self.assertEqual(len(self.board.files), 1)
-        self.assertEqual(self.board.posts[GERAL][1].message, "Leiam\no plano.txt")
+        self.assertEqual(self.board.file_bytes, len("Plano"))
+        self.assertEqual(self.board.texts()[1], "Leiam\no plano.txt")
         self.assertEqual(len(self.errors), 1)
         self.type("/download 1", seconds=1)  # a post without files
         self.assertEqual(len(self.errors), 2)
@@ -290,78 +298,79 @@ class ReplyReactionAndFileTests(AuthenticatedTestCase):
         ):
             (self.folder / name).write_text("Plano")
             self.type(f"/file {typed.format(self.folder)} it's a\\b", seconds=1)
-            self.assertEqual(self.board.posts[GERAL][-1].message, f"it's a\\b\n{name}")
+            self.assertEqual(self.board.texts()[-1], f"it's a\\b\n{name}")
 
 
 class RecipientTests(AuthenticatedTestCase):
     def test_ambiguous_recipient_sends_nothing_and_shows_a_command_for_each_user(self):
-        self.board.users += ["bia", "Bia Maria"]
+        for user in ("bia", "Bia Maria"):
+            self.board.do("login", user=user)
         self.type("/users", "/msg bia maria chegou?", seconds=1)
         first, second = re.findall('/msg [@"].*', "\n".join(self.errors))
         for name in ("bia", "Bia Maria"):
-            self.assertEqual(self.board.posts.get(Stream(StreamKind.INBOX, name), []), [])
+            self.assertEqual(self.inbox(name), [])
         self.type(first, second, "/msg bia mariana chegou", seconds=1)
-        texts = {
-            name: [post.message for post in self.board.posts[Stream(StreamKind.INBOX, name)]]
-            for name in ("bia", "Bia Maria")
-        }
+        texts = {name: [post["message"] for post in self.inbox(name)] for name in ("bia", "Bia Maria")}
         self.assertEqual(texts, {"bia": ["maria chegou?", "mariana chegou"], "Bia Maria": ["chegou?"]})
 
 
 class ModerationTests(AuthenticatedTestCase):
     def test_topic_can_be_set_and_cleared_and_is_shown_on_joining(self):
         self.type("/topic Prova na sexta", seconds=1)
-        self.assertEqual(self.board.settings[TOPIC, "geral", ""], "Prova na sexta")
+        self.assertEqual(self.board.settings.get(TOPIC, "geral", ""), "Prova na sexta")
         self.assertIn("geral: Prova na sexta", self.lines)
         self.type("/leave", "/join geral", seconds=1)
         self.assertTrue(any("Prova na sexta" in line for line in self.notices))
         self.type("/topic -", seconds=1)
-        self.assertIsNone(self.board.settings[TOPIC, "geral", ""])
+        self.assertIsNone(self.board.settings.get(TOPIC, "geral", ""))
         self.type("/topic " + "x" * 600, "/leave", "/topic", seconds=1)
         self.assertEqual(len(self.errors), 2)
 
     def test_mute_needs_an_existing_user_and_a_valid_duration(self):
-        self.board.users += ["bob", "Ana Maria"]
+        for user in ("bob", "Ana Maria"):
+            self.board.do("login", user=user)
         self.type("/mute bob 30s", '/silenciar "ana maria" 2h', seconds=1)
-        self.assertEqual(self.board.settings[MUTED, "geral", "bob"], WALL_TIME + 30)
-        self.assertEqual(self.board.settings[MUTED, "geral", "Ana Maria"], WALL_TIME + 7200)
+        for user, seconds in (("bob", 30), ("Ana Maria", 7200)):
+            until = self.board.settings.get(MUTED, "geral", user)
+            self.assertApproximates(until, self.board.now.wall + seconds, 1)
         self.assertTrue(any("Ana Maria" in line for line in self.lines))
         self.type("/unban bob", seconds=1)
-        self.assertIsNone(self.board.settings[MUTED, "geral", "bob"])
+        self.assertIsNone(self.board.settings.get(MUTED, "geral", "bob"))
         self.type("/mute bbo 1m", "/mute bob never", "/mute bob", "/leave", "/private", seconds=1)
         self.assertEqual(len(self.errors), 4)
         self.assertIn("bob", self.errors[0])
 
     def test_muted_user_is_told_when_the_mute_ends_but_a_banned_user_gets_no_end_time(self):
-        for until, notice_count in ((WALL_TIME + 7200, 1), (WALL_TIME + BAN_SECONDS, 0)):
-            self.board.settings[MUTED, "geral", "ana"] = until
+        self.begin("bob")
+        self.type("/join geral")
+        for seconds, notice_count in ((7200, 1), (BAN_SECONDS, 0)):
+            self.board.do("set", **self.ana, channel="geral", setting=MUTED, which="bob", value=seconds)
+            until = self.board.settings.get(MUTED, "geral", "bob")
             self.type("oi", seconds=1)
             self.assertEqual(sum(format_time(until) in notice for notice in self.notices), notice_count)
         self.assertEqual(len(self.errors), 2)
 
     def test_commands_change_channel_privacy_and_roles(self):
-        self.board.users.append("bob")
+        self.board.account("bob")
         self.type("/private", "/invite bob", seconds=1)
-        self.assertEqual(self.board.settings[PRIVATE, "geral", ""], True)
-        self.assertEqual(self.board.settings[ROLE, "geral", "bob"], "membro")
+        self.assertEqual(self.board.settings.get(PRIVATE, "geral", ""), True)
+        self.assertEqual(self.board.settings.get(ROLE, "geral", "bob"), "membro")
         self.type("/channels", seconds=1)
         self.assertTrue(any("geral (private)" in line for line in self.lines[-2:]))
         self.type("/moderador bob", seconds=1)
-        self.assertEqual(self.board.settings[ROLE, "geral", "bob"], "moderador")
+        self.assertEqual(self.board.settings.get(ROLE, "geral", "bob"), "moderador")
         self.type("/remove bob", "/public", seconds=1)
-        self.assertIsNone(self.board.settings[ROLE, "geral", "bob"])
-        self.assertIsNone(self.board.settings[PRIVATE, "geral", ""])
+        self.assertIsNone(self.board.settings.get(ROLE, "geral", "bob"))
+        self.assertIsNone(self.board.settings.get(PRIVATE, "geral", ""))
 
 
 class ReadPositionTests(AuthenticatedTestCase):
     def positions(self):
-        return {
-            which: value for (what, _, which), value in self.board.settings.items() if what == READ_POSITION
-        }
+        return self.board.do("settings", **self.ana)["settings"][READ_POSITION]
 
     def test_shown_posts_are_marked_read_after_the_next_input(self):
-        self.board.post(ANA, "bob", "psst", "b:p")
-        self.sockets.publish(write_post(self.board.posts[ANA][-1]))
+        self.board.do("message", user="bob", dst="ana", message="psst")
+        self.sockets.publish(*self.board.take_publications())
         self.publish("geral", "dois")
         self.pass_time(30)
         self.assertNotIn("bob", self.positions())
@@ -379,27 +388,22 @@ class ReadPositionTests(AuthenticatedTestCase):
         self.assertEqual(self.texts(), [])
 
     def test_new_device_shows_all_unread_posts_and_at_least_the_last_ten(self):
+        self.board.do("set", **self.ana, setting=READ_POSITION, which="geral", value=1)
         self.board.write("avisos", *(f"{number}" for number in range(40)))
-        self.board.settings[READ_POSITION, "ana", "avisos"] = 10
+        self.board.do("set", **self.ana, setting=READ_POSITION, which="avisos", value=10)
         self.begin()
         self.type("/join avisos", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(10, 40)])
         self.type("/leave")
         self.board.write("novo", *(f"{number}" for number in range(40)))
-        self.board.settings[READ_POSITION, "ana", "novo"] = 38
+        self.board.do("set", **self.ana, setting=READ_POSITION, which="novo", value=38)
         self.begin()
         self.type("/join novo", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])
 
     def test_session_works_with_an_older_board_without_settings_or_presence(self):
-        apply = self.board.apply
-        self.board.apply = lambda request, id_: (
-            Refusal(Code.UNKNOWN_OPERATION)
-            if isinstance(
-                request, setting_requests.ShowSettings | setting_requests.SetSetting | requests.Present
-            )
-            else apply(request, id_)
-        )
+        unknown = setting_requests.ShowSettings | setting_requests.SetSetting | requests.Present
+        self.board.refuses = lambda request: isinstance(request, unknown) and Refusal(Code.UNKNOWN_OPERATION)
         self.begin("bia")
         self.type("/join geral", "oi", seconds=30)
         self.assertEqual((self.texts(), self.errors), (["um", "oi"], []))
@@ -410,13 +414,16 @@ class PresenceAndDisplayTests(SessionTestCase):
         super().setUp()
         self.board.write("geral", "um")
 
+    def sent_heartbeats(self):
+        return [one.request.user for one in self.board.seen if isinstance(one.request, requests.Present)]
+
     def publish_heartbeats(self, *users):
         self.sockets.publish(*(write(Presence(user, 9, WALL_TIME)) for user in users))
 
     def test_who_command_lists_users_who_are_online_and_users_who_posted_recently(self):
         self.begin()
         self.pass_time(2 * PRESENCE_INTERVAL_SECONDS + 1)
-        self.assertEqual(self.board.present, ["ana"] * 3)
+        self.assertEqual(self.sent_heartbeats(), ["ana"] * 3)
         self.publish_heartbeats("bia", "Caio")
         self.type("/who")
         self.assertTrue(any("ana, bia, Caio" in line for line in self.lines))
@@ -434,7 +441,7 @@ class PresenceAndDisplayTests(SessionTestCase):
         for _ in range(2):
             self.publish_heartbeats("bia")
             self.pass_time(1)
-            self.assertEqual(len(self.board.present), 2)
+            self.assertEqual(len(self.sent_heartbeats()), 2)
 
     def test_only_a_newly_arrived_mention_rings_the_bell(self):
         self.board.write("geral", "@ana?")
@@ -458,6 +465,7 @@ class PresenceAndDisplayTests(SessionTestCase):
         self.assertEqual(self.texts(), ["oi"])
 
     def test_search_shows_matching_posts_or_a_notice(self):
+        self.board = self.sockets.board = CoreBoard()
         self.board.write("geral", "prova na sexta", "nada", "prova adiada")
         self.begin()
         self.type("/search prova", seconds=1)
