@@ -21,7 +21,6 @@ Numbers = st.SearchStrategy[int]
 NUMBERS = st.integers(0, 2**63 - 1) | st.sampled_from((0, 1, 2**63 - 1))
 CLOCKS = st.integers(0, CLOCK_MAX)
 TIMES = st.floats(allow_nan=False, allow_infinity=False)
-SECONDS = st.floats(-SECONDS_MAX, SECONDS_MAX)
 BOUNDS = st.floats(0.0, SECONDS_MAX)
 SEQS = st.integers(1, CLOCK_MAX)
 IDS = st.binary(min_size=16, max_size=16)

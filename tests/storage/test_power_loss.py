@@ -6,16 +6,12 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.model import StreamKind
-from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.store.errors import StoreError
 from bulletin.storage.disk.log_reader import read_entry
 from bulletin.storage.sql.log_replay import apply_entry
 from tests.storage.harness import SimulatedHarness
 from tests.support.fake_server_core import FakeServerCore
 from tests.support.simulated_disk.power_loss import everything, nothing, some
-
-GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 
 
 def replayed_state(opened):

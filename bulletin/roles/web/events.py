@@ -3,6 +3,8 @@
 A single subscription receives the publications of all channels. The board's channel list says which channels
 exist and where each one currently ends. The web role has no credentials, so for private channels and inboxes
 it receives only sequence numbers. It forwards those, so that a listener can fetch the posts with a token.
+
+The change feed cannot serve these listeners: it says nothing about a stream to those who may not read it.
 """
 
 from collections.abc import Callable, Collection
