@@ -8,6 +8,7 @@ from bulletin.cli.output import CommandContext, name_list, shown_name
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
+from bulletin.client.directory import if_supported
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, ROLE
@@ -40,15 +41,37 @@ async def resolve_people(board: Board, words: Sequence[str]) -> list[Person]:
     :raises Refused: a name is nobody's.
     :raises UserError: an entry is uncertain, or several are wrong.
     """
-    people = await board.people_named(*(word for word in words if len(word) <= NAME_BYTES_MAX))
+    names = (name for word in words if len(word) <= NAME_BYTES_MAX for name in (word, word.removeprefix("@")))
+    people = await board.people_named(*dict.fromkeys(names))
+    has_sso = await _has_sso(board)
     entries: list[ClassListEntry] = []
     for word in words:
-        entries += [ClassListEntry(word, (word,))] if word in people else await board.read_class_list(word)
+        if word in people and has_sso:
+            await _check_unclaimed(board, word)
+        user = word if word in people else word.removeprefix("@")
+        entries += [ClassListEntry(word, (user,))] if user in people else await board.read_class_list(word)
     if problems := [entry for entry in entries if len(entry.users) != 1]:
         raise await _list_error(board, problems)
     users = dict.fromkeys(entry.users[0] for entry in entries)
     people |= await board.people_named(*(user for user in users if user not in people))
     return [people[user] for user in users if user in people]
+
+
+async def _has_sso(board: Board) -> bool:
+    about = await if_supported(board.about())
+    return bool(about and about.sso)
+
+
+async def _check_unclaimed(board: Board, user: str) -> None:
+    """Refuse a user name that is also another account's name at the identity provider."""
+    if " " in user or SEPARATOR.search(user):
+        return  # as a list, it would also match namesakes
+    entries = await board.read_class_list(user)
+    if others := [other for entry in entries for other in entry.users if other != user]:
+        template = N_(
+            "{name} is a user name, but also the single sign-on name of {other}. Write @{name} or @{other}."
+        )
+        raise UserError(template, name=user, other=others[0])
 
 
 async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused | UserError:
@@ -67,10 +90,7 @@ async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused |
         names = first.entry.split(", ")
         wrong = [name for name in names if name not in known or known[name].is_removed]
         if len(names) == 1 and not wrong:
-            return UserError(
-                N_("{row} is uncertain in a list. Give each user name as a separate argument."),
-                row=first.entry,
-            )
+            return _unconfirmed_error(known[first.entry])
         name = wrong[0] if len(wrong) == 1 else first.entry
         is_removed = name in known and known[name].is_removed
         return Refused(Refusal(Code.USER_REMOVED if is_removed else Code.NO_SUCH_USER, "membros"), "", name)
@@ -83,9 +103,20 @@ async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused |
     return UserError(template, rows="; ".join(rows[:PROBLEMS_SHOWN_MAX]) + more)
 
 
+def _unconfirmed_error(person: Person) -> UserError:
+    if person.owner:
+        template = N_("{name} is a bot of {owner}. Remove it from the list, and add it only if you trust it.")
+        return UserError(template, name=person.name, owner=person.owner)
+    template = N_(
+        "The account {name} ({shown}) is not confirmed as the person in the list. "
+        "Check whose it is before you give it as a separate argument."
+    )
+    return UserError(template, name=person.name, shown=person.display_name or person.name)
+
+
 async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str]) -> None:
     """Give a role to the people in a list, or with None remove theirs. If a name is wrong, nothing changes."""
-    if len(words) == 1 and not SEPARATOR.search(words[0]):
+    if len(words) == 1 and not SEPARATOR.search(words[0]) and not await _has_sso(board):
         try:
             return await board.set(ROLE, role, channel=channel, which=words[0])
         except Refused as refused:

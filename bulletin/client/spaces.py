@@ -88,16 +88,18 @@ class SpaceOperations(CommunityOperations):
         The result has the number of roles ``changed``, and the members ``left_out`` because of a block.
 
         :param roles: ``owner``, ``moderator`` or ``member`` for each user, or None to remove them.
-        :param adopt: whether this user, an administrator, is recorded as the space's creator. Unless the
-            former one is an owner or administrator, that removes mutes, retention and non-owners' webhooks.
+        :param adopt: whether this user, an administrator, is recorded as the space's creator.
         """
-        total, batches = replies.RolesChanged(0), _role_batches(roles, self.user)
-        for batch in batches:
-            # An adoption depends on the final owners, so it comes last.
-            request = requests.SetRoles(self.user, space, adopts=adopt and batch is batches[-1], **batch)
+        total = replies.RolesChanged(0)
+        for batch in _role_batches(roles, self.user):
+            request = requests.SetRoles(self.user, space, adopts=adopt, **batch)
             result = await self.ask(request, replies.RolesChanged)
             total = replies.RolesChanged(total.changed + result.changed, total.left_out + result.left_out)
         return total
+
+    async def reset_space(self, space: str) -> None:
+        """Remove a space's mutes, retention limits and non-owners' webhooks, as an administrator."""
+        await self.ask(requests.SetRoles(self.user, space, resets=True), replies.RolesChanged)
 
     async def spaces(
         self, names: Iterable[str] | None = None, *, everything: bool = False

@@ -687,8 +687,8 @@ class Reason(Enum):
     )
     SSO_NOT_ADMITTED = (
         "sso_nao_admitido",
-        "Esta identidade precisa de um convite válido. Peça um a um admin, ou use outra conta do provedor.",
-        "This identity needs a valid invitation. Ask an administrator, or switch accounts at the provider.",
+        "Esta identidade não é admitida. Use outra conta do provedor, ou peça um link de redefinição.",
+        "This identity is not admitted. Switch accounts at the provider, or ask for a reset link.",
     )
     SSO_STALE_SESSION = (
         "sso_sessao_antiga",

@@ -10,7 +10,7 @@ from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.spaces.enrolment_file import parse_enrolments
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
-from bulletin.core.board.settings import LINKED_IDENTITY, PROVIDER
+from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, PROVIDER, SPACE_RESET
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
 from tests.support.core_backed_board import CoreBoard
@@ -161,16 +161,19 @@ class SyncTests(SpaceCase):
             is_listed = {"type": "skipped", "reason": "bot", "users": ["robo"]} in self.sync(rows)
             self.assertEqual((self.roster("7A").get("robo"), is_listed), (role, role != "owner"), rows)
 
-    def test_adoption_undoes_the_settings_of_a_creator_who_is_demoted(self):
+    def test_only_the_option_resets_an_adopted_space(self):
         bia, caio = ({"user": user, "token": self.tokens[user]} for user in ("bia", "caio"))
-        for space, role, resets in (("7A", "member", True), ("7B", "owner", False)):
+        for space, options, resets in (("7A", "--yes --reset", True), ("7B", "--yes", False)):
             channel = self.board.do("create_space", space=space, owners=["bia"], **caio)["channels"][1]
             do = partial(self.board.do, channel=channel)
             for name, login in (("notas", bia), ("secretaria", caio)):
                 do("create_webhook", name=name, key="bib_" + (name + space) * 5, **login)
             do("set", setting="guardar_posts", value=1, **caio)
             do("set", setting="silenciado", which="bia", value=3600, **caio)
-            self.assertEqual(self.sync(f"{space},caio,{role}", "--yes --adopt")[0]["reset"], resets)
+            self.assertFalse(self.sync(f"{space},caio,member", "--yes --adopt")[0]["reset"])
+            self.sync(f"{space},caio,member", options)
+            audited = [entry[2:4] for entry in self.board.settings.get_all(AUDIT_LOG).values()]
+            self.assertEqual([SPACE_RESET, space] in audited, resets)
             shown = do("settings", **bia)["settings"]
             self.assertEqual([not shown["silenciado"], not shown["guardar_posts"]], [resets] * 2)
             self.assertEqual(len(do("webhooks", **bia)["webhooks"]), 1 if resets else 2)
@@ -198,13 +201,33 @@ class SyncTests(SpaceCase):
             self.assertIn({"type": "skipped", "reason": "unknown", "users": ["bia"]}, records)
             self.assertEqual(self.roster("7A"), {"bia": "member", "caio": "moderator"})
 
+    def test_preview_shows_whose_claim_makes_an_owner(self):
+        self.link(bia="p900")
+        file = Path(self.mktemp())
+        file.write_text("space,user,role\n7A,p900,owner")
+        self.assertIn("p900 -> bia", " ".join(self.run_as("ana", "space sync --dry-run", str(file))))
+
+    def test_argument_that_is_also_a_claim_chooses_nobody(self):
+        for bot in ("a200", "p900"):
+            self.run_as("caio", "bot add", bot)
+        self.link(bia="a200", caio="a300")
+        self.run_as("ana", "space create 7A")
+        for command in ("space member 7A a300 a200", "channel 7A member a200", "space member 7A @"):
+            self.run_as("ana", command, status=1)
+        self.run_as("ana", "space member 7A", "a200\np900", status=1)
+        self.assertIn("caio", " ".join(self.screen.stderr_lines))
+        self.assertEqual(set(self.roster("7A")), {"ana"})
+        self.run_as("ana", "space member 7A caio @a200")
+        self.assertEqual(set(self.roster("7A")), {"ana", "caio", "a200"})
+
     def test_unlinked_member_stays_while_an_unknown_name_may_be_theirs(self):
+        self.run_as("ana", "bot add robo")
         self.sync("7A,bia, 7A,caio,")
         self.link(bia="a100")
         records = self.sync("7A,a100, 7A,a101,", "--yes --remove-missing")
         self.assertIn({"type": "skipped", "reason": "unidentified", "users": ["caio"]}, records)
         self.assertIn("caio", self.roster("7A"))
-        self.sync("7A,a100,", "--yes --remove-missing")
+        self.sync("7A,a100, 7A,robo,", "--yes --remove-missing")
         self.assertNotIn("caio", self.roster("7A"))
 
     def test_accounts_that_the_provider_has_not_confirmed_are_listed_instead(self):

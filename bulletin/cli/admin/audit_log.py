@@ -95,6 +95,7 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.SPACE, False): N_("{by} moved {channel} out of its space"),
     (settings.SPACE_TITLE, True): N_("{by} renamed the space {channel}"),
     (settings.SPACE_TITLE, False): N_("{by} removed the title of the space {channel}"),
+    (settings.SPACE_RESET, True): N_("{by} reset the mutes, retention and webhooks of {channel}"),
     (settings.ROSTER_CHANGED, True): N_("{by} changed the roles of {value} people in {channel}"),
     (settings.MAY_INVITE, True): N_("{by} allowed {whom} to invite people"),
     (settings.MAY_INVITE, False): N_("{by} no longer allows {whom} to invite people"),

@@ -232,8 +232,10 @@ async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> N
         client.show.record(user=person.name, may_invite=allowed)
 
 
-async def _sync(client: CommandRunner, file: str, *, adopt: bool, remove_missing: bool, **flags: bool) -> int:
-    return await Sync(client, adopts=adopt, removes=remove_missing).run(file, **flags)
+async def _sync(
+    client: CommandRunner, file: str, *, adopt: bool, reset: bool, remove_missing: bool, **flags: bool
+) -> int:
+    return await Sync(client, adopts=adopt, resets=reset, removes=remove_missing).run(file, **flags)
 
 
 ACTIONS: Final[dict[str, Callable[..., Awaitable[int | None]]]] = {

@@ -47,7 +47,7 @@ SUBCOMMANDS: Final = {
     "sync": Subcommand(
         (N_("FILE"),),
         N_("update rosters from a CSV file with the columns space, user and role (administrators)"),
-        ("yes", "dry-run", "adopt", "remove-missing"),
+        ("yes", "dry-run", "adopt", "reset", "remove-missing"),
     ),
 }
 
@@ -59,6 +59,7 @@ OPTIONS: Final = (
     Option("threads", FLAG, N_("add-channel: each post begins a thread")),
     Option("dry-run", FLAG, N_("sync: only show what would change")),
     Option("adopt", FLAG, N_("sync: take over the spaces that somebody else created")),
+    Option("reset", FLAG, N_("sync: remove the spaces' mutes, retention limits and non-owners' webhooks")),
     Option("remove-missing", FLAG, N_("sync: remove the ordinary members whom the file omits, except bots")),
     YES,
 )

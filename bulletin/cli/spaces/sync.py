@@ -60,6 +60,7 @@ class Sync:
 
     client: CommandRunner
     adopts: bool
+    resets: bool
     removes: bool
     refused: int = 0
 
@@ -69,7 +70,7 @@ class Sync:
             raise UserError(N_("Only administrators can sync spaces. Log in as one."))
         accounts = await _load_accounts(board)
         plans, refusals = await self._plan(enrolments, accounts)
-        pending = [plan for plan in plans if plan.creates or plan.adopts or plan.changes]
+        pending = [plan for plan in plans if plan.creates or plan.adopts or plan.resets or plan.changes]
         for plan in pending:
             _show_plan(show, plan)
         _show_skipped_users(show, plans)
@@ -119,7 +120,7 @@ class Sync:
             return "foreign"
         roster = await self.client.board.space_members(space.name)
         plan.compare(accounts, roster.roles, roster.bots, removes=self.removes)
-        plan.foresee_reset(accounts, space.creator)
+        plan.resets = self.resets
         plan.readmitted = sorted(plan.added.keys() & roster.removed)
         return ""
 
@@ -134,6 +135,8 @@ class Sync:
                         )
                     else:
                         await board.set_roles(plan.name, plan.changes, adopt=plan.adopts)
+                    if plan.resets:
+                        await board.reset_space(plan.name)
                     done += 1
                 except Refused as refused:
                     refusal = refused.refusal
@@ -188,16 +191,22 @@ def _in_english(roles: Mapping[str, str]) -> dict[str, str]:
     return {user: VALUES[ROLE][role] for user, role in roles.items()}
 
 
-def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
-    """Yield each kind of change. Only the list of new ordinary members is abridged."""
+def _describe_space(show: Printer, plan: SpacePlan) -> Iterator[str]:
     if plan.creates or plan.adopts:
         yield show.translate(N_("create it") if plan.creates else N_("adopt it"))
     if plan.resets:
         yield show.translate(N_("remove its mutes, its retention limits and the webhooks of non-owners"))
+    elif plan.adopts:
+        yield show.translate(N_("keep any mutes, retention limits and webhooks (see --reset)"))
+
+
+def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
+    """Yield each kind of change. Only the list of new ordinary members is abridged."""
+    yield from _describe_space(show, plan)
     added = [user for user, role in plan.added.items() if role == MEMBER]
     for role, template in _NEW_ROLES.items():
         changes = plan.changed if role == MEMBER else plan.changes
-        if users := [user for user in changes if changes[user] == role]:
+        if users := [plan.label(user) for user in changes if changes[user] == role]:
             yield show.translate(template, users=_all_names(users))
     if added:
         yield show.translate(N_("add {number}: {users}"), number=len(added), users=name_list(added))

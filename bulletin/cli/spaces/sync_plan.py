@@ -61,6 +61,9 @@ class Accounts:
             return "unlinked"
         return "" if person.has_password else "no_password"
 
+    def is_active_person(self, name: str) -> bool:
+        return not (self._people[name].owner or self._people[name].is_removed)
+
     def rank(self, name: str, roster: Mapping[str, str]) -> int:
         """Return the rank of a user's role in a roster. Administrators rank as owners."""
         person = self._people.get(name)
@@ -114,6 +117,7 @@ class SpacePlan:
     """The planned changes to one space.
 
     :param listed: the role of each user in the file, including those who can't be enrolled.
+    :param aliases: the file's name for each user whom it lists by a claim other than the user name.
     :param unknown: the file's names that mean no account, though one may have them as its user name.
     :param current: the roster on the board.
     :param changes: the new roles. None removes a member.
@@ -121,11 +125,12 @@ class SpacePlan:
     :param unidentified: the unverified members, whom the file may list under a name that is still unknown.
     :param skipped: the reason for each listed user who can't be enrolled.
     :param readmitted: those among the added users who were once removed from the space.
-    :param resets: whether the adoption removes the mutes, the retention limits and non-owners' webhooks.
+    :param resets: whether to remove the mutes, the retention limits and non-owners' webhooks.
     """
 
     name: str
     listed: dict[str, str] = attrs.Factory(dict)
+    aliases: dict[str, str] = attrs.Factory(dict)
     unknown: set[str] = attrs.Factory(set)
     current: Mapping[str, str] = attrs.Factory(dict)
     changes: dict[str, str | None] = attrs.Factory(dict)
@@ -147,9 +152,10 @@ class SpacePlan:
                 self.skipped[user] = reason
             elif role != current.get(user):
                 self.changes[user] = role
+        has_unmatched = self.unknown or any(map(accounts.is_active_person, self.skipped))
         for user, role in current.items():
             if role == MEMBER and user not in self.listed and user not in bots:
-                may_be_listed = (self.unknown or self.skipped) and user in accounts.unverified
+                may_be_listed = has_unmatched and user in accounts.unverified
                 (self.unidentified if may_be_listed else self.absent).append(user)
         if removes:
             self.changes |= dict.fromkeys(self.absent)
@@ -160,9 +166,9 @@ class SpacePlan:
                 if accounts.rank(user, roster) > accounts.rank(user, current):
                     del self.changes[user]
 
-    def foresee_reset(self, accounts: Accounts, creator: str) -> None:
-        """Predict whether `bulletin.core.board.handlers.space_settings.adopt_space` distrusts the creator."""
-        self.resets = bool(creator) and _RANKS[accounts.rank(creator, self.result)] != OWNER
+    def label(self, user: str) -> str:
+        """Return a listed user's name, after the file's name for them if that differs."""
+        return f"{self.aliases[user]} -> {user}" if user in self.aliases else user
 
     @property
     def unconfirmed_staff(self) -> list[str]:
@@ -206,4 +212,6 @@ def group_by_space(
             plan.unknown.add(typed)
         else:
             plan.listed[user] = max(role, plan.listed.get(user, ""), key=_RANKS.index)
+            if typed.lower() != user.lower():
+                plan.aliases[user] = typed
     return list(plans.values())

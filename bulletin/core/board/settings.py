@@ -55,6 +55,7 @@ RECENT_DELETED: Final = "apagar_recentes"
 ALL_RECENT_DELETED: Final = "apagar_tudo_recente"
 EXPORTED: Final = "exportar"
 SPACE_CREATED: Final = "criar_espaco"
+SPACE_RESET: Final = "espaco_redefinido"
 ROSTER_CHANGED: Final = "papeis"
 SET_UP: Final = "configurar"
 PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password

@@ -8,7 +8,7 @@ from bulletin.core.board.access.permissions import has_admin_rights, role_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.gates import REVISION_OF_LEVEL
-from bulletin.core.board.handlers.space_settings import carried_mutes, check_move, check_space, left_behind
+from bulletin.core.board.handlers.space_settings import carried_mutes, check_move, check_space
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     BARRED,
@@ -165,6 +165,6 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
     if refusal := check_moved_title(board, request.user, channel, query.space):
         raise refusal
     before, after = settings.roles_in(channel).keys(), settings.roles_in(query.space).keys()
-    lost = (before - after).union(left_behind(settings, actor, channel, query.space))
+    lost = before - after  # without those whom a block leaves behind, since blocks are secret
     muted = carried_mutes(settings, channel, query.space, request.time)
     return MovePreview(*(_alphabetical(settings, users) for users in (after - before, lost, muted)))

@@ -76,7 +76,7 @@ SETTINGS: Final = {
     # only in the audit log
     "revogar_acessos": "revoke_grants",
     "identidade": "identity",
-    "criar_espaco": "create_space", "papeis": "set_roles",
+    "criar_espaco": "create_space", "papeis": "set_roles", "espaco_redefinido": "reset_space",
     "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
     "redefinir": "reset_password", "gancho": "webhook", "fixado": "pin",

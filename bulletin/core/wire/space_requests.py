@@ -167,6 +167,7 @@ class SetRoles(Write):
     """A request to change up to 500 roles in a space, all or none, apart from those ``left_out``.
 
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
+    :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -176,9 +177,12 @@ class SetRoles(Write):
     members: Annotated[tuple[str, ...], _MEMBERS] = ()
     remove: Annotated[tuple[str, ...], Field("remover remove", _USERS, ())] = ()
     adopts: Annotated[bool, Field("adotar adopt", is_true, default=False)] = False
+    resets: Annotated[bool, Field("redefinir reset", is_true, default=False)] = False
 
     def draft(self) -> Draft:
-        return spaces.CHANGE_ROSTER.draft(self.space, spaces.RosterChange(_role_pairs(self), self.adopts))
+        return spaces.CHANGE_ROSTER.draft(
+            self.space, spaces.RosterChange(_role_pairs(self), self.adopts, self.resets)
+        )
 
     def result(self, answer: Answer) -> Reply:
         return RolesChanged(answer.seq)

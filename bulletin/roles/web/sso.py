@@ -96,6 +96,9 @@ class SingleSignOn:
             "code_challenge_method": "S256",
             **(_prompt_parameters(provider.issuer) if fields.get("prompt") else {}),
         }
+        if provider.claims and provider.issuer != GOOGLE_ISSUER:
+            # Any limit makes the provider report the session's age, which linking an account checks.
+            query.setdefault("max_age", str(365 * 86_400))
         if discovery.accepts_claims_parameter:
             # In the code flow, a scope need only release its claims at the UserInfo endpoint.
             names = ("name", "preferred_username") if "profile" in provider.scope.split() else ()

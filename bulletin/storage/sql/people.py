@@ -30,7 +30,12 @@ def run_people_query(
 def class_list_page(selection: ClassList) -> ClassListPage:
     deadline = time.thread_time() + CLASS_LIST_CPU_SECONDS_MAX
     try:
-        entries = read_class_list(selection.text, selection.names, lambda: time.thread_time() >= deadline)
+        entries = read_class_list(
+            selection.text,
+            selection.names,
+            lambda: time.thread_time() >= deadline,
+            reveals_claims=selection.reveals_claims,
+        )
     except ListTooLong:
         return ClassListPage((), more=False, entries=None)
     return ClassListPage((), more=False, entries=tuple(entries))

@@ -52,6 +52,7 @@ class CodeFlowTests(WebTestCase):
         self.board.configure(
             PROVIDER, [self.provider.issuer, CLIENT, "Escola", "openid", "groups=a", "email", 7]
         )
+        self.assertGreater(int(self.start()[0]["max_age"]), 0)
         requested = json.loads(self.start()[0]["claims"])["id_token"]
         self.assertEqual(requested, dict.fromkeys(["groups", "email", "email_verified"]))
 

@@ -8,6 +8,7 @@ from bulletin.core.board.access.blocking import may_enrol
 from bulletin.core.board.access.permissions import has_admin_rights, is_private, role_of
 from bulletin.core.board.access.shares import check_item_share
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.audit_index import ENROLMENT
 from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.roles import record_access
@@ -22,8 +23,10 @@ from bulletin.core.board.settings import (
     PRIVATE,
     REMOVED,
     ROLE,
+    ROSTER_CHANGED,
     SPACE,
     SPACE_CREATOR,
+    SPACE_RESET,
     SPACE_TITLE,
     TITLE,
     WEBHOOK,
@@ -138,18 +141,20 @@ def carried_mutes(settings: SettingsStore, channel: str, space: str, time: float
     }
 
 
-def left_behind(settings: SettingsStore, actor: Actor, channel: str, space: str) -> list[str]:
-    """Return the members who have blocked the actor, with their bots, if a move copies a space's roster.
+def _drop_blockers(settings: SettingsStore, actor: Actor, channel: str) -> None:
+    """Remove those who have blocked the actor, with their bots, from a channel's copy of a roster.
 
-    They would otherwise have to leave each copy of the roster separately.
+    They would otherwise have to leave each copy separately.
     """
-    if space not in ("", channel) or settings.space_of(channel) in ("", channel):
-        return []
     accounts = {user: settings.account_of(user) for user in settings.roles_in(channel)}
     own = settings.account_of(actor.user)
-    return sorted(
+    dropped = [
         user for user, each in accounts.items() if each != own and not may_enrol(settings, actor, each)
-    )
+    ]
+    for user in sorted(dropped):
+        settings.set(ROLE, channel, user, None)
+    if dropped:  # only their number, since administrators can't read blocks either
+        audit(settings, actor, ROSTER_CHANGED, channel, "", len(dropped), section=ENROLMENT)
 
 
 def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> None:
@@ -165,8 +170,8 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
         for setting in _ROSTER_SETTINGS:
             for user, stored in sorted(settings.get_all(setting, current).items()):
                 settings.set(setting, channel, user, stored)
-        for user in left_behind(settings, actor, channel, space):
-            settings.set(ROLE, channel, user, None)
+        if space in ("", channel):
+            _drop_blockers(settings, actor, channel)
     if space == channel:
         settings.set(SPACE_CREATOR, channel, "", actor.user)
     elif space:
@@ -178,24 +183,13 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
     audit(settings, actor, SPACE, channel, "", space or None)
 
 
-def adopt_space(settings: SettingsStore, actor: Actor, space: str) -> None:
-    """Record the actor as a space's creator.
-
-    A former creator who is no owner may have squatted the name, so the mutes, the retention limits and
-    the webhooks of non-owners go. ``space sync`` predicts this in its preview.
-    """
-
-    def is_owner(user: str) -> bool:
-        return role_of(settings, user, AuthMethod.TOKEN, space) == OWNER
-
-    creator = settings.get(SPACE_CREATOR, space)
-    settings.set(SPACE_CREATOR, space, "", actor.user)
-    if creator == "" or (creator and is_owner(creator)):  # empty for a server's machine, None if erased
-        return
+def reset_space(settings: SettingsStore, actor: Actor, space: str) -> None:
+    """Remove the mutes, retention limits and non-owners' webhooks, which a squatter may have left."""
+    audit(settings, actor, SPACE_RESET, space, "", True)
     for channel in sorted(settings.sharing_roster(space)):
         _clear(settings, channel, MUTED, KEEP_DAYS, KEEP_POSTS)
         for id_, stored in sorted(settings.get_all(WEBHOOK, channel).items()):
-            if not is_owner(StoredWebhook(*stored).creator):
+            if role_of(settings, StoredWebhook(*stored).creator, AuthMethod.TOKEN, space) != OWNER:
                 settings.set(WEBHOOK, channel, id_, None)
 
 

@@ -20,13 +20,13 @@ from bulletin.core.board.handlers.bot_membership import check_bots_may_join
 from bulletin.core.board.handlers.roles import assign_role, is_enrolment, may_assign_role, record_access
 from bulletin.core.board.handlers.setting_changes import check_list_length
 from bulletin.core.board.handlers.space_settings import (
-    adopt_space,
     check_not_archived,
     check_not_muted,
     check_room_for_channel,
     check_room_for_roles,
     check_space,
     is_title_taken,
+    reset_space,
 )
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
@@ -90,10 +90,12 @@ class RosterChange(Payload):
 
     :param roles: pairs of a user and a role, which is None for a removal.
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
+    :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
     """
 
     roles: Sequence[Any]
     adopts: bool = False
+    resets: bool = False
 
 
 def _create_space(board: BoardState, actor: Actor, command: Command, new: NewSpace) -> None:
@@ -212,7 +214,7 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
 
 
 def _may_change_roster(settings: SettingsStore, actor: Actor, command: Command, change: RosterChange) -> bool:
-    if change.adopts:
+    if change.adopts or change.resets:
         return has_admin_rights(settings, actor.user, actor.auth)
     return is_moderator(settings, actor.user, actor.auth, command.target) and all(
         may_assign_role(settings, actor, command.target, user, role) for user, role in change.roles
@@ -223,13 +225,17 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     """Change all roles or none. The effect's ``seq`` is the number of those that differed."""
     settings, space, roles = board.settings, command.target, dict(change.roles)
     check_not_muted(settings, actor, space)
+    if change.resets and roles:  # their audit entries could replace each other
+        raise Refusal(Code.INVALID_FIELD, "redefinir")
     roles = _without_blockers(settings, actor, space, roles)
     _check_roles(board, actor, space, roles)
     previous = {user: old for user, role in roles.items() if (old := settings.role_in(space, user)) != role}
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
     if change.adopts:
-        adopt_space(settings, actor, space)
+        settings.set(SPACE_CREATOR, space, "", actor.user)
+    if change.resets:
+        reset_space(settings, actor, space)
     _audit_roles(settings, actor, space, previous, roles)
     return Effect(seq=len(previous))
 

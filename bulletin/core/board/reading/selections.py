@@ -216,6 +216,7 @@ class ClassList:
 
     text: str
     names: NameIndex = attrs.field(eq=False)
+    reveals_claims: bool = False
 
 
 Selection = (

@@ -17,6 +17,7 @@ from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import KIB
 from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
 from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.directory_requests import ReadClassList
 from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.file_requests import Download, Upload
 from bulletin.core.wire.operations import Query
@@ -52,10 +53,18 @@ class _Bucket:
     credit: float
     refilled_at: float
     waiting: FairQueue[tuple[Request, float]] = attrs.Factory(FairQueue)
+    paid_list: str = ""
+    """The id of the class list in progress. A long one is resent meanwhile, but pays for its size once."""
 
     def refill(self, now: float) -> None:
         self.credit = min(self.rate * BURST_SECONDS, self.credit + (now - self.refilled_at) * self.rate)
         self.refilled_at = now
+
+    def charge(self, request: Request) -> None:
+        self.credit -= _cost(request)
+        if isinstance(request.operation, ReadClassList) and request.retry_id != self.paid_list:
+            self.paid_list = request.retry_id
+            self.credit -= request.size / WRITTEN_BYTES_PER_UNIT
 
 
 def _cost(request: Request) -> float:
@@ -97,7 +106,7 @@ class RateLimit:
             bucket = self._buckets[key] = _Bucket(rate, rate * BURST_SECONDS, now)
         bucket.refill(now)
         if bucket.credit > 0 and not bucket.waiting:
-            bucket.credit -= _cost(request)
+            bucket.charge(request)
             return True
         # Operations take turns first, so that no flood of invented names holds up other operations.
         turn = type(request.operation), name or (request.incoming.header.id or "").rpartition(":")[0]
@@ -109,6 +118,8 @@ class RateLimit:
         if request.bucket in self._buckets:
             unit = FILE_BYTES_PER_UNIT if isinstance(request.operation, Download) else READ_BYTES_PER_UNIT
             bucket = self._buckets[request.bucket]
+            if isinstance(request.operation, ReadClassList):
+                bucket.paid_list = ""
             # A debt that outlasts the wait would get the next request of a sequential reader refused.
             floor = -inf if bucket.waiting else min(bucket.credit, -bucket.rate * WAIT_SECONDS / 2)
             bucket.credit = max(bucket.credit - size / unit, floor)
@@ -121,7 +132,7 @@ class RateLimit:
             waiting = bucket.waiting
             while waiting and bucket.credit > 0:
                 admitted.append(waiting.popleft()[0])
-                bucket.credit -= _cost(admitted[-1])
+                bucket.charge(admitted[-1])
             refused += waiting.remove(lambda entry: entry[1] <= now)
             share = max(1, WAITING_MAX // len(self._throttled))
             refused += [waiting.pop() for _ in range(len(waiting) - share)]

@@ -96,6 +96,8 @@ class PasswordLogins:
             raise Refusal(Code.WRONG_PASSWORD)
         device = self._known_device(request, login, verifier, board)
         lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
+        if not device and is_sso_required(board.settings, login.user):
+            device = "sso"  # A separate count, so that visitors' guesses can't lock the only way in.
         await self._check_password(request, login, verifier, device, lane)
 
     @handles(EndLogins)
@@ -186,9 +188,6 @@ class PasswordLogins:
     ) -> Refusal | None:
         """Return a refusal that needs no key derivation. The state machine checks all but similar names again."""
         settings = board.settings
-        if needs_invitation and is_sso_required(settings, login.user):
-            # Counting these guesses would let any visitor keep the holder from linking the account.
-            return Refusal(Code.FORBIDDEN, "senha", Reason.SSO_REQUIRED)
         finding, refusal = request.finding, login_refusal(settings, login.user)
         # A stranger may learn that a person has the name, but not that a channel or a webhook does.
         if finding is not None and finding.similar and board.has_user(finding.similar):

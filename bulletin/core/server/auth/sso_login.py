@@ -68,19 +68,22 @@ class SsoLogins:
         if refusal := check_label(login.device, "aparelho"):
             raise refusal
         claims = self._keys.verify(login.id_token, provider, derive(login.secret, "nonce"), context.time())
-        if (login.shared or login.key) and is_session_reused(claims):
+        # With a name claim, a link gives the account the identity's place in the registrar's lists.
+        needs_new_session = login.shared or login.key or (login.password and provider.name_claim)
+        if needs_new_session and is_session_reused(claims):
             raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_STALE_SESSION)
         holder = account_of_identity(settings, identity_hash(provider, claims["sub"]))
-        for problem in () if holder else claim_problems(provider, claims):
-            text = f"A new identity's ID token {problem}. Its claims are {sorted(claims)!r:.500}."
+        # Only the name claim matters at later logins.
+        for problem in claim_problems(provider._replace(join_rule="") if holder else provider, claims):
+            text = f"An ID token {problem}. Its claims are {sorted(claims)!r:.500}."
             self._notices.add_rate_limited(problem, text, context.now())
         if login.password or login.key:
             if not login.user:
                 raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
             # Otherwise an old password and a private account at the provider would skip the second factor.
             needs_admission = provider.join_rule and not (holder or login.key)
-            if needs_admission and self._admission_refusal(context, login, provider, claims):
-                raise Refusal(Code.WRONG_INVITE, "convite", Reason.SSO_NOT_ADMITTED)
+            if needs_admission and not matches_join_rule(provider, claims):
+                raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_NOT_ADMITTED)
             login = attrs.evolve(login, creates=False)
         elif holder:
             login = attrs.evolve(login, user=holder, creates=False)

@@ -4,13 +4,13 @@ from collections.abc import Iterable, Iterator
 from itertools import chain, filterfalse, islice
 from typing import Final
 
-from bulletin.core.board.access.permissions import may_read
+from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
-from bulletin.core.board.settings import ADMINISTRATOR, PASSWORD, READ_POSITION
+from bulletin.core.board.settings import ADMINISTRATOR, MAY_INVITE, PASSWORD, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
@@ -139,10 +139,15 @@ def _list_too_long() -> Refusal:
 
 
 @resolves(ReadClassList, Askers.MEMBERS)
-def _read_class_list(board: StateMachine, _request: Request, query: ReadClassList) -> SearchQuery:
+def _read_class_list(board: StateMachine, request: Request, query: ReadClassList) -> SearchQuery:
     if len(query.text.encode()) > CLASS_LIST_BYTES_MAX:
         raise _list_too_long()
-    return SearchQuery("", None, frozenset(), "", None, 0, selection=ClassList(query.text, board.names))
+    # A list of consecutive student numbers would reveal everybody's. Owning a channel proves nothing.
+    reveals_claims = has_admin_rights(board.settings, request.user, request.auth_method) or (
+        request.auth_method is AuthMethod.TOKEN and bool(board.settings.get(MAY_INVITE, request.user))
+    )
+    selection = ClassList(query.text, board.names, reveals_claims)
+    return SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
 
 
 @builds_reply(ClassListPage)

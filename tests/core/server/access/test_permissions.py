@@ -327,6 +327,7 @@ SPACE_TABLE = (
     *(Row("set_roles", THERE | {role: ["pupil"]}, in_space(MODERATORS)) for role in ("members", "remove")),
     *(Row("set_roles", THERE | {role: ["pupil"]}, in_space(OWNERS)) for role in ("moderators", "owners")),
     Row("set_roles", THERE | {"adopt": True}, in_space(ADMINISTRATOR)),
+    Row("set_roles", THERE | {"reset": True}, in_space(ADMINISTRATOR)),
     setting("privado", None, in_space(NOBODY), **ROSTER),
     setting("removido", True, in_space(NOBODY), **ROSTER),
     Row("links", THERE, in_space(MODERATORS), token_id(JOIN_KEY)),

@@ -220,6 +220,13 @@ class RateLimitTests(BotCase):
         self.change(self.ana, "sem_limite", True, which="robo")
         self.assertEqual(self.refusals(self.flood(self.robo)), [])
 
+    def test_class_list_is_charged_by_its_size_but_its_resends_are_not(self):
+        self.change(self.ana, "limite_ritmo", True)
+        text = "ana" + " " * (rate_limit.UNITS_PER_SECOND * rate_limit.BURST_SECONDS * 1900)  # nearly a burst
+        for ids, reasons in (("a" * 10, set()), ("bcdefghijk", {"ritmo"})):
+            calls = [self.cluster.send("read_class_list", **self.bia, text=text, id=each) for each in ids]
+            self.assertEqual({each["motivo"] for each in self.refusals(calls)}, reasons)
+
     def test_large_replies_slow_one_reader_down_and_stop_many(self):
         for _ in range(5):
             self.say(self.ana, "x" * 30_000)

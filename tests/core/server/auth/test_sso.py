@@ -267,7 +267,9 @@ class LinkTests(SsoTestCase):
         for password in ("segredo", "wrong"):
             self.assert_reason(self.sso("1", user="ana", password=password), Reason.SSO_NOT_ADMITTED)
         self.operate("create_link", kind="invite", key=LINK)
-        self.assertEqual(self.account(self.sso("1", user="ana", password="segredo", invite=LINK)), "ana")
+        self.assert_reason(
+            self.sso("1", user="ana", password="segredo", invite=LINK), Reason.SSO_NOT_ADMITTED
+        )
         self.assertIn("token", self.sso("2", {"hd": "school.invalid"}, user="root", password="segredo"))
 
     def test_invalid_reset_link_reveals_no_name(self):
@@ -350,8 +352,8 @@ class FixedNameTests(SsoTestCase):
     def link(self, user, uid):
         self.assertEqual(self.account(self.sso(user, {"uid": uid}, user=user, password="segredo")), user)
 
-    def listed(self, text):
-        entries = self.done("read_class_list", token=self.root, text=text)["entries"]
+    def listed(self, text, token=None):
+        entries = self.done("read_class_list", token=token or self.root, text=text)["entries"]
         return [entry.get("users", []) for entry in entries]
 
     def test_collision_names_the_account_as_it_is_spelled(self):
@@ -366,10 +368,40 @@ class FixedNameTests(SsoTestCase):
             self.done("channel", token=self.ana, channel=channel, private=True)
         self.done("add_bot", token=self.ana, name="A2", key=TERMINAL)
         self.done("set", token=self.ana, setting="apelido", value="a3")
-        for uid, user in {"a1": "a1-3", "a2": "a2-2", "a3": "a3-2", "ana": "ana-2"}.items():
+        for uid, user in {"a1": "a1-3", "a2": "a2-2", "a3": "a3-2"}.items():
             self.assertEqual(self.listed(uid), [[]])
             self.assertEqual(self.holder(self.join(user, "x", {"uid": uid})), user)
             self.assertEqual(self.listed(uid), [[user]])
+
+    def test_user_name_counts_in_one_line_unless_it_is_somebody_elses_claim(self):
+        self.link("ana", "eve")
+        self.assertEqual(self.listed("root,ana"), [["root"], ["ana"]])
+        self.assertEqual(self.listed("root\nana"), [[], []])
+        self.assertEqual(self.holder(self.join("2", "x", {"uid": "ana"})), "ana-2")
+        for text in ("root,ana", "root\nana"):
+            self.assertEqual(self.listed(text)[1], ["ana-2", "ana"])
+
+    def test_display_name_does_not_stand_in_for_a_login_with_accents(self):
+        self.done("set", token=self.ana, setting="apelido", value="jösé.lima")
+        self.assertEqual(self.listed("jösé.lima"), [[]])
+
+    def test_only_those_who_may_invite_can_look_up_a_claim(self):
+        self.link("root", "202701")
+        self.join("2", "x", {"uid": "202702"})
+        self.assertEqual(self.listed("202701\n202702", self.ana), [[], ["202702"]])
+        self.operate("set", setting="convida", which="ana", value=True)
+        self.assertEqual(self.listed("202701", self.ana), [["root"]])
+        self.assertNotIn("root", str(self.ask("read_class_list", user="ana", text="202701")))
+
+    def test_password_does_not_link_a_session_that_was_left_open(self):
+        claims = {"uid": "p900", "auth_time": int(self.provider.now()) - 7200}
+        self.assert_reason(self.sso("1", claims, user="ana", password="segredo"), Reason.SSO_STALE_SESSION)
+
+    def test_lost_claim_of_a_linked_identity_is_logged(self):
+        self.link("ana", "a100")
+        self.sso("ana")
+        (line,) = (each for each in self.cluster.leader.events if "ID token" in each)
+        self.assertIn("'uid'", line)
 
     def test_class_list_finds_an_earlier_account_by_its_claim(self):
         self.link("ana", "202701")
@@ -441,9 +473,10 @@ class RequiredTests(SsoTestCase):
         self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
         self.assertEqual(self.operate("sso_unlinked")["unlinked"], [])
 
-    def test_visitors_guesses_do_not_prevent_linking(self):
+    def test_visitors_guesses_neither_reveal_administrators_nor_prevent_linking(self):
         for number in range(6):
-            self.assert_reason(self.ask("login", user="ana", password=f"guess {number}"), Reason.SSO_REQUIRED)
+            ana, root = (self.ask("login", user=user, password=f"guess {number}") for user in ("ana", "root"))
+            self.assertEqual(ana["erro"], root["erro"])
         self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
 
     def test_promotion_revives_no_login(self):

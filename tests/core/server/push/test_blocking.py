@@ -2,6 +2,7 @@
 
 import json
 
+from bulletin.core.board.settings import AUDIT_LOG
 from tests.core.server.push.test_push import PushCase
 
 KEY = "bib_" + "k" * 32
@@ -116,9 +117,7 @@ class BlockingTests(PushCase):
             "channels"
         ]
         self.block()
-        self.assertEqual(
-            self.done("check_move", channel=other, space=other, **self.bia)["lose"], ["ana", "robo"]
-        )
+        self.assertFalse(self.done("check_move", channel=other, space=other, **self.bia).get("lose"))
         for channel, space in ((one, None), (other, other)):
             cursor = self.done("changes", **self.ana)["cursor"]
             self.done("set", setting="espaco", channel=channel, value=space, **self.bia)
@@ -127,6 +126,8 @@ class BlockingTests(PushCase):
             (delivery,) = self.done("changes", cursor=cursor, **self.ana)["deliveries"]
             self.assertEqual(delivery["events"], [{"event": "account"}])
         self.done("history", channel="7A", **self.ana)
+        audited = self.cluster.leader.core.replica.board.settings.get_all(AUDIT_LOG).values()
+        self.assertIn(["bia", "papeis", one, "", 2], [entry[1:] for entry in audited])
 
     def test_only_its_owner_reads_the_list(self):
         self.administer("set", setting="administrador", which="caio", value=True)

@@ -14,7 +14,7 @@ from bulletin.core.board.text.names import NameIndex
 CANDIDATES_MAX: Final = 10
 """The maximum number of users that an ambiguous entry lists."""
 
-_LOGIN: Final = re.compile(r"[!-~]+")
+_LOGIN: Final = re.compile(r"[!-~]+|(?=\S*[\d.@])\S+")
 _QUALIFIER_EDGE: Final = re.compile(r"[][(),|/\d]|\s[-\u2013\u2014]\s")
 
 
@@ -58,10 +58,16 @@ class People:
     Any member can give a bot any name, so a bot matches only by its exact user name.
 
     :param is_overdue: once this returns true, lookups raise `ListTooLong`.
+    :param reveals_claims: whether a name claim may match an account with another user name.
+    :param is_one_line: whether the list is a single line, and so was typed and not exported.
     """
 
-    def __init__(self, names: NameIndex, is_overdue: Callable[[], bool]) -> None:
+    def __init__(
+        self, names: NameIndex, is_overdue: Callable[[], bool], *, reveals_claims: bool, is_one_line: bool
+    ) -> None:
         self._names = names
+        self._reveals_claims = reveals_claims
+        self._is_one_line = is_one_line
         self._is_overdue = is_overdue
         self._called: dict[tuple[str, ...], list[str]] = {}
         self._with_words: dict[frozenset[str], list[str]] = {}
@@ -86,13 +92,18 @@ class People:
     def with_user_name(self, text: str) -> list[str]:
         """Return the user with exactly this user name, or else those who have it in another case.
 
-        Where single sign-on has a name claim, its values replace the user names.
+        Where single sign-on has a name claim, its holders match too, and bots don't.
         """
         self._check_deadline()
-        if self._names.claimed.is_enabled:
-            return list(filter(self._names.is_listed, self._names.claimed.holders(text)))
-        named = [user for user in self._names.called(text) if user.lower() == text.lower()]
-        return list(filter(self._names.is_listed, [text]) if text in named else filter(self.is_person, named))
+        names = self._names
+        alike = [user for user in names.called(text) if user.lower() == text.lower()]
+        named = list(filter(names.is_listed, [text]) if text in alike else filter(self.is_person, alike))
+        if not names.claimed.is_enabled:
+            return named
+        holders = [user for user in names.claimed.holders(text) if self._reveals_claims or user in alike]
+        if not (holders or self._is_one_line):
+            return []  # An export has the school's logins, and an earlier account may be named like one.
+        return list(filter(self.is_person, unique(holders, filter(self.is_active, named))))
 
     def with_words(self, text: str) -> list[str]:
         """Return some of the active users whose names include all words of a text."""
@@ -129,7 +140,7 @@ class People:
         names = self._names
         if names.claimed.is_enabled:
             holders = next(filter(None, map(self.with_user_name, readings)), None)
-            # Anybody could have chosen another's login as a user name or a display name.
+            # Anybody could have chosen another's login as a bot's name or a display name.
             if holders or _LOGIN.fullmatch(readings[-1]):
                 return holders or []
         for reading in readings:

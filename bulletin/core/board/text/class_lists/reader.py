@@ -50,13 +50,18 @@ class _Row(NamedTuple):
 
 
 def read_class_list(
-    text: str, names: NameIndex, is_overdue: Callable[[], bool] = lambda: False
+    text: str,
+    names: NameIndex,
+    is_overdue: Callable[[], bool] = lambda: False,
+    *,
+    reveals_claims: bool = False,
 ) -> list[Entry]:
     """Return an entry for each person in a text. Any thread may call this.
 
     :raises ListTooLong: ``is_overdue`` returned true; see also `ENTRIES_MAX` and `UNLABELLED_CELLS_MAX`.
     """
-    people, entries = People(names, is_overdue), []
+    is_one_line = len(text.strip().splitlines()) == 1
+    people, entries = People(names, is_overdue, reveals_claims=reveals_claims, is_one_line=is_one_line), []
     for label, users, _ in _Reader(people, text).entries():
         # A removed user is never chosen, but still makes a namesake uncertain.
         candidates = users[:CANDIDATES_MAX] if any(map(people.is_active, users)) else []
@@ -131,7 +136,7 @@ class _Reader:
         """
         users = self._people.with_user_name(bare(cell))
         is_exempt = cell == row.names[0] and all(name.islower() for name in row.names[1:2])
-        return bool(users) if is_exempt else list(map(self._people.login_name, users)) == [bare(cell)]
+        return bool(users) if is_exempt else bare(cell) in (*users, *map(self._people.login_name, users))
 
     def _may_be_fragment(self, cell: str, row: _Row) -> bool:
         """Return whether a cell may be part of a split name: "Nunes,Beatriz" is not nunes and beatriz."""

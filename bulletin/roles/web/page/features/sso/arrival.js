@@ -21,7 +21,7 @@ import { say } from './sentences.js';
  * @property {boolean} [name_fixed]
  * @property {'uninvited' | 'link_needs_account' | 'name_taken' | 'no_name' | 'unlinked'} [obstacle]
  */
-/** @typedef {(fields: object) => Promise<Reply>} Send */
+/** @typedef {(fields: Record<string, any>) => Promise<Reply>} Send */
 /** @typedef {{help: string, action: string, fields: HTMLElement[], submit: () => Promise<Reply>}} Form */
 
 const EXCHANGE_RETRY_SECONDS = [1, 2, 4];
@@ -60,11 +60,7 @@ function newAccountForm(send, { user = '', display_name: displayName = '', name_
 function linkForm(send, user, help = say('linkHelp')) {
   const name = input('sso-user', { value: user, autocomplete: 'username', autocapitalize: 'off' });
   const password = input('sso-secret', { type: 'password', autocomplete: 'current-password' });
-  const code = input('sso-invite', { autocapitalize: 'off' });
-  const invitation = labelled(say('invitation'), code);
-  const invited = () => code.value && { invite: codeIn(code.value.trim()) };
   const explain = (/** @type {Refused} */ error) => {
-    if (error.reason === 'sso_nao_admitido') password.parentElement?.after(invitation);
     throw error.code === 'senha_errada' ? new Refused({ description: say('wrongPassword') }) : error;
   };
   const typed = () => (name.value === user ? user : name.value.trim().normalize());
@@ -72,7 +68,7 @@ function linkForm(send, user, help = say('linkHelp')) {
     help,
     action: say('link'),
     fields: [labelled(say('userName'), name), labelled(say('boardPassword'), password)],
-    submit: () => send({ user: typed(), password: password.value, ...invited() }).catch(explain),
+    submit: () => send({ user: typed(), password: password.value }).catch(explain),
   };
 }
 
@@ -187,6 +183,9 @@ export async function completeLogin() {
     /** @type {Send} The ID token may expire while a form is open. Only a submit restarts, so nothing loops. */
     const submit = (fields) => send(fields).catch(async (error) => {
       if (error.reason === 'sso_expirado') await leaveForProvider(purpose);
+      if (error.reason === 'sso_sessao_antiga' && fields.password && !purpose.links) {
+        await leaveForProvider({ ...purpose, user: fields.user, links: true });
+      }
       throw error;
     });
     if (purpose.key) return (await confirmReset(submit, purpose, nameIn(idToken))).user ?? '';
