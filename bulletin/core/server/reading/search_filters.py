@@ -3,7 +3,7 @@
 import re
 from collections.abc import Collection, Iterator
 from functools import cache, cached_property
-from typing import Final
+from typing import Final, NamedTuple
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.file_kinds import FileKind
@@ -19,6 +19,7 @@ from bulletin.core.board.reading.search import (
 from bulletin.core.board.settings import TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.lookalikes import search_form
+from bulletin.core.board.text.name_words import words_of
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.server.reading.search_dates import DateFilters, user_zone
 from bulletin.core.server.request_steps import Request
@@ -58,6 +59,9 @@ _TERM: Final = re.compile(
     re.IGNORECASE | re.VERBOSE,
 )
 """Matches a filter, or a phrase in quotation marks, inside which there are no filters."""
+
+_Candidates = list[Collection[str]]
+"""The meanings of an incomplete name. Each is one user, one channel, or all channels of one space."""
 
 
 def extract_filters(
@@ -158,16 +162,24 @@ class _Authors:
         users = board.names.called(name) or board.names.resembling(name)
         return users or [webhook.owner for webhook in board.names.webhooks.matching(name)]
 
-    def partly_called(self, typed: str) -> set[str]:
+    def partly_called(self, typed: str) -> _Candidates:
         names = self._board.names
         beginning = names.beginning_with(typed) | names.webhooks.beginning_with(typed)
-        whole = self.with_words(typed)
+        whole = names.with_words(typed)
         if whole and not whole & beginning:  # "Silva" means Rui Silva rather than Silvana
-            return whole
-        return beginning or names.with_prefixes(typed)
+            return _separately(whole)
+        return _separately(beginning or names.with_prefixes(typed))
 
-    def with_words(self, typed: str) -> set[str]:
-        return self._board.names.with_words(typed)
+    def with_words(self, typed: str) -> _Candidates:
+        return _separately(self._board.names.with_words(typed))
+
+
+class _Space(NamedTuple):
+    """A space's name and title in search form, its title's padded words, and its channels."""
+
+    forms: tuple[str, str]
+    words: str
+    channels: Collection[str]
 
 
 class _Channels:
@@ -209,7 +221,36 @@ class _Channels:
         entries = (*names.channels.matching(name), *names.titles.matching(name))
         return {entry.owner for entry in entries if self.is_readable(entry.owner)}
 
-    def partly_called(self, typed: str) -> set[str]:
+    def partly_called(self, typed: str) -> _Candidates:
+        channels, prefix = self._beginning_with(typed), search_form(typed)
+        if typed.startswith("#") or not prefix:
+            return _separately(channels)
+        spaces = [space for space in self._spaces if any(form.startswith(prefix) for form in space.forms)]
+        if not spaces and not channels and (words := set(words_of(typed))):
+            spaces = [space for space in self._spaces if words.issubset(space.words.split())]
+        # The names of a space's channels begin with the space's own, and must not make it ambiguous.
+        grouped = [space.channels for space in spaces]
+        return grouped + _separately(channels.difference(*grouped))
+
+    def with_words(self, typed: str) -> _Candidates:
+        """Find spaces by consecutive words of their titles. A word from elsewhere is likely a search word."""
+        spaces, phrase = () if typed.startswith("#") else self._spaces, _padded_words(typed)
+        return [space.channels for space in spaces if phrase in space.words]
+
+    @cached_property
+    def _spaces(self) -> list[_Space]:
+        """The readable spaces. A user who has too many to fold must type whole titles."""
+        settings = self._board.settings
+        channels = settings.spaces.channels_by_space
+        titles = {name: settings.space_label(name) for name in self._readable if name in channels}
+        if len(titles) > _FOLDED_CHANNELS_MAX:
+            return []
+        return [
+            _Space((search_form(space), search_form(title)), _padded_words(title), tuple(channels[space]))
+            for space, title in titles.items()
+        ]
+
+    def _beginning_with(self, typed: str) -> set[str]:
         if len(self._readable) > _FOLDED_CHANNELS_MAX:
             names = self._board.names
             return (
@@ -224,6 +265,14 @@ class _Channels:
         return [(search_form(text), name) for title, name in titles for text in (name, title) if text]
 
 
+def _padded_words(text: str) -> str:
+    return f" {' '.join(words_of(text))} "
+
+
+def _separately(names: set[str]) -> _Candidates:
+    return [(name,) for name in names]
+
+
 def _look_up(term: re.Match[str], directory: _Authors | _Channels) -> tuple[Collection[str], int, str]:
     """Return the names that a filter selects, where it ends, and its problem if it selects none."""
     if not (term["quoted"] or term["word"] or "").strip():
@@ -232,17 +281,16 @@ def _look_up(term: re.Match[str], directory: _Authors | _Channels) -> tuple[Coll
     for name, end in readings:
         if found := directory.called(name):
             return found, end, ""
-    if isinstance(directory, _Authors):
-        # In "from:Rui Prado", the surname is no search word, even if there is only one Rui.
-        for name, end in reversed(readings[1:]):
-            if name[-1].isalnum() and len(found := directory.with_words(name)) == 1:
-                return found, end, ""
+    # In "from:Rui Prado", the surname is no search word, even if there is only one Rui.
+    for name, end in reversed(readings[1:]):
+        if name[-1].isalnum() and len(candidates := directory.with_words(name)) == 1:
+            return candidates[0], end, ""
     problem = directory.unknown
     for name, end in readings:
-        found = directory.partly_called(name)
-        if len(found) == 1:
-            return found, end, ""
-        if not found:
+        candidates = directory.partly_called(name)
+        if len(candidates) == 1:
+            return candidates[0], end, ""
+        if not candidates:
             break
         problem = FilterProblem.AMBIGUOUS
     return (), term.end(), problem

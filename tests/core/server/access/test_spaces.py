@@ -427,6 +427,24 @@ class LinkTests(SpaceTestCase):
 
 
 class SearchTests(SpaceTestCase):
+    def test_in_selects_a_readable_space_by_a_part_of_its_title(self):
+        self.change(self.bia, "titulo_espaco", "Physics 7A 2027", channel=SPACE)
+        parallel = self.done("create_space", **self.bia, space="Physics 7B 2027")["channels"]
+        for channel in (*CHANNELS, *parallel):
+            self.say(self.bia, channel, channel)
+        for who, text, found in (
+            (self.bia, "in:7B", parallel),
+            (self.bia, 'in:"Physics 7B"', parallel),
+            (self.bia, "in:Physics 7a conversa", [CHAT]),
+            (self.bia, "in:Physics", []),
+            (self.dora, "in:phys", CHANNELS),
+            (self.dora, "in:Physics 7A", CHANNELS),
+            (self.dora, "in:Physics 2027", []),
+            (self.dora, "in:avis", [SPACE]),
+            (self.dora, "in:7B", []),
+        ):
+            self.assertCountEqual(self.listed("search", who, text=text), found, text)
+
     def test_in_selects_a_space_or_the_readable_channels_with_a_title(self):
         self.done("create_space", **self.bia, space="fis")
         self.change(self.bia, "titulo_espaco", "Cálculo", channel=SPACE)
