@@ -37,6 +37,7 @@ NO_FORMULAS = [
     *("https://a.example/$x$/", "AS $$\nSELECT a+1;\n$$", "```\n$x$\n```", "if a:\n  $x$"),
     *("$a=$_GET[x]", "$x->$_", "echo $1-$?", "echo $$; kill -9 $$", "$$ = 0;\n$$ = 1;", "$$\nSELECT 1\n$$"),
     *(r"s/\(a\)-\(b\)-\(c\)/", r"sed 's,\(a\),b,'", r'grep "\(a\)"', r"\[ \] a", "$$ (caro) ou $$"),
+    *('def f():\n  title("$x$")', "\\begin{a}\n  \\item $x$", "a:\n  b = 1 # $x$", "$x$\n  @rui"),
 ]
 TABLES = [
     *("Nome\t# faltas\t# aulas\nRui\t\t3", "Nome\tNota\tObs\nRui\t\tok;"),
@@ -75,6 +76,8 @@ class FormattingTests(SynchronousTestCase):
         cases = {f"Por R$ 5, *veja* {formula}? ok": [formula] for formula in FORMULAS}
         cases |= {text: [] for text in NO_FORMULAS}
         cases[r"\(a\),\(b\)-\(c\)"] = [r"\(a\)", r"\(b\)", r"\(c\)"]
+        cases["Resolva $x^2=4$\n  dica: fatore"] = ["$x^2=4$"]
+        cases["Exercício 2:\n  a) $\\frac{1}{2}$;\n\tb) $f(x)$ (em R$)"] = [r"$\frac{1}{2}$", "$f(x)$"]
         cases["$$ ou $x^2$ e $$"] = ["$x^2$"]
         cases["a|b\n-|-\n$\\|v\\|$|c"] = [r"$\|v\|$"]
         for text, expected in cases.items():

@@ -6,8 +6,8 @@ from enum import StrEnum
 from itertools import groupby
 from typing import Final
 
-from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted
-from bulletin.core.formatting.formulas import split_formula_blocks
+from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted, mask_indented_code
+from bulletin.core.formatting.formulas import mask_formulas, split_formula_blocks
 from bulletin.core.formatting.tables import Table, split_tables
 from bulletin.core.value_class import value
 
@@ -23,6 +23,15 @@ _LINE: Final = re.compile(rf"[ \t]*{LIST_MARK}.*(?:\n+(?![ \t]*{LIST_MARK})(?:  
 _ITEM: Final = re.compile(rf"([ \t]*)({LIST_MARK})")
 _INDENT: Final = re.compile(r"(?<=\n)[ \t]+")
 _FINAL_BREAK: Final = re.compile(r"(?<=[^\n])\n\Z")
+
+_FENCE_PREFIX: Final = re.compile(rf"([ \t>]*)({LIST_MARK})?`")
+"""Matches a line up to its first backtick, if it opens a code block inside a list or a quote."""
+
+_CODE_SIGN: Final = re.compile(
+    r"""[{}\\]|\w[(\[]|^[ \t]*(?:[\w.]+ ?=|(?:if|for|while) .*:$)|\$[a-zA-Z_(]|["'`]\$|[#/] \$|/\*|</""",
+    re.ASCII | re.MULTILINE,
+)
+"""Matches braces, escapes, calls, statements, variables, strings, comments and tags. Mask formulas first."""
 
 
 class Kind(StrEnum):
@@ -62,8 +71,9 @@ def blocks(text: str) -> Iterator[Block]:
     text, end = LINE_BREAK.sub("\n", text), 0
     for match in _FENCED.finditer(text):
         if "\n" in match[1]:  # otherwise it is inline code
-            yield from _unfenced(text[end : match.start()])
-            yield _code_block(match[1])
+            before, inside = _without_fence_prefix(text[end : match.start()], match[1])
+            yield from _unfenced(before)
+            yield _code_block(inside)
             end = match.end() + text.startswith("\n", match.end())
     yield from _unfenced(text[end:])
 
@@ -71,6 +81,19 @@ def blocks(text: str) -> Iterator[Block]:
 def fenced_length(text: str) -> int:
     """Count the characters in a text's code blocks, without parsing the rest."""
     return sum(len(inside) for inside in _FENCED.findall(text) if "\n" in inside)
+
+
+def _without_fence_prefix(before: str, inside: str) -> tuple[str, str]:
+    """Remove the indentation or quote marks of an opening fence, if all lines of its code have them too."""
+    opening = _FENCE_PREFIX.fullmatch(f"{before}`", before.rfind("\n") + 1)
+    if not opening:
+        return before, inside
+    mark = opening[2] or ""
+    prefix = opening[1] + " " * len(mark)
+    first, *lines = inside.split("\n")
+    if not all(line.startswith(prefix) or prefix.startswith(line) for line in lines):
+        return before, inside
+    return before[: opening.start()] + mark, "\n".join([first, *(line[len(prefix) :] for line in lines)])
 
 
 def _code_block(inside: str) -> Block:
@@ -98,8 +121,14 @@ def _with_tables(text: str) -> Iterator[Block]:
             yield from _lines(piece.removeprefix("\n") if index else piece)
 
 
+def _is_prose_with_formulas(text: str) -> bool:
+    masked = mask_formulas(text)
+    # An indented @name notifies nobody, so it must not be shown as a mention.
+    return masked != text and not _CODE_SIGN.search(masked) and mask_indented_code(text) == text
+
+
 def _lines(text: str) -> Iterator[Block]:
-    if is_preformatted(text):
+    if is_preformatted(text) and not _is_prose_with_formulas(text):
         yield Block(Kind.TYPED, _FINAL_BREAK.sub("", text))
         return
     for kind, group in groupby(_line_blocks(_LINE.findall(text)), lambda block: block.kind):

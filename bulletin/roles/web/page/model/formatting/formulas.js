@@ -1,6 +1,8 @@
 // @ts-check
 // Finds TeX formulas in a text. Python has the same rules, with examples, in core/formatting/formulas.py.
 
+import { maskIndentedCode } from './indentation.js';
+
 const CANDIDATE = new RegExp([
   /\$\$(?:\\[^]|[^$\\]|\$(?!\$))+\$\$/, /\$(?:\\.|[^$\\\n])+\$/,
   /\\\[(?:\\[^[\]]|[^\\])+\\\]/, /\\\((?:\\[^()\n]|[^\\\n])+\\\)/, /\\./,
@@ -64,6 +66,18 @@ export const splitFormulaBlocks = (text) =>
  */
 export const maskFormulas = (text) =>
   splitFormulas(text).map((piece, index) => (index % 2 ? '$'.repeat(piece.length) : piece)).join('');
+
+const CODE_SIGN =
+  /[{}\\]|\w[([]|^[ \t]*(?:[\w.]+ ?=|(?:if|for|while) .*:$)|\$[a-zA-Z_(]|["'`]\$|[#/] \$|\/\*|<\//m;
+
+/**
+ * Tells an exercise with indented lines from a program, as core/formatting/blocks.py does.
+ * @param {string} text
+ */
+export function isProseWithFormulas(text) {
+  const masked = maskFormulas(text);
+  return masked !== text && !CODE_SIGN.test(masked) && maskIndentedCode(text) === text;
+}
 
 /**
  * Whether a closing delimiter could still make the end of a text part of a formula.

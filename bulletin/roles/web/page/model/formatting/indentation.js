@@ -22,3 +22,20 @@ export const isPreformatted = (text) => (text.match(LIST_OR_CODE) ?? []).some((l
  * @param {string} text
  */
 export const maskIndentedCode = (text) => text.replace(LIST_OR_CODE, (lines, _indent, code) => (code ? lines.replaceAll('@', '#') : lines));
+
+const FENCE_PREFIX = new RegExp(`^([ \\t>]*)(${LIST_MARK})?\`$`);
+
+/**
+ * Removes the indentation or quote marks of an opening fence, if all lines of its code have them too.
+ * @param {string} before The text before the fence.
+ * @param {string} inside
+ */
+export function withoutFencePrefix(before, inside) {
+  const start = before.lastIndexOf('\n') + 1;
+  const [, indent = '', mark = ''] = FENCE_PREFIX.exec(`${before.slice(start)}\``) ?? [];
+  const prefix = indent + ' '.repeat(mark.length);
+  const [first, ...lines] = inside.split('\n');
+  return prefix && lines.every((line) => line.startsWith(prefix) || prefix.startsWith(line))
+    ? [before.slice(0, start) + mark, [first, ...lines.map((line) => line.slice(prefix.length))].join('\n')]
+    : [before, inside];
+}

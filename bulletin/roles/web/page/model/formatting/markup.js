@@ -5,8 +5,8 @@
 
 import { everyoneWords, namesOf } from '../names/directory.js';
 import { limitCombining } from './combining.js';
-import { splitFormulaBlocks, splitFormulas } from './formulas.js';
-import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode } from './indentation.js';
+import { isProseWithFormulas, splitFormulaBlocks, splitFormulas } from './formulas.js';
+import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode, withoutFencePrefix } from './indentation.js';
 import { isHonestLabel, labelStart } from './labels.js';
 import { splitTables } from './tables.js';
 
@@ -295,7 +295,7 @@ function lines(text) {
 
 /** The lines of a quote are together, and so are those of no kind. */
 function grouped(text) {
-  if (isPreformatted(text)) return [{ kind: 'typed', text }];
+  if (isPreformatted(text) && !isProseWithFormulas(text)) return [{ kind: 'typed', text }];
   const result = [];
   for (const line of text.match(LINE)) {
     const last = result.at(-1);
@@ -340,7 +340,8 @@ export function blocks(text) {
   let end = 0;
   for (const { 0: all, index } of whole.matchAll(/```[^]+?```/g)) {
     if (!all.includes('\n')) continue; // code within a line
-    result.push(...unfenced(whole.slice(end, index)), codeBlock(all.slice(3, -3)));
+    const [before, inside] = withoutFencePrefix(whole.slice(end, index), all.slice(3, -3));
+    result.push(...unfenced(before), codeBlock(inside));
     end = index + all.length;
     if (whole[end] === '\n') end += 1;
   }
