@@ -15,6 +15,12 @@ IS_RELEASED = "return tracks.length > 0 && tracks.every((track) => track.readySt
 NO_MICROPHONE = """
     navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('', 'NotFoundError'));
 """
+REFUSE_POSTS = """
+    const send = fetch;
+    const refusal = { status: 'erro', erro: 'sem_permissao', description: 'Sem permissão.' };
+    window.fetch = async (url, options) =>
+      String(url).includes('publish') ? Response.json(refusal, { status: 403 }) : send(url, options);
+"""
 REQUESTED_URLS = "return performance.getEntriesByType('resource').map((each) => each.name).join()"
 
 
@@ -56,12 +62,23 @@ class VoiceTests(BrowserCase):
         (post,) = self.page.write("history", channel="geral")["messages"]
         self.assertEqual([file["tipo"] for file in post["arquivos"]], ["audio/webm"])
         self.assertEqual(ana.post_texts(), ["ouçam"])
+        ana.driver.set_network_conditions(offline=True, latency=0, throughput=-1)
+        ana.find(".post .toggle").click()
+        ana.wait_until(lambda: "0:00" not in ana.find(".post .player").text, "the player's error")
+        self.check_screen(ana, "voice-offline")
+        ana.driver.delete_network_conditions()
         ana.find(".post .speed").click()
         self.play(ana, ".post")
         self.assertEqual(ana.run("return document.querySelector('audio').playbackRate"), 1.5)
 
+        self.record(ana)
+        ana.run(REFUSE_POSTS)
+        ana.find("#send").click()
+        self.assertRegex(ana.find("#unsent a[href^='blob:']").get_attribute("download"), r"\.webm$")
+
         ana.run(NO_MICROPHONE)
+        ana.find("#text").send_keys("texto")
         ana.find("#record").click()
         ana.find("#voice [role=alert]")
         self.check_screen(ana, "voice-sent")
-        self.assertEqual(ana.console_errors(), [])
+        self.assertEqual([error for error in ana.console_errors() if "DISCONNECTED" not in error], [])

@@ -10,6 +10,7 @@ import { withLines } from '../../model/files.js';
 import { splitMention, withMention } from '../../model/formatting/mention.js';
 import { isSamePost, targetOf } from '../../model/pending.js';
 import { placeOf } from '../../model/places.js';
+import { durationInName } from '../../model/recordings.js';
 import { Outbox } from '../../state/writing/outbox.js';
 
 const NEED_SECRET = ['edit', 'delete']; // without a password, it proves who wrote the post
@@ -175,7 +176,12 @@ export class Sender {
   #keepUnsent = (entry, why) => {
     const { text: typed, files = [], uploads = [] } = 'to' in entry ? entry : { text: entry.edit?.text };
     const text = joined(typed, ...files.map(({ nome }) => nome));
-    for (const key of uploads) this.outbox.uploads.cancel(key);
+    uploads.forEach(async (key, index) => {
+      const name = files[index].nome; // unlike other attachments, a recording has no original on the device
+      const content = durationInName(name) && (await this.outbox.uploads.content(key));
+      if (content) this.hooks.unsent.offerFile(entry.id, name, content);
+      this.outbox.uploads.cancel(key);
+    });
     const key = text ? entry.id : conversationOf(entry);
     this.hooks.unsent.add({ key, time: entry.time, reason: this.#refusal(entry, why), text });
   };

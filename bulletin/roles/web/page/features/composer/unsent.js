@@ -14,6 +14,9 @@ import { local, onChange } from '../../basics/storage.js';
  */
 
 export class Unsent {
+  /** @type {{key: string, download: string, href: string}[]} */
+  #files = [];
+
   /**
    * @param {string} user
    * @param {HTMLElement} list
@@ -34,6 +37,17 @@ export class Unsent {
     this.list.scrollTop = this.list.scrollHeight;
   }
 
+  /**
+   * Lets the user save an item's file for as long as this page is open.
+   * @type {(key: string, name: string, content: Blob) => void}
+   */
+  offerFile = (key, name, content) => {
+    const href = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }));
+    this.#files.push({ key, download: name, href });
+    this.list.replaceChildren(); // arrange() would keep the row as it is
+    this.#show();
+  };
+
   #show() {
     /** @type {Item[]} */
     const items = local.keys(this.prefix).map((key) => JSON.parse(local.get(key))).filter(Boolean);
@@ -45,7 +59,10 @@ export class Unsent {
   #row({ key, reason, text }) {
     const copyButton = element('button', { type: 'button', className: 'plain', hidden: !text, 'aria-live': 'polite' }, say('copyText'));
     copyButton.onclick = () => (copyButton.textContent = say(copy(text) ? 'copied' : 'notCopied'));
+    const links = this.#files.filter((file) => file.key === key)
+      .map(({ download, href }) => element('a', { download, href, title: download }, say('saveFile')));
     const discard = () => {
+      for (const { href } of links) URL.revokeObjectURL(href);
       local.remove(this.prefix + key);
       this.#show();
       this.discarded();
@@ -53,6 +70,7 @@ export class Unsent {
     return element('li', {},
       element('p', { role: 'alert' }, reason),
       element('blockquote', { dir: 'auto', tabIndex: 0, hidden: !text }, text),
-      element('footer', {}, copyButton, element('button', { type: 'button', className: 'plain', onclick: discard }, say(text ? 'discard' : 'close'))));
+      element('footer', {}, ...links, copyButton,
+        element('button', { type: 'button', className: 'plain', onclick: discard }, say(text ? 'discard' : 'close'))));
   }
 }

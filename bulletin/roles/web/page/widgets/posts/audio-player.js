@@ -7,8 +7,10 @@ import { language, say as sayCommon } from '../../basics/sentences.js';
 import { durationInName, formatDuration } from '../../model/recordings.js';
 
 const say = sentenceTable(
-  { play: 'Play', pause: 'Pause', position: 'Position', speed: 'Speed' },
-  { play: 'Ouvir', pause: 'Pausar', position: 'Posição', speed: 'Velocidade' },
+  { play: 'Play', pause: 'Pause', position: 'Position', speed: 'Speed',
+    failed: 'Couldn’t play it. Check the connection, or save the file.' },
+  { play: 'Ouvir', pause: 'Pausar', position: 'Posição', speed: 'Velocidade',
+    failed: 'Não foi possível tocar. Confira a conexão ou salve o arquivo.' },
 );
 
 const ICONS = { play: 'M7 4.5v11l8.5-5.5z', pause: 'M6 5h1.5v10H6zM12.5 5H14v10h-1.5z' };
@@ -32,18 +34,22 @@ export function audioPlayer(audio, name) {
     // Some recorders write no duration. Browsers then report infinity, or as much as they have read.
     const reported = Number.isFinite(audio.duration) ? Math.round(audio.duration) : 0;
     const length = Math.max(durationInName(name), reported);
-    const action = audio.paused ? 'play' : 'pause';
+    const action = audio.paused || audio.error ? 'play' : 'pause';
     toggle.title = say(action);
     toggle.querySelector('path').setAttribute('d', ICONS[action]);
     const seconds = isDragging ? position.valueAsNumber : audio.ended ? 0 : audio.currentTime;
     position.max = length;
     position.value = Math.floor(seconds);
-    time.textContent = `${formatDuration(seconds)} / ${length ? formatDuration(length) : '–:––'}`;
+    const total = length ? formatDuration(length) : '–:––';
+    time.textContent = audio.error ? say('failed') : `${formatDuration(seconds)} / ${total}`;
     position.setAttribute('aria-valuetext', time.textContent);
   }
 
-  // A file that can't be played also fires `error`, which the caller handles.
-  toggle.onclick = () => (audio.paused ? audio.play().catch(console.warn) : audio.pause());
+  toggle.onclick = () => {
+    if (audio.error) audio.load();
+    if (audio.paused) audio.play().catch(console.warn); // a failure also fires `error`
+    else audio.pause();
+  };
   position.oninput = () => {
     isDragging = true;
     show();
@@ -61,7 +67,9 @@ export function audioPlayer(audio, name) {
     speed.textContent = `${next.toLocaleString(language)}×`;
   };
   audio.onplay = () => pauseAudio(audio);
-  for (const event of ['play', 'pause', 'timeupdate', 'durationchange']) audio.addEventListener(event, show);
+  for (const event of ['play', 'pause', 'timeupdate', 'durationchange', 'error']) {
+    audio.addEventListener(event, show);
+  }
   show();
   return element('div', { className: 'player', role: 'group', 'aria-label': name },
     audio, toggle, element('span', {}, position, time), speed, save);

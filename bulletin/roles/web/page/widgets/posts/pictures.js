@@ -42,11 +42,12 @@ function player(kind, file, href) {
   const controls = kind === 'video';
   const media = element(kind, { src: href, controls, preload: 'none', 'aria-label': file.nome });
   const shown = controls ? media : audioPlayer(media, file.nome);
+  if (!controls && durationInName(file.nome)) return shown; // a recording loads only when it is played
   const preload = () => {
     media.preload = 'metadata';
     if (media.paused && !media.readyState) media.load(); // WebKit ignores a change of `preload`
   };
-  if (controls || !durationInName(file.nome)) queueLoad(media, preload, { anchor: shown });
+  queueLoad(media, preload, { anchor: shown });
   media.onerror = () => showInstead(shown, kind, chip(file, href), () => player(kind, file, href));
   // A browser that knows only the codec of the sound, as many do for an iPhone's HEVC, reports no error and shows a black box.
   media.onloadedmetadata = () => media.videoWidth === 0 && media.replaceWith(player('audio', file, href), chip(file, href, say('soundOnly')));
