@@ -57,6 +57,10 @@ class RenderingTests(BrowserCase):
         ana.find("#list .unfold").click()
         self.assertEqual(ana.run(KEYWORDS), ["def", "return"] * 30)
 
+        self.page.write("publish", user="rui", channel="geral", message="Fatore", reply=1)
+        ana.find("#list .quote mfrac")
+        self.assertEqual(len(ana.find_all("#list .quote math")), 1)
+
         ana.open("/#duvidas")
         ana.find(".excerpt mfrac")
         self.assertEqual(len(ana.find_all(".excerpt math")), 1)

@@ -10,7 +10,7 @@ import { say } from '../basics/sentences.js';
 import { local, onChange } from '../basics/storage.js';
 import { Account } from '../features/account/account.js';
 import { PrivacyNotice } from '../features/account/privacy.js';
-import { showMissing } from '../features/channels/missing.js';
+import { redirectIfGone, showMissing } from '../features/channels/missing.js';
 import { Topic } from '../features/channels/topic.js';
 import { Composer, notice } from '../features/composer/composer.js';
 import { MentionHint } from '../features/composer/mention-hint.js';
@@ -235,7 +235,7 @@ export class Chat {
       setTimeout(() => this.show(), PATIENCE + 100); // posts from just before a reload may still be waiting
     }
     if (['loaded', 'channels', 'channel', 'settings', 'people', 'names', 'erased'].includes(event) && board.ready) {
-      if (conversation && board.isGroup(conversation.name) && !board.exists(conversation.name)) history.replaceState(history.state, '', '#'); // the user has left it
+      if (conversation) redirectIfGone(conversation.name, board, event);
       if (!(conversation && board.mayExist(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
     }
     this.show();

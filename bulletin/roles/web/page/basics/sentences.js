@@ -78,7 +78,9 @@ const ENGLISH = {
   emptyBoardHelp: 'There are no channels yet. Create the first one here, and more with the + next to “Channels”.',
   firstChannel: 'general',
   noChannel: 'There is no channel “{name}” yet.',
-  privateChannel: 'Only members can read #{name}. Ask one of its owners to add you.',
+  erasedName: '(erased)',
+  erasedPerson: 'This account was erased.',
+  privateChannel: 'Only members can read this channel, and you are not one. Ask an owner to add you.',
   noPerson: 'Nobody here is called “{name}”.',
   createIt: 'Create #{name}',
   beginChannel: 'This is the beginning of {name}.',
@@ -339,7 +341,9 @@ const PORTUGUESE = {
   emptyBoardHelp: 'Ainda não há canais. Crie o primeiro aqui, e outros com o + ao lado de “Canais”.',
   firstChannel: 'geral',
   noChannel: 'Ainda não existe o canal “{name}”.',
-  privateChannel: 'Só membros podem ler #{name}. Peça a um dono do canal para incluir você.',
+  erasedName: '(conta eliminada)',
+  erasedPerson: 'Esta conta foi eliminada.',
+  privateChannel: 'Só membros podem ler este canal, e você não é membro. Peça a um dono para incluir você.',
   noPerson: 'Não há ninguém aqui com o nome “{name}”.',
   createIt: 'Criar #{name}',
   beginChannel: 'Aqui começa o canal {name}.',
@@ -525,7 +529,7 @@ const PORTUGUESE = {
 };
 
 /** The person's language and region, for hours and names in order. */
-export const wanted = navigator.language || 'en';
+export const wanted = globalThis.navigator?.language || 'en';
 const portuguese = wanted.toLowerCase().startsWith('pt');
 
 /** For dates in words: the region that the person chose, in the language of the sentences. */

@@ -16,7 +16,8 @@ export function reason(error) {
  * `fields` are properties of inputs, each with a label. send(...values) is called for the answer. If it throws because the board refuses,
  * the dialog stays and says why. `user` is for password managers. `details` come after the help.
  */
-export function question({ title, help = '', user = '', details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send }) {
+export function question({ title, help = /** @type {string | Node} */ (''), user = '',
+  details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send }) {
   const dialog = find('question');
   const problem = element('p', { className: 'error', role: 'alert' });
   const inputs = fields.map(({ label, ...properties }) => element('input', { required: true, dir: 'auto', ...properties }));

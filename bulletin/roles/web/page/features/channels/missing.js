@@ -2,9 +2,11 @@
 // What the page shows in place of a conversation that doesn't exist, or that the user may not read.
 
 import { ignoreRefusal, insist } from '../../api/ask.js';
+import { address } from '../../basics/address.js';
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { loadNames } from '../../model/names/directory.js';
+import { ERASED_CONVERSATION } from '../../model/names/erased.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayOfGroups } from '../groups/sentences.js';
 import { createChannel, isClosedChannel } from './new-channel.js';
@@ -12,6 +14,18 @@ import { createChannel, isClosedChannel } from './new-channel.js';
 /** @type {string | undefined} */
 let shown;
 let calls = 0;
+
+/**
+ * Changes the address if the open conversation is gone: a group that the user left, or an erased person's.
+ * @param {string} name
+ * @param {import('../../state/store.js').Store} board
+ * @param {string} event
+ */
+export function redirectIfGone(name, board, event) {
+  if (board.mayExist(name)) return;
+  if (board.isGroup(name)) history.replaceState(history.state, '', '#');
+  else if (event === 'erased') history.replaceState(history.state, '', address(ERASED_CONVERSATION));
+}
 
 /**
  * @param {string | undefined} name There is none on a board without channels.
@@ -29,12 +43,14 @@ export async function showMissing(name, board, created) {
   }
   shown = name;
   if (name?.[0] === '@') loadNames([name.slice(1)]); // the miss may have expired
+  if (channel && !isGroup && !board.isLoaded) return; // the offline copy lacks a channel that was just joined
   let isClosed = board.secret.has(channel);
   if (channel && !isGroup && !isClosed) {
     isClosed = await insist(() => isClosedChannel(channel), () => call === calls).catch(ignoreRefusal);
     if (call !== calls) return;
   }
-  const sentence = !name ? 'emptyBoard' : isClosed ? 'privateChannel' : channel ? 'noChannel' : 'noPerson';
+  const noPerson = board.isErased(name) ? 'erasedPerson' : 'noPerson';
+  const sentence = !name ? 'emptyBoard' : isClosed ? 'privateChannel' : channel ? 'noChannel' : noPerson;
   heading.textContent = isGroup ? sayOfGroups('missing') : say(sentence, { name: name?.slice(1) });
   help.textContent = name ? '' : say('emptyBoardHelp');
   button.hidden = isClosed || isGroup || (Boolean(name) && !channel);

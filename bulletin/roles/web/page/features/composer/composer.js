@@ -7,7 +7,6 @@ import { direction } from '../../model/formatting/direction.js';
 import { isInFormulaBlock } from '../../model/formatting/formulas.js';
 import { isProgram } from '../../model/formatting/markup.js';
 import { withMention } from '../../model/formatting/mention.js';
-import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { isSamePost } from '../../model/pending.js';
 import { place } from '../../model/posts.js';
@@ -16,6 +15,7 @@ import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { orOfferReload } from '../../widgets/lazy.js';
+import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { DRAWINGS } from '../conversation/actions.js';
 import { renderText } from '../conversation/log.js';
@@ -184,7 +184,7 @@ export class Composer {
     find('answering').hidden = !post;
     const [who, words] = find('answering').querySelectorAll('bdi, span');
     who.textContent = post ? displayName(post.src ?? post.user) : '';
-    words.textContent = !post ? '' : post.deleted ? say('deleted') : excerpt(post, 150);
+    words.replaceChildren(!post ? '' : post.deleted ? say('deleted') : renderedExcerpt(post, 150));
   }
 
   /** A phone would cover half of the posts with its keyboard. */

@@ -12,7 +12,6 @@ import { direction } from '../../model/formatting/direction.js';
 import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
-import { excerpt } from '../../model/formatting/plain.js';
 import { displayName, hasName } from '../../model/names/directory.js';
 import { withChanges } from '../../model/pending.js';
 import { reactionCount } from '../../model/reactions.js';
@@ -23,6 +22,7 @@ import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
 import { codeBlock, foldedCode } from '../../widgets/posts/code-block.js';
 import { importedTag } from '../../widgets/posts/imported.js';
 import { filesOf } from '../../widgets/posts/pictures.js';
+import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { tableOf } from '../../widgets/posts/table.js';
 import { formula, render } from '../../widgets/posts/rendered.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
@@ -280,7 +280,7 @@ function content(row, context, shown, oldText) {
 function quote(number, { answered, look, me }) {
   const post = answered(number);
   const author = post?.src ?? post?.user ?? '';
-  const words = !post ? '…' : post.deleted ? say('deleted') : excerpt(post, EXCERPT);
+  const words = !post ? '…' : post.deleted ? say('deleted') : renderedExcerpt(post, EXCERPT);
   const result = element('button', { type: 'button', className: 'plain quote', onclick: () => look(number) },
     ...shieldOf(post), ...(author ? [element('b', {}, element('bdi', {}, displayName(author))), ' '] : []), element('span', { dir: 'auto' }, words));
   result.style.setProperty('--hue', hue(author));

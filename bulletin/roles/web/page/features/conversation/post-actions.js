@@ -8,12 +8,12 @@ import { publicUrl } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
 import { splitMention } from '../../model/formatting/mention.js';
-import { excerpt } from '../../model/formatting/plain.js';
 import { targetOf, withChanges } from '../../model/pending.js';
 import { place, writtenAt } from '../../model/posts.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { orOfferReload } from '../../widgets/lazy.js';
+import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { openSheet } from './sheet.js';
@@ -151,6 +151,6 @@ export class PostActions {
   /** @param {Post} post */
   #delete(post) {
     const send = () => this.sender.change('delete', post, {});
-    question({ title: say('deleteQuestion'), help: excerpt(post, 200), button: say('delete'), send });
+    question({ title: say('deleteQuestion'), help: renderedExcerpt(post, 200), button: say('delete'), send });
   }
 }

@@ -5,11 +5,11 @@ import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { say as sayCommon } from '../../basics/sentences.js';
-import { excerpt } from '../../model/formatting/plain.js';
 import { loadNames } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { personRow } from '../../widgets/people/row.js';
+import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 
 const EXCERPT_LENGTH = 100;
@@ -48,7 +48,7 @@ function peopleSection(kind, users) {
 /** @param {Post} post */
 export async function showSeenBy(post) {
   const status = element('p', { role: 'status' }, say('counting'));
-  const quote = element('p', { className: 'muted' }, element('bdi', {}, excerpt(post, EXCERPT_LENGTH)));
+  const quote = element('p', { className: 'muted' }, renderedExcerpt(post, EXCERPT_LENGTH));
   const dialog = panel('seen-by', sayCommon('seenBy'), quote, status);
   showOnce(dialog);
   try {

@@ -3,12 +3,12 @@
 
 import { element, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
-import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { keyOf, reactionCount } from '../../model/reactions.js';
 import { COMMON, inColor } from '../../widgets/emoji/picker.js';
 import { showOnce } from '../../widgets/panel.js';
 import { shieldOf } from '../../widgets/people/badge.js';
+import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { DRAWINGS } from './actions.js';
 import { fetchWhoReacted, whoReacted } from './reaction-names.js';
 
@@ -60,7 +60,7 @@ export function openSheet({ post, me, anchor, actions, react }) {
 
   const dialog = element('dialog', { className: 'sheet', 'aria-label': say('moreActions') },
     element('div', { tabIndex: -1, autofocus: true },
-      element('p', { className: 'about-post muted' }, ...shieldOf(post), element('b', {}, displayName(post.src ?? post.user)), ' ', element('bdi', {}, excerpt(post, 100))),
+      element('p', { className: 'about-post muted' }, ...shieldOf(post), element('b', {}, displayName(post.src ?? post.user)), ' ', renderedExcerpt(post, 100)),
       ...('react' in actions ? [quick] : []),
       ...(reactions.length ? [reactors] : []),
       element('div', { className: 'entries' }, ...entries, button({ className: 'plain cancel' }, () => {}, say('close')))));

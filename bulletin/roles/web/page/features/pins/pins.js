@@ -5,11 +5,10 @@ import { ignoreRefusal, insist, read, write } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { arrange, element, icon } from '../../basics/dom.js';
 import { spread } from '../../basics/spread.js';
-import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { panel, showBeside } from '../../widgets/panel.js';
 import { shieldOf } from '../../widgets/people/badge.js';
-import { preview, previewKey } from '../../widgets/posts/preview.js';
+import { preview, previewKey, renderedExcerpt } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 import { DRAWINGS } from '../conversation/actions.js';
 import { say } from './sentences.js';
@@ -130,7 +129,7 @@ export class Pins {
     this.strip.replaceChildren(
       icon(DRAWINGS.pin),
       element('span', { className: 'spoken' }, `${say('showAll', { count: posts.length })}. `),
-      element('span', { className: 'line' }, ...shieldOf(latest), element('b', {}, element('bdi', {}, displayName(latest.user))), ' ', element('bdi', {}, excerpt(latest, 200))),
+      element('span', { className: 'line' }, ...shieldOf(latest), element('b', {}, element('bdi', {}, displayName(latest.user))), ' ', renderedExcerpt(latest, 200)),
       element('span', { className: 'others', 'aria-hidden': 'true', hidden: posts.length < 2 }, `+${posts.length - 1}`));
   }
 

@@ -10,8 +10,8 @@ import { addToMenu } from '../../widgets/menu.js';
 /** @typedef {import('../../state/store.js').Store} Store */
 
 const label = sentenceTable(
-  { quiet: 'Quiet hours', blocked: 'Blocked people', options: 'Mute or block…' },
-  { quiet: 'Horário de sossego', blocked: 'Pessoas bloqueadas', options: 'Silenciar ou bloquear…' },
+  { quiet: 'Quiet hours', blocked: 'Blocked people', options: 'Notifications and blocking…' },
+  { quiet: 'Horário de sossego', blocked: 'Pessoas bloqueadas', options: 'Notificações e bloqueio…' },
 );
 
 /**

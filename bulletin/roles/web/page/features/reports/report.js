@@ -4,8 +4,8 @@
 import { read, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
-import { excerpt } from '../../model/formatting/plain.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
+import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
@@ -40,7 +40,7 @@ export async function askToReport(board, post) {
     : [];
   question({
     title: say('question'),
-    help: excerpt(post, 200),
+    help: renderedExcerpt(post, 200),
     details: [recipients, ...choice, element('p', {}, say('disclosure'))],
     fields: /** @type {any} */ ([
       { label: say('reason'), required: false, maxLength: REASON_LENGTH_MAX, autocomplete: 'off' },

@@ -12,6 +12,7 @@ import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
+import { rosterTitle } from '../spaces/open.js';
 import { say } from './sentences.js';
 
 /**
@@ -142,7 +143,7 @@ export class ReviewDialog {
   #mute(report, outcome) {
     const { board } = this;
     const channel = report.to_moderators ? report.channel : '';
-    const names = { name: fullName(report.accused), channel: board.shown(`#${channel}`) };
+    const names = { name: fullName(report.accused), channel: rosterTitle(board, channel) };
     const duration = element('select', { 'aria-label': sayCommon('howLong') }, ...Object.entries(MUTE_SECONDS)
       .map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
     const send = async () => {

@@ -139,7 +139,7 @@ export class SpaceDialog extends TabbedDialog {
     const { event } = change;
     if (!this.host.board.spaces.has(this.channel)) this.dialog.close();
     else if (event === 'names' || event === 'people') this.roster.show();
-    else if (event === 'loaded' || (event === 'channel' && change.channel === this.channel)) {
+    else if (['loaded', 'settings'].includes(event) || (event === 'channel' && change.channel === this.channel)) {
       if (this.listsAll) this.#reloadSoon();
       else this.reload();
     }

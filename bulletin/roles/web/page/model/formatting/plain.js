@@ -34,7 +34,8 @@ export const plainText = (post) => withoutMarks(inWords(masked(post)));
 export function excerpt(post, length) {
   const message =
     post.responde && post.type === 'channel' ? withoutMention(post.message, post) : post.message;
-  return beginning(plainText({ ...post, message }).replace(/\s+/g, ' ').trim(), length);
+  const line = plainText({ ...post, message }).replace(/\s+/g, ' ').trim();
+  return line.length > length ? `${beginning(line, length)}…` : line;
 }
 
 /** @type {(text: string) => string[]} Returns the sources of a text's formulas. */

@@ -1,6 +1,8 @@
 // @ts-check
 // The display names of the users who are cached. Requests and addresses always use the user name.
 
+import { say } from '../../basics/sentences.js';
+import { ERASED_USER } from './erased.js';
 import { readable } from './readable.js';
 
 /** Mentions of everybody. A user name takes precedence over them, but a display name or a removed user's name doesn't. */
@@ -66,7 +68,7 @@ export function hasName(user) {
  */
 export function displayName(user) {
   if (!hasName(user)) loadNames([user]);
-  return readable(displayNames.get(user) ?? user);
+  return readable(displayNames.get(user) ?? (user === ERASED_USER ? say('erasedName') : user));
 }
 
 /**

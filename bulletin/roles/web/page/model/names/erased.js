@@ -1,8 +1,11 @@
 // @ts-check
 // The event of an erasure has hashes in place of names; see `core/server/feed/people.py`.
 
+/** Stands for the name of any erased person. */
+export const ERASED_USER = '(erased)';
+
 /** The read-only conversation with the user's messages to erased people. */
-export const ERASED_CONVERSATION = '@(erased)';
+export const ERASED_CONVERSATION = `@${ERASED_USER}`;
 
 const encoder = new TextEncoder();
 

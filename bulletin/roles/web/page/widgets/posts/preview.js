@@ -9,7 +9,7 @@ import { path } from '../../model/files.js';
 import { isFolded, masked } from '../../model/folding.js';
 import { splitFormulas } from '../../model/formatting/formulas.js';
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
-import { formulasOf, withoutMarks } from '../../model/formatting/plain.js';
+import { excerpt, formulasOf, withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { writtenAt } from '../../model/posts.js';
@@ -18,8 +18,9 @@ import { badgeOf } from '../people/badge.js';
 import { importedTag } from './imported.js';
 import { queuePicture } from './load-queue.js';
 import { kindOf } from './pictures.js';
-import { formula, render } from './rendered.js';
+import { formula, render, withFormulas } from './rendered.js';
 
+const MICROPHONE = 'M7.5 5a2.5 2.5 0 0 1 5 0v4a2.5 2.5 0 0 1-5 0zM4.5 9a5.5 5.5 0 0 0 11 0M10 14.5v3';
 const LENGTH = 400; // characters
 const thisYear = new Intl.DateTimeFormat(wanted, { day: 'numeric', month: 'short', hour: 'numeric', minute: '2-digit' });
 const earlier = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium' });
@@ -28,12 +29,24 @@ const earlier = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium' });
 const moment = (date) => (date.getFullYear() === new Date().getFullYear() ? thisYear : earlier).format(date);
 
 /**
+ * Returns the beginning of a post on one line, with its formulas rendered.
+ * @param {Post} post
+ * @param {number} length
+ */
+export function renderedExcerpt(post, length) {
+  const formulas = formulasOf(captionOf(post)).map((source) => source.replace(/\s+/g, ' '));
+  const result = withFormulas(excerpt(post, length), (source) => formulas.includes(source));
+  result.className = 'compact-math';
+  return result;
+}
+
+/**
  * A small picture of an attachment, or a file symbol.
  * @param {Attachment} file
  * @param {string} me
  */
 export function thumbnail(file, me) {
-  const symbol = element('span', { className: 'thumbnail' }, icon(FILE));
+  const symbol = element('span', { className: 'thumbnail' }, icon(kindOf(file) === 'audio' ? MICROPHONE : FILE));
   if (kindOf(file) !== 'picture') return symbol;
   const image = element('img', { className: 'thumbnail', alt: '', decoding: 'async' });
   queuePicture(image, `${path(file)}?user=${encodeURIComponent(me)}`);
@@ -73,7 +86,7 @@ export function preview(post, { me, open, place, terms = [], href }) {
     avatar(author),
     element('span', { className: 'byline' },
       element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ...badgeOf(post), ' ',
-      element('span', { className: 'muted' }, ...(place ? [element('bdi', {}, place), ' · '] : []), moment(new Date(writtenAt(post) * 1000))), ...importedTag(post).flatMap((tag) => [' ', tag])),
+      element('span', { className: 'muted' }, ...(place ? [withFormulas(place), ' · '] : []), moment(new Date(writtenAt(post) * 1000))), ...importedTag(post).flatMap((tag) => [' ', tag])),
     ...(text ? [render(element('span', { className: 'excerpt', dir: 'auto' }, ...words))] : []),
     ...(files.length ? [element('span', { className: 'attachments' }, ...files)] : []));
 }

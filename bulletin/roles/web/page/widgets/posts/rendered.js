@@ -23,9 +23,12 @@ const build = (tree) => {
 /** @param {string} source With its delimiters. */
 export const formula = (source) => element('span', { className: 'formula', dir: 'ltr' }, source);
 
-/** @param {string} text One without other markup, such as a poll's option. */
-export const withFormulas = (text) =>
-  render(element('bdi', {}, ...splitFormulas(text).map((piece, index) => (index % 2 ? formula(piece) : piece))));
+/**
+ * @param {string} text One without other markup, such as a poll's option.
+ * @param {(source: string) => boolean} [isWanted]
+ */
+export const withFormulas = (text, isWanted) => render(element('bdi', {},
+  ...splitFormulas(text, isWanted).map((piece, index) => (index % 2 ? formula(piece) : piece))));
 
 /**
  * Splits the text of a code block into colored tokens. Its links stay as they are.
