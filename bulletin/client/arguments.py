@@ -35,7 +35,8 @@ def clean_text(text: object) -> str:
             raise ValueError("The bytes are not text. Decode them, or attach them as a file.") from None
     if not isinstance(text, str):
         raise wrong_type("the text as a str", text)
-    return strip_terminal_sequences(text)
+    # Lone surrogates, as in undecodable file names, become U+FFFD.
+    return strip_terminal_sequences(text.encode("utf-16", "surrogatepass").decode("utf-16", "replace"))
 
 
 def locate(post: object) -> tuple[Stream, int]:

@@ -321,7 +321,13 @@ class BoardConnection:
         self, request: Write | Query, id_: str | None, token: str | None, **options: bool
     ) -> FinishedCall:
         answered: Deferred[FinishedCall] = Deferred()
-        self.call(request, answered.callback, id=id_, token=token, **options)
+        try:
+            self.call(request, answered.callback, id=id_, token=token, **options)
+        except TypeError as error:  # from the encoder
+            raise TypeError(
+                "An argument has the wrong type. Pass a str or a number, such as space.name, link.id, "
+                "post.user or seconds."
+            ) from error
         finished: FinishedCall = await self.wait(answered)
         return finished
 

@@ -2,7 +2,7 @@
 
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping
-from typing import Final, Literal
+from typing import Final, Literal, get_args
 
 from bulletin.client.connection import Refused
 from bulletin.client.directory import DirectoryOperations
@@ -29,7 +29,7 @@ from bulletin.core.wire.thread_requests import (
     ThreadList,
 )
 
-ChannelKind = Literal["discussion", "announcements", "threads"]
+ChannelKind = Literal["chat", "discussion", "announcements", "threads"]
 
 GROUPS: Final = "grupos"
 """The field of a user's settings that maps each of their group conversations to its members."""
@@ -61,8 +61,10 @@ class ConversationOperations(DirectoryOperations):
     # Threads
 
     async def set_channel_kind(self, channel: str, kind: ChannelKind) -> None:
-        """Make a channel one for ``discussion``, ``announcements`` or ``threads``. That ends its former kind."""
-        if kind != "discussion":
+        """Make a channel one for ``chat`` (or ``discussion``), ``announcements`` or ``threads``."""
+        if kind not in get_args(ChannelKind):
+            raise ValueError(f"{kind!r} is not a kind of channel. Use 'chat', 'announcements' or 'threads'.")
+        if kind not in ("chat", "discussion"):
             await self.set({"announcements": ANNOUNCEMENTS, "threads": THREADED}[kind], True, channel=channel)
             return
         await self.set(ANNOUNCEMENTS, None, channel=channel)

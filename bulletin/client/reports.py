@@ -24,18 +24,20 @@ class ReportOperations(CommunityOperations):
     async def report(
         self,
         channel: str | Published,
-        seq: int | None = None,
+        seq: int | str | None = None,
         *,
         reason: str = "",
         to_administrators: bool = False,
     ) -> Reported:
-        """Report a post: ``report(post)`` or ``report(channel, seq)``. The result says who reviews it.
+        """Report a post: ``report(post, reason)`` or ``report(channel, seq)``. The result says who reviews it.
 
         :param channel: a channel, or your own name for a private message to you.
         :param to_administrators: bypasses the channel's moderators.
         """
         if not isinstance(channel, str):
-            if seq is not None:
+            if isinstance(seq, str) and not reason:
+                reason = seq
+            elif seq is not None:
                 raise TypeError(NUMBER_AFTER_POST)
             stream, seq = locate(channel)
             if stream.kind is StreamKind.INBOX and stream.name != self.user:

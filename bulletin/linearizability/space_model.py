@@ -174,6 +174,8 @@ class Spaces:
         """Return the error code with which the rules of spaces refuse a permitted change, or None."""
         get, channel = self.accounts.get, change.subject
         space, is_shared = get("espaco", channel), len(self.channels_in(channel)) > 1
+        if change.whole_space and channel != space:
+            return Code.NO_SUCH_CHANNEL
         if change.setting == "espaco" and change.value != space:
             if is_shared or not get("privado", channel) or (space and get("arquivado", space)):
                 return Code.FORBIDDEN

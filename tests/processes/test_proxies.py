@@ -9,7 +9,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client import NoAnswer, Refused, connect
+from bulletin.client import Code, NoAnswer, Refused, connect
 from bulletin.client.web.session import CONNECTIONS_MAX
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.cluster import ProcessCluster
@@ -92,8 +92,10 @@ class ProxyTests(SynchronousTestCase):
             self.check_plain_http("nginx", answers(400), "https://", user="ana", password="segredos"),
             self.check_small_body_limit(),
             self.check_refusal_after_lost_reply(),
-            *(self.check_failure(f"firewall {n}", firewall(answers(n)), Refused) for n in (404, 500, 503)),
-            self.check_failure("outage", answers(503), NoAnswer),
+            *(self.check_failure(f"firewall {n}", firewall(answers(n)), Refused) for n in (404, 500, 502)),
+            self.check_failure("outage", answers(502), NoAnswer),
+            self.check_failure("rate limit", firewall(answers(503)), NoAnswer),
+            self.check_error_page_for_rejected_token(),
         )
 
     async def check_dead_connections(self, channel, behave):
@@ -120,6 +122,15 @@ class ProxyTests(SynchronousTestCase):
             proxy.use(behave)
             with self.assertRaises(error, msg=channel):
                 await board.publish(channel, SUSPECT)
+
+    async def check_error_page_for_rejected_token(self):
+        proxy, connection = self.prepare("error page")
+        error_page = answers(401, {"WWW-Authenticate": "Bearer"})
+        async with connection as board:
+            proxy.use(when(lambda request: request.command == "POST", error_page))
+            with self.assertRaises(Refused) as caught:
+                await board.serve(self.fail)
+        self.assertIs(caught.exception.refusal.code, Code.NOT_AUTHORIZED)
 
     async def check_small_body_limit(self):
         proxy, connection = self.prepare("files")

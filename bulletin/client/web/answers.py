@@ -76,10 +76,12 @@ class ProxyRefusal:
     """A proxy or firewall did not pass the request on.
 
     :param problem: the explanation, in case it refuses all requests.
+    :param rejects_token: whether it is an error page in place of the board's own 401.
     """
 
     problem: UserError
     is_too_large: bool = False
+    rejects_token: bool = False
 
 
 @attrs.frozen
@@ -132,9 +134,11 @@ def _classify_foreign(address: str, response: BaseHTTPResponse, *, is_json: bool
         problem = _problem(template, address, status)
     # Some proxies answer 404 while the web role restarts.
     if is_gateway_error or is_truncated or pause or status in (404, 408, 425, 429):
-        may_be_blocked = not pause and (is_gateway_error or status == 404)
+        # nginx's rate limits answer 503 by default, and may not apply to the probe.
+        may_be_blocked = not pause and status != 503 and (is_gateway_error or status == 404)
         return NoReply(problem, is_gateway_error or is_truncated, pause, may_be_blocked)
-    return ProxyRefusal(problem, status in _TOO_LARGE_STATUSES)
+    rejects_token = status == 401 and response.headers.get("WWW-Authenticate") == "Bearer"
+    return ProxyRefusal(problem, status in _TOO_LARGE_STATUSES, rejects_token)
 
 
 def _retry_after(response: BaseHTTPResponse) -> float:

@@ -211,6 +211,8 @@ class WebPool:
         definite = not any(attempt.id in route.in_flight for route in self._routes)
         if answer.is_too_large:
             return Refusal(Code.TOO_LARGE, None, Reason.PROXY_LIMIT, definite)
+        if answer.rejects_token:
+            return Refusal(Code.NOT_AUTHORIZED, definite=definite)
         return Refusal(Code.FORBIDDEN, None, Reason.PROXY_BLOCKED, definite)
 
     def _set_problem(self, route: _Route, problem: UserError | None) -> None:

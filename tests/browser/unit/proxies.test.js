@@ -25,14 +25,16 @@ async function isGivenUp(id) {
 }
 
 test('an edit is given up only if it keeps failing while the board answers', async (t) => {
-  for (const answer of [hangUp, fails(404), fails(500), fails(503)]) {
+  for (const answer of [hangUp, fails(404), fails(500), fails(502)]) {
     useProxy(t, answer, answer);
     assert.equal(await isGivenUp('outage'), false);
     useProxy(t, answer);
     assert.equal(await isGivenUp('firewall'), true);
   }
-  useProxy(t, fails(429));
-  assert.equal(await isGivenUp('rate limit'), false);
+  for (const status of [429, 503]) {
+    useProxy(t, fails(status));
+    assert.equal(await isGivenUp('rate limit'), false);
+  }
 });
 
 test("a portal's JSON confirms no vote", async (t) => {

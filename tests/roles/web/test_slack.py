@@ -89,7 +89,8 @@ class TextTests(SynchronousTestCase):
             ({"subject": "S", "body": "b"}, "S\nb"),
             ({"title": "T", "text": "T", "details": "disco"}, "T\ndisco"),
             ({"title": "T", "message": "disco", "alerts": [{"token": "S3"}]}, "T\ndisco"),
-            ({"text": "oi", "body": {"password": "p"}, "message": False}, "oi"),
+            ({"text": "oi", "body": {"password": "p"}, "message": False}, "oi\n⚠️ body: […]"),
+            ({"title": "T", "text": "a", "sections": [{"text": "b"}]}, "T\na\n⚠️ sections: […]"),
             ({"text": "<http://a|b>", "content": "<http://a|b>"}, "b (http://a)"),
             ({"version": "1.0", "title": "Backup", "message": "", "attachments": []}, "Backup"),
             (GRAFANA, "🔴 [FIRING:1] Disco abrir (http://grafana/alerting)\nGrafana v12"),
@@ -110,6 +111,7 @@ class TextTests(SynchronousTestCase):
     def test_nothing_is_posted_if_the_body_is_not_understood(self):
         for body in (
             {"content": "Alerta", "embeds": [{"description": "disco"}]},
+            {"text": "T", "sections": [{"text": "disco"}]},
             {"attachments": ["disco"]},
             {"data": {"token": "S3"}},
             {"issue_key": "A-1"},

@@ -232,6 +232,8 @@ def _resolve_in_space(board: BoardState, actor: Actor, change: SettingChange) ->
     settings, space = board.settings, board.settings.space_of(change.subject)
     if change.setting == SPACE_TITLE:
         check_space(settings, space, "canal")
+    if change.whole_space:
+        check_space(settings, change.subject, "canal")
     if not space:
         return change
     if change.setting == ARCHIVED and settings.is_roster_shared(change.subject) and not change.whole_space:

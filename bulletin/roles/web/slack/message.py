@@ -47,6 +47,9 @@ _TITLE_FIELDS: Final = ("title", "subject")
 _BODY_FIELDS: Final = ("message", "body", "content", "msg", "description", "details")
 """Where senders that don't use Slack's format, such as Apprise, put their text."""
 
+_NESTED_BODY_FIELDS: Final = (*_BODY_FIELDS, "text", "embeds", "sections")
+"""A list or an object in one of these is a body in an unsupported format, such as Discord's or Teams'."""
+
 _OPTION_FIELDS: Final = ("version", "type", "channel", "username", "parse", "icon_url", "icon_emoji", "token")
 
 _STYLES: Final = {"code": "`", "bold": "*", "italic": "_", "strike": "~~"}
@@ -78,8 +81,9 @@ def message_to_text(message: Node) -> str:
 def webhook_text(message: Node) -> str:
     """Return the text to post for a message in Slack's format, or with a plain title and body.
 
-    It is empty if the body was not understood, so that the sender gets an error. Unknown fields are never
-    posted, since they may hold credentials.
+    It is empty if the body was not understood, so that the sender gets an error. If Slack would accept the
+    message, the post names the omitted body instead. Unknown fields are never posted, since they may hold
+    credentials.
     """
     titles = _cleaned(from_plain_text(_string(message, field)) for field in _TITLE_FIELDS)
     values = (message.get(field) for field in _BODY_FIELDS)
@@ -88,16 +92,17 @@ def webhook_text(message: Node) -> str:
     )
     files = _cleaned(_string(each, "filename") for each in _nodes(message.get("attachments")))
     slack_text = message_to_text(message)
+    nested = {field for field, value in message.items() if value and isinstance(value, list | dict)}
+    omissions = [f"⚠️ {field}: […]" for field in _NESTED_BODY_FIELDS if field in nested]
     if not slack_text or slack_text in titles:
-        nested = {field for field, value in message.items() if value and isinstance(value, list | dict)}
         texts = {field for field, value in message.items() if value and isinstance(value, str)}
         unread = (nested | texts) - {*_TITLE_FIELDS, *_BODY_FIELDS, *_OPTION_FIELDS, "text"}
         has_only_title = not (slack_text or bodies or files)
-        if nested & {*_BODY_FIELDS, "text", "embeds"} or (has_only_title and unread):
+        if omissions or (has_only_title and unread):
             return ""
     extras = [text for text in dict.fromkeys(titles + bodies) if f"\n{text}\n" not in f"\n{slack_text}\n"]
     parts = [slack_text, *extras] if slack_text in titles else [*extras, slack_text]
-    return "\n".join(filter(None, (*parts, *(f"📎 {name}" for name in files))))
+    return "\n".join(filter(None, (*parts, *omissions, *(f"📎 {name}" for name in files))))
 
 
 def _cleaned(texts: Iterable[str]) -> list[str]:

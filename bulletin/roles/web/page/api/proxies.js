@@ -50,7 +50,9 @@ const attempt = async (url, request) => {
   const mayHaveArrived = isTruncated || (status >= 500 && ![501, 511].includes(status));
   // Some proxies answer 404 while the web role restarts.
   if (mayHaveArrived || pause || [404, 408, 425, 429].includes(status)) {
-    return { kind: 'none', mayHaveArrived, mayBeBlocked: !pause && (status >= 500 || status === 404) };
+    // nginx's rate limits answer 503 by default, and may not apply to the probe.
+    const mayBeBlocked = !pause && status !== 503 && (status >= 500 || status === 404);
+    return { kind: 'none', mayHaveArrived, mayBeBlocked };
   }
   return { kind: [413, 414, 431].includes(status) ? 'tooLarge' : 'blocked' };
 };
