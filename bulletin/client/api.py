@@ -93,6 +93,7 @@ _ATTRIBUTES_BY_FIELD: Final[dict[str, tuple[str, ...]]] = {
     "receptor": ("receiver", "stream"),
     "user": ("user",),
     "qual": ("which",),
+    "espaco": ("space",),
     "com": ("partner",),
 }
 """Maps the protocol field named in a refusal to the request attributes that may hold the refused name."""
@@ -504,6 +505,8 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
             in_inbox, channel = stream.kind is StreamKind.INBOX, stream.name
         if not isinstance(emoji, str):
             raise wrong_type("an emoji", emoji)
+        if in_inbox and channel != self.user:
+            raise Refused(Refusal(Code.FORBIDDEN, reason=Reason.ONLY_RECIPIENT_REACTS), "")
         await self.ask(requests.React(self.user, in_inbox, channel, seq, emoji, remove), replies.Amended)
 
     @overload
@@ -788,8 +791,12 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
             try:
                 return await retry_in_handler(self.link, partial(self.link.ask, corrected, expected, id=id_))
             except Refused as refused:
-                refused.name = _refused_name(corrected, refused.refusal.field)
+                refused.name = refused.refusal.member or _refused_name(corrected, refused.refusal.field)
                 if not self._recover_from(refused):
+                    if refused.name and (
+                        refused.refusal.member or refused.refusal.code in _UNKNOWN_NAME_CODES
+                    ):
+                        refused.add_note(f"Name: {refused.name!r}")  # for tracebacks; the text is stable
                     raise self._blame_token(refused) from None
 
     def _blame_token(self, refused: Refused) -> Refused:

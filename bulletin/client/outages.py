@@ -32,7 +32,7 @@ async def outlast_outage(
         except (Refused, NoAnswer) as error:
             seconds = RETRY_SECONDS
             if isinstance(error, Refused):
-                if even_if_blocked and error.refusal.reason is Reason.PROXY_BLOCKED:
+                if even_if_blocked and error.refusal.reason in (Reason.PROXY_BLOCKED, Reason.PROXY_NOT_FOUND):
                     seconds = BLOCKED_RETRY_SECONDS
                 elif error.refusal.retry_after is None:
                     raise

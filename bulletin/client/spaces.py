@@ -1,10 +1,11 @@
 """The coroutines of `Board` that manage spaces."""
 
 from collections.abc import Iterable, Mapping
-from itertools import starmap
 from typing import Any, Final
 
-from bulletin.client.community import CommunityOperations
+from bulletin.client.arguments import wrong_type
+from bulletin.client.connection import Refused
+from bulletin.client.directory import DirectoryOperations
 from bulletin.client.links import NewLink
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.settings import (
@@ -16,12 +17,14 @@ from bulletin.core.board.settings import (
     ROLE,
     SPACE,
     SPACE_TITLE,
+    TITLE,
 )
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.wire import space_replies as replies, space_requests as requests
 from bulletin.core.wire.english import wire_value
 from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import Noted
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.replies import Noted, SettingsShown
+from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 _FIELD_OF_ROLE: Final = {OWNER: "owners", MODERATOR: "moderators", MEMBER: "members", None: "remove"}
@@ -41,10 +44,23 @@ def _role_batches(roles: Mapping[str, str | None], own_name: str) -> list[dict[s
     return batches
 
 
-class SpaceOperations(CommunityOperations):
+def _wire_kind(kind: str) -> str:
+    return "chat" if kind == "discussion" else kind
+
+
+class SpaceOperations(DirectoryOperations):
     """A base class of `bulletin.client.Board`."""
 
-    # Spaces
+    async def _resolve_users(self, roles: Mapping[str, str | None]) -> dict[str, str | None]:
+        """Correct the spelling of user names, and refuse an unknown one before any batch is sent."""
+        if not isinstance(roles, Mapping):
+            raise wrong_type("the roles as a dict, such as {'ana': 'member'}", roles)
+        known, resolved = await self.people_named(*roles), {}
+        for user, role in roles.items():
+            if (person := known.get(user) or await self.person(user)) is None:
+                raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), "", user)
+            resolved[person.name] = role
+        return resolved
 
     async def create_space(
         self,
@@ -62,11 +78,12 @@ class SpaceOperations(CommunityOperations):
         :param roles: the first members, as for `set_roles`.
         :param join: whether this user becomes an owner. Only administrators may decline.
         """
-        others = {
-            user: role for user, role in (roles or {}).items() if role and not (join and user == self.user)
-        }
+        if not isinstance(channels := channels or {}, Mapping):
+            raise wrong_type("the channels as a dict, such as {'Lab': 'chat'}", channels)
+        resolved = await self._resolve_users(roles or {})
+        others = {user: role for user, role in resolved.items() if role and not (join and user == self.user)}
         first, *rest = _role_batches(others, self.user)
-        listed = tuple(starmap(requests.SpaceChannel, (channels or {}).items()))
+        listed = tuple(requests.SpaceChannel(title, _wire_kind(kind)) for title, kind in channels.items())
         request = requests.CreateSpace(self.user, name, listed, language, without_me=not join, **first)
         created = await self.ask(request, replies.SpaceEntered)
         left_out = created.left_out
@@ -77,7 +94,7 @@ class SpaceOperations(CommunityOperations):
 
     async def add_space_channel(self, space: str, title: str, kind: str = "chat") -> str:
         """Create a channel in a space, and return its name."""
-        request = requests.AddSpaceChannel(self.user, space, title, kind)
+        request = requests.AddSpaceChannel(self.user, space, title, _wire_kind(kind))
         return (await self.ask(request, replies.SpaceChannelAdded)).channel
 
     async def set_roles(
@@ -91,7 +108,7 @@ class SpaceOperations(CommunityOperations):
         :param adopt: whether this user, an administrator, is recorded as the space's creator.
         """
         total = replies.RolesChanged(0)
-        for batch in _role_batches(roles, self.user):
+        for batch in _role_batches(await self._resolve_users(roles), self.user):
             request = requests.SetRoles(self.user, space, adopts=adopt, **batch)
             result = await self.ask(request, replies.RolesChanged)
             total = replies.RolesChanged(total.changed + result.changed, total.left_out + result.left_out)
@@ -123,6 +140,16 @@ class SpaceOperations(CommunityOperations):
             if not (page.more and page.spaces and page.spaces[-1].name > (request.after or "")):
                 return found
 
+    async def space_channels(self, space: str) -> dict[str, str]:
+        """Return the names of a space's channels by title. Other methods take those names."""
+        if not (found := await self.spaces([space])):
+            raise Refused(Refusal(Code.NO_SUCH_CHANNEL, "espaco", Reason.NOT_A_SPACE), "", space)
+        names = {}
+        for channel in found[0].channels:
+            shown = await self.ask(ShowSettings(_LEVEL, self.user, channel), SettingsShown)
+            names[shown.settings.get(TITLE) or channel] = channel
+        return names
+
     async def space_members(self, space: str) -> replies.SpaceMembers:
         """Return a space's owners, moderators and members."""
         return await self.ask(requests.ListSpaceMembers(_LEVEL, self.user, space), replies.SpaceMembers)
@@ -151,6 +178,8 @@ class SpaceOperations(CommunityOperations):
 
     async def join_space(self, key: str) -> replies.SpaceEntered:
         """Join a space with a link's key or URL."""
+        if not isinstance(key, str):
+            raise wrong_type("a key or a URL, such as link.address", key)
         request = requests.JoinSpace(self.user, key.strip().rpartition(f"#{LinkKind.JOIN}=")[2])
         return await self.ask(request, replies.SpaceEntered)
 

@@ -389,6 +389,11 @@ class Reason(Enum):
         "O histórico deste canal está sendo importado. Publique quando a importação terminar.",
         "This channel's history is being imported. Post when the import has finished.",
     )
+    ONLY_RECIPIENT_REACTS = (
+        "so_o_receptor_reage",
+        "Só quem recebeu uma mensagem privada pode reagir a ela.",
+        "Only the recipient of a private message can react to it.",
+    )
     OWN_POST = (
         "propria_mensagem",
         "Você não pode denunciar sua própria mensagem. Apague-a, se quiser.",
@@ -760,6 +765,11 @@ class Reason(Enum):
         "Isto só funciona depois que a atualização do mural terminar. Avise quem o administra.",
         "This works only once the board's upgrade is finished. Tell the board's administrator.",
     )
+    PROXY_NOT_FOUND = (
+        "pagina_de_erro_do_proxy",
+        "Um proxy respondeu com sua própria página 404. Confira os nomes, ou avise quem opera o mural.",
+        "A proxy answered with its own 404 page. Check the names, or tell the board's operator.",
+    )
     PROXY_BLOCKED = (
         "bloqueio_do_proxy",
         "Um firewall ou proxy bloqueou isto. Mude o conteúdo, ou avise quem opera o mural.",
@@ -891,6 +901,7 @@ class Refusal(Exception):
     :param fits: of a text that is too long, the number of characters that fit, or 0 if unknown. Limits are in
         bytes, so the number depends on the text.
     :param space: the name of the space that the reason refers to, or None.
+    :param member: the user at fault in a list of members, or None.
     """
 
     code: Code
@@ -904,6 +915,7 @@ class Refusal(Exception):
     subject: Subject | None = attrs.field(default=None, eq=False)
     fits: int = attrs.field(default=0, eq=False)
     space: str | None = attrs.field(default=None, eq=False)
+    member: str | None = attrs.field(default=None, eq=False)
 
     @property
     def word(self) -> str:

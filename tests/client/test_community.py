@@ -8,6 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.client import About, Board, Code, LinkKind, MentionReport, Refusal, Refused, Unread
 from bulletin.core.board.access.links import StoredLink
 from bulletin.core.board.commands import token_id
+from bulletin.core.errors import Reason
 from bulletin.core.server import space_operations
 from bulletin.core.wire import replies, request_codec, space_requests
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
@@ -93,6 +94,34 @@ class SpaceTests(SynchronousTestCase):
         self.patch(space_requests, "ROLES_PER_REQUEST_MAX", 1)
         self.patch(space_operations, "SPACES_PER_PAGE", 1)
         self.successResultOf(self.run_term(CoreBoard().with_page()))
+
+    def test_mistakes_are_corrected_or_named(self):
+        self.successResultOf(self.make_mistakes(CoreBoard()))
+
+    async def make_mistakes(self, core):
+        ana, bia, caio = (Board(DirectLink(core), user) for user in ("ana", "bia", "caio"))
+        for board, password in ((ana, "segredo"), (bia, "segredo"), (caio, None)):
+            await board.login(password)
+        await ana.create_space("calc", {"Mural": "discussion"}, roles={"Bia": "member"})
+        await ana.set_roles("CALC", {"BIA": "moderator"})
+        self.assertEqual((await ana.space_members("calc")).moderators, ("bia",))
+        for user, code in (("zzz", Code.NO_SUCH_USER), ("caio", Code.NO_PASSWORD)):
+            roles = {"bia": "member", user: "member"}
+            for call in (ana.set_roles("calc", roles), ana.create_space("fis", roles=roles)):
+                refused = self.failureResultOf(call, Refused).value
+                self.assertEqual((refused.refusal.code, refused.name), (code, user))
+        lab = await ana.add_space_channel("calc", "Lab", "announcements")
+        self.assertEqual(await bia.space_channels("calc"), {"Mural": "calc", "Lab": lab})
+        await ana.set_channel_kind(lab, "chat")
+        await ana.create("plain")
+        for channel in ("plain", lab):
+            self.failureResultOf(ana.archive_space(channel), Refused)
+            await ana.publish(channel, "a\udc80")
+            self.assertEqual((await ana.history(channel)).posts[-1].text, "a\ufffd")
+        refused = self.failureResultOf(ana.react(await ana.send("bia", "oi"), "👍"), Refused).value
+        self.assertIs(refused.refusal.reason, Reason.ONLY_RECIPIENT_REACTS)
+        for call in (ana.create_space("a", ["b"]), ana.create_space("a", roles=["b"]), ana.join_space(None)):
+            self.failureResultOf(call, TypeError)
 
     async def run_term(self, core):
         ana, bia, caio = (Board(DirectLink(core), user) for user in ("ana", "bia", "caio"))

@@ -92,7 +92,8 @@ class ProxyTests(SynchronousTestCase):
             self.check_plain_http("nginx", answers(400), "https://", user="ana", password="segredos"),
             self.check_small_body_limit(),
             self.check_refusal_after_lost_reply(),
-            *(self.check_failure(f"firewall {n}", firewall(answers(n)), Refused) for n in (404, 500, 502)),
+            *(self.check_failure(f"firewall {n}", firewall(answers(n)), Refused) for n in (500, 502)),
+            self.check_failure("not found", firewall(answers(404)), Refused, "404"),
             self.check_failure("outage", answers(502), NoAnswer),
             self.check_failure("rate limit", firewall(answers(503)), NoAnswer),
             self.check_error_page_for_rejected_token(),
@@ -116,11 +117,11 @@ class ProxyTests(SynchronousTestCase):
         for secret in (self.token, "segredos", "Authorization"):
             self.assertNotIn(secret.encode(), b"".join(proxy.requests))
 
-    async def check_failure(self, channel, behave, error):
+    async def check_failure(self, channel, behave, error, cause="."):
         proxy, connection = self.prepare(channel)
         async with connection as board:
             proxy.use(behave)
-            with self.assertRaises(error, msg=channel):
+            with self.assertRaisesRegex(error, cause, msg=channel):
                 await board.publish(channel, SUSPECT)
 
     async def check_error_page_for_rejected_token(self):

@@ -7,11 +7,23 @@ from typing import get_type_hints
 
 import attrs
 
-from bulletin.client import Board, Published, connect, run
+from bulletin.client import (
+    Board,
+    NewLink,
+    Published,
+    Report,
+    SeenBy,
+    Space,
+    SpaceEntered,
+    SpaceMembers,
+    connect,
+    run,
+)
 from bulletin.core.board.model import Post
 from tools.reference.markdown import code, page, table
 
 INTERNAL_METHODS = {"heard", "learn"}
+RESULT_TYPES = (NewLink, Report, SeenBy, Space, SpaceEntered, SpaceMembers)
 DOCSTRING_FIELD = re.compile(r"^:(?:param )?([^:`\n]+): ", re.MULTILINE)
 
 
@@ -69,6 +81,16 @@ def post_rows() -> Iterator[tuple[str, str, str]]:
         yield code(name), code(type_name(result)), meaning[:1].lower() + meaning[1:]
 
 
+def result_sections() -> Iterator[str]:
+    for result in RESULT_TYPES:
+        (description, meanings), types = parse_docstring(result), get_type_hints(result)
+        rows = (
+            (code(name), code(type_name(types[name])), meanings.get(name, ""))
+            for name in attrs.fields_dict(result)
+        )
+        yield from (f"### Type {result.__name__}", description, table(("field", "type", "meaning"), rows))
+
+
 def render() -> str:
     return page(
         "# Python reference",
@@ -83,4 +105,6 @@ def render() -> str:
         *description_blocks(run),
         "## Board",
         *method_sections(),
+        "## Results",
+        *result_sections(),
     )

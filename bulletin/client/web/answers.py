@@ -90,12 +90,14 @@ class NoReply:
 
     :param retry_after: the seconds for which a proxy wants no request.
     :param may_be_blocked: whether a firewall may have caused this because of the request's content.
+    :param status: the HTTP status of an intermediary's response, if any.
     """
 
     problem: UserError
     may_have_arrived: bool = False
     retry_after: float = 0.0
     may_be_blocked: bool = False
+    status: int | None = None
 
 
 Answer = BoardReply | ProxyRefusal | NoReply
@@ -136,7 +138,7 @@ def _classify_foreign(address: str, response: BaseHTTPResponse, *, is_json: bool
     if is_gateway_error or is_truncated or pause or status in (404, 408, 425, 429):
         # nginx's rate limits answer 503 by default, and may not apply to the probe.
         may_be_blocked = not pause and status != 503 and (is_gateway_error or status == 404)
-        return NoReply(problem, is_gateway_error or is_truncated, pause, may_be_blocked)
+        return NoReply(problem, is_gateway_error or is_truncated, pause, may_be_blocked, status)
     rejects_token = status == 401 and response.headers.get("WWW-Authenticate") == "Bearer"
     return ProxyRefusal(problem, status in _TOO_LARGE_STATUSES, rejects_token)
 

@@ -188,7 +188,8 @@ class WebPool:
         self._note_doubt(attempt)
         self.problem = answer.problem
         if failures >= BLOCKED_AFTER_FAILURES:
-            self._caller.refuse(attempt.id, self._refusal(attempt, ProxyRefusal(answer.problem)))
+            reason = Reason.PROXY_NOT_FOUND if answer.status == 404 else Reason.PROXY_BLOCKED
+            self._caller.refuse(attempt.id, Refusal(Code.FORBIDDEN, reason=reason, definite=False))
         self._failures[attempt.id] = failures
         if len(self._failures) > CALLS_MAX:
             del self._failures[next(iter(self._failures))]

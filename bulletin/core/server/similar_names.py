@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.core.board.access.permissions import role_of
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.handlers.spaces import member_error
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.setting_rules import Key
 from bulletin.core.board.settings import (
@@ -38,7 +39,7 @@ from bulletin.core.wire.people_requests import CreateLink, LinkLogin, SetUp
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import CreateChannel, Login, PasswordLogin, Publish, React, Send
 from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.space_requests import GENERIC_SLUG, AddSpaceChannel, CreateSpace
+from bulletin.core.wire.space_requests import GENERIC_SLUG, AddSpaceChannel, CreateSpace, SetRoles, role_pairs
 from bulletin.core.wire.thread_requests import MarkThread
 from bulletin.core.wire.webhook_requests import CreateWebhook
 
@@ -268,8 +269,8 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]: 
                 "canal",
                 True,
             )
-        case CreateSpace(space=space):
-            return ((StreamKind.CHANNEL, space, "espaco", True),)
+        case CreateSpace() | SetRoles() | AddSpaceChannel() | CreateLink() if request.space:
+            return ((StreamKind.CHANNEL, request.space, "espaco", isinstance(request, CreateSpace)),)
         case CreateLink(which=which) if which:
             return ((StreamKind.INBOX, which, "qual", False),)
         case SetSetting(what=what, which=which) if RULES[what].key is Key.CHANNEL:
@@ -291,7 +292,11 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]: 
 
 
 def add_suggestion(board: StateMachine, request: Write, refusal: Refusal) -> Refusal:
-    """Return a "no such channel or user" refusal with a similar existing name added, if there is one."""
+    """Add a similar existing name to a refusal, or the member at fault. Stored outcomes hold no names."""
+    if isinstance(request, CreateSpace | SetRoles) and refusal.field == "membros":
+        for user, role in role_pairs(request):
+            if member_error(board, user, role) is refusal.code:
+                return attrs.evolve(refusal, member=user)
     for kind, name, field, creates in _names_in(request):
         if field == refusal.field and not creates:
             return attrs.evolve(refusal, similar=board.similar_name(kind, name))

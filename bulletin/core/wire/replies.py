@@ -428,10 +428,8 @@ def fields_of_refusal(header: Header, refusal: Refusal, message: str) -> dict[st
         inner["sobre"] = refusal.subject.word
     if refusal.fits:
         inner["cabem"] = refusal.fits
-    if refusal.similar is not None:
-        inner["parecido"] = refusal.similar
-    if refusal.space is not None:
-        inner["espaco"] = refusal.space
+    names = {"parecido": refusal.similar, "espaco": refusal.space, "member": refusal.member}
+    inner |= {key: name for key, name in names.items() if name is not None}
     if header.dialect is Dialect.NATIVE:
         inner["msg"] = message
     if header.id is not None:
@@ -441,11 +439,12 @@ def fields_of_refusal(header: Header, refusal: Refusal, message: str) -> dict[st
 
 def refuse(header: Header, refusal: Refusal, clock: int, timestamp: float) -> bytes:
     """Encode an error reply. The arguments are those of :func:`write`."""
-    similar = refusal.similar
-    if similar is not None and header.encoding is Encoding.JSON and echoable_name(similar) != similar:
-        refusal = attrs.evolve(refusal, similar=None)
-    if refusal.space and header.encoding is Encoding.JSON and echoable_name(refusal.space) != refusal.space:
-        refusal = attrs.evolve(refusal, space=None)
+    if header.encoding is Encoding.JSON:
+        similar, space, member = (
+            name if name and echoable_name(name) == name else None
+            for name in (refusal.similar, refusal.space, refusal.member)
+        )
+        refusal = attrs.evolve(refusal, similar=similar, space=space, member=member)
     inner = fields_of_refusal(header, refusal, refusal.sentence())
     outer_fields = {} if header.dialect is Dialect.NATIVE else {"success": False, "message": inner["message"]}
     return encode_envelope(header, inner, clock, timestamp, outer_fields)
@@ -497,6 +496,7 @@ def read_refusal(fields: dict[str, Any]) -> Refusal:
         subject=SUBJECT_BY_WIRE_NAME.get(_printable_text(fields, "sobre")),
         fits=fits if type(fits) is int else 0,
         space=_suggested_name(fields.get("espaco")),
+        member=_suggested_name(fields.get("member")),
     )
 
 

@@ -81,7 +81,7 @@ class StreamNumber(Reply):
     existing: bool
 
 
-def _role_pairs(request: "CreateSpace | SetRoles") -> list[tuple[str, str | None]]:
+def role_pairs(request: "CreateSpace | SetRoles") -> list[tuple[str, str | None]]:
     """Return each user with their role. Of several, the highest counts."""
     removed = request.remove if isinstance(request, SetRoles) else ()
     lists = {None: removed, MEMBER: request.members, MODERATOR: request.moderators, OWNER: request.owners}
@@ -90,7 +90,7 @@ def _role_pairs(request: "CreateSpace | SetRoles") -> list[tuple[str, str | None
 
 def _read_with_roles(cls: "type[CreateSpace | SetRoles]", fields: Fields) -> Write:
     request: CreateSpace | SetRoles = from_fields(cls, fields)
-    if len(_role_pairs(request)) > ROLES_PER_REQUEST_MAX:
+    if len(role_pairs(request)) > ROLES_PER_REQUEST_MAX:
         raise Refusal(Code.INVALID_FIELD, "membros", Reason.TOO_MANY_ITEMS)
     return request
 
@@ -128,7 +128,7 @@ class CreateSpace(Write):
 
     def draft(self) -> Draft:
         channels = [attrs.astuple(channel) for channel in self.new_channels()]
-        new = spaces.NewSpace(channels, _role_pairs(self), self.without_me)
+        new = spaces.NewSpace(channels, role_pairs(self), self.without_me)
         return spaces.CREATE_SPACE.draft(self.space, new)
 
 
@@ -181,7 +181,7 @@ class SetRoles(Write):
 
     def draft(self) -> Draft:
         return spaces.CHANGE_ROSTER.draft(
-            self.space, spaces.RosterChange(_role_pairs(self), self.adopts, self.resets)
+            self.space, spaces.RosterChange(role_pairs(self), self.adopts, self.resets)
         )
 
     def result(self, answer: Answer) -> Reply:

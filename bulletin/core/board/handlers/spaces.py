@@ -194,15 +194,20 @@ def _without_blockers(
     }
 
 
+def member_error(board: BoardState, user: str, role: str | None) -> Code | None:
+    """Return the error code if a user's account rules out this change of a roster."""
+    if not board.has_user(user):
+        return Code.NO_SUCH_USER
+    if role and board.settings.is_banned(user):
+        return Code.USER_REMOVED
+    return Code.NO_PASSWORD if role and not board.settings.has_password(user) else None
+
+
 def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> None:
     settings = board.settings
     for user, role in roles.items():
-        if not board.has_user(user):
-            raise Refusal(Code.NO_SUCH_USER, "membros")
-        if role and settings.is_banned(user):
-            raise Refusal(Code.USER_REMOVED, "membros")
-        if role and not settings.has_password(user):
-            raise Refusal(Code.NO_PASSWORD, "membros")
+        if code := member_error(board, user, role):
+            raise Refusal(code, "membros")
     if board.has_channel(space) or not settings.owner_of(actor.user):  # A bot's new space admits its owner.
         check_bots_may_join(settings, actor, space, {user for user, role in roles.items() if role})
     current = settings.roles_in(space)
