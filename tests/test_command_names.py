@@ -11,7 +11,7 @@ from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.chat.line_parser import commands_by_name
 from bulletin.cli.commands import Options as ClientOptions
 from bulletin.cli.main import START, Options as MainOptions
-from tests.test_docs import DOCUMENTS, ROOT, command_lines, twistd_commands
+from tests.test_docs import DEPLOYMENT_FILES, DOCUMENTS, ROOT, command_lines, twistd_commands
 from tools.translations import catalogue_paths, read_catalogue
 
 ADMIN = {command.name for command in AdminOptions.commands}
@@ -98,8 +98,8 @@ class CommandNameTests(SynchronousTestCase):
         self.assert_all_exist(texts, unknown_commands, unknown_slash_commands)
 
     def test_web_ui_and_deployment_files(self):
-        patterns = "bulletin/**/*.js", "bulletin/**/*.html", "bulletin/**/*.txt", "deploy/**/*", "*.yml"
-        paths = [path for pattern in patterns for path in ROOT.glob(pattern) if path.is_file()]
+        patterns = "bulletin/**/*.js", "bulletin/**/*.html", "bulletin/**/*.txt"
+        paths = [path for pattern in patterns for path in ROOT.glob(pattern)] + DEPLOYMENT_FILES
         self.assert_all_exist([(path, path.read_text()) for path in paths], unknown_commands)
 
     def test_python_strings_and_composed_commands(self):

@@ -38,6 +38,15 @@ FILES = {
     for path in (ROOT / top).rglob("*")
     if path.is_file()
 }
+DEPLOYMENT_FILES = [
+    path
+    for pattern in ("*.yml", "deploy/**/*")
+    for path in ROOT.glob(pattern)
+    # Using the large deployment leaves binary and unreadable files in its directory.
+    if path.suffix != ".backup"
+    and {"backups", "certs"}.isdisjoint(path.relative_to(ROOT).parts)
+    and path.is_file()
+]
 CODE = re.compile(r"`([^`\n]+)`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 WHOLE_PATH = re.compile(rf"(?<![\w/.-])(?:{'|'.join(TOP_DIRECTORIES)})/[\w./-]*[\w/]")
@@ -173,7 +182,7 @@ class DocumentTests(SynchronousTestCase):
         """A variable must belong to an option, or appear in the source or in a deployment file."""
         options = set().union(*(option_names(options) for options in twistd_commands().values()))
         known = {"BULLETIN_" + name.upper().replace("-", "_") for name in options} | {"BULLETIN_NAME"}
-        read = [*(ROOT / "bulletin").rglob("*.py"), *ROOT.glob("*.yml"), *(ROOT / "deploy").rglob("*.*")]
+        read = [*(ROOT / "bulletin").rglob("*.py"), *DEPLOYMENT_FILES]
         code = set(VARIABLE.findall("\n".join(path.read_text() for path in read if path.is_file())))
         for _, name, text in self.documents():
             for variable in VARIABLE.findall(text):

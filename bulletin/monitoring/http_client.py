@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import attrs
 from twisted.internet.defer import Deferred
-from twisted.internet.error import ConnectionDone
+from twisted.internet.error import ConnectionDone, DNSLookupError, UnknownHostError
 from twisted.internet.protocol import ClientCreator, Protocol, connectionDone
 
 from bulletin.monitoring.control_socket import ControlSocketPath
@@ -92,7 +92,10 @@ def send_request(
             with ControlSocketPath(address) as path:
                 protocol = await creator.connectUNIX(str(path))
         else:
-            protocol = await creator.connectTCP(host.strip("[]"), port)
+            try:
+                protocol = await creator.connectTCP(host.strip("[]"), port)
+            except DNSLookupError as error:  # not a ConnectError
+                raise UnknownHostError(string=host) from error
         return await protocol.response  # type: ignore[no-any-return]
 
     return Deferred.fromCoroutine(send()).addTimeout(seconds, reactor)

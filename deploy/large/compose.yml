@@ -11,7 +11,7 @@ x-credentials: &credentials
   AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:?put it into deploy/large/.env; for a trial, use a random one}
 
 x-storage-client: &storage-client
-  environment:
+  environment: &storage-environment
     <<: *credentials
     BULLETIN_LOG: ${BULLETIN_LOG:-etcd://trial-etcd1,trial-etcd2,trial-etcd3}
     BULLETIN_FILES: ${BULLETIN_FILES:-s3://bulletin?endpoint=http://trial-s3:8333}
@@ -114,7 +114,7 @@ services:
     extends: {file: *base, service: backup-directory}
     volumes: [*backups]
 
-  # docker compose run --rm admin doctor. File names are relative to this directory.
+  # docker compose run --rm --no-deps admin doctor. File names are relative to this directory.
   admin:
     <<: *storage-client
     profiles: [admin]
@@ -124,6 +124,10 @@ services:
     init: true
     entrypoint: [bulletin, --data, /var/lib/bulletin]
     command: [doctor]
+    environment:
+      <<: *storage-environment
+      BULLETIN_HTTP: web:8080  # for doctor
+      BULLETIN_PREFIX: docker compose run --rm --no-deps --entrypoint env admin
     working_dir: /host
     volumes:
       - .:/host
@@ -132,7 +136,7 @@ services:
       - *certificates
       - *backups
     depends_on:
-      trial-s3: {condition: service_healthy}
+      trial-s3: {condition: service_healthy}  # for restore, while the board is down
 
   trial-etcd1:
     <<: *etcd

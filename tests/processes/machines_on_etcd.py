@@ -71,7 +71,7 @@ def scenario(site, etcd):
     wait_until_well(three, 3)
     wait_for(lambda: b"regrettable" not in live_keys(), "the erasure in etcd")
 
-    recover(one, (two, three))
+    recover(one, (two, three), "--log=")
     site.join(two, one)
     site.join(three, one)
     assert "--prefix first/" in wait_until_well(three, 3)

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from bulletin.cli.admin.backup_status import INTERVAL_SECONDS, read_status, update_status
-from bulletin.cli.admin.cluster_view import host_name
+from bulletin.cli.admin.cluster_view import explain_outage, host_name
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import has_current_tables
 from bulletin.cli.admin.waiting import Wait
@@ -210,6 +210,7 @@ async def _choose_server(admin: Admin, servers: Sequence[Path]) -> tuple[Path, F
                 return server, Freshness.CURRENT
         if not await wait.pause():
             admin.show.notice(N_("No quorum confirmed that this server has the latest posts."))
+            await explain_outage(admin)
             return newest, Freshness.UNCONFIRMED
     return newest, Freshness.STOPPED
 

@@ -147,12 +147,12 @@ async def inspect_cluster(admin: Admin) -> ClusterView:
     """
     local_servers = await fetch_local_states(admin)
     state = local_servers[0]
-    name, reason = state["name"], state["reason"]
+    name = state["name"]
     if not state["servers"]:
         for role in state["roles"]:
             if role["wrong_key"]:
                 raise UserError(WRONG_KEYS, server=name, **role)
-        raise UserError(N_("{server} is not ready: {reason}"), server=name, reason=reason)
+        raise not_ready_error(state, admin.show.language)
     reference = next(role["address"] for role in state["roles"] if role["role"] == "reference")
     if state["keys"] is not None:
         admin.transport.keys = key_options.read_key_file(Path(state["keys"]))
@@ -213,6 +213,22 @@ def _server_row(
             fields["level"] = state.get("level", FIRST_LEVEL)
             fields["holds_upgrade"] = state.get("holds_upgrade", False)
     return ServerRow(**fields)
+
+
+def not_ready_error(state: ServerState, language: Language) -> UserError:
+    """Return an error with a local server's own reason for not being ready."""
+    reason = translate_problem(state["reason"], language)
+    return UserError(N_("{server} is not ready: {reason}"), server=state["name"], reason=reason)
+
+
+async def explain_outage(admin: Admin) -> None:
+    """Print the reason if no local server is ready."""
+    try:
+        states = await fetch_local_states(admin)
+        if not any(state["ready"] for state in states):
+            raise not_ready_error(states[0], admin.show.language)
+    except UserError as error:
+        admin.show.notice(error.template, **error.values)
 
 
 def translate_problem(problem: str, language: Language) -> str:

@@ -84,7 +84,10 @@ class Admin(Job):
         self.options = options
 
     async def run(self) -> int:
-        if len(boards := self.options.boards) > 1:
+        # "restore" has no default: the backup selects the board.
+        if len(boards := self.options.boards) > 1 and self.options.command is not self.options.find(
+            "restore"
+        ):
             template = N_(
                 "There are several boards here. The default is the one in {directory}; --data selects another."
             )

@@ -6,6 +6,7 @@ from typing import Final
 import attrs
 from twisted.internet.task import deferLater
 
+from bulletin.cli.admin import leftovers
 from bulletin.cli.admin.backup_status import read_status, say_last_backup
 from bulletin.cli.admin.busiest import say_busiest, suggest_cleanup
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster, translate_problem
@@ -13,7 +14,6 @@ from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
-from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.lockouts import say_lockouts
 from bulletin.cli.admin.sso import diagnose_provider
 from bulletin.cli.admin.tolerance import say_tolerance
@@ -25,7 +25,7 @@ from bulletin.core.limits import MEMBERS_MAX
 from bulletin.monitoring.checks.backups import check_backups
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.option_types import HostPort, Option, OptionType, integer
+from bulletin.runtime.option_types import FLAG, HostPort, Option, OptionType, integer
 from bulletin.storage.offline.offline_moves import find_moved_aside
 from bulletin.transport.endpoints import parse_host_port
 
@@ -55,11 +55,21 @@ _HTTP_ADDRESSES: Final = OptionType(
         ),
         Option("expect-machines", integer(1, MEMBERS_MAX), N_("report a board that has fewer machines")),
         Option("expect-servers", integer(1, MEMBERS_MAX), N_("report a board that has fewer servers")),
+        Option(
+            "dismiss-leftovers", FLAG, N_("stop naming old prefixes in etcd and S3 that cannot be checked")
+        ),
     ),
 )
 async def doctor(
-    admin: Admin, http: tuple[HostPort, ...] | None, expect_machines: int | None, expect_servers: int | None
+    admin: Admin,
+    http: tuple[HostPort, ...] | None,
+    expect_machines: int | None,
+    expect_servers: int | None,
+    *,
+    dismiss_leftovers: bool,
 ) -> int:
+    if dismiss_leftovers:
+        leftovers.dismiss_leftovers(admin.options["data"])
     show = admin.show
     evidence = await collect_evidence(admin, http or ())
     evidence = attrs.evolve(evidence, expected_machines=expect_machines, expected_servers=expect_servers)
@@ -92,7 +102,7 @@ async def doctor(
         await say_busiest(admin)
         await say_lockouts(admin)
     _suggest_room(admin, cluster, findings)
-    await say_leftovers(admin, cluster.local_servers[0]["directory"])
+    await leftovers.say_leftovers(admin, cluster.local_servers[0]["directory"])
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))
     return EXIT_REFUSED if findings else EXIT_OK

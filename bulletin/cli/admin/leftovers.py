@@ -8,15 +8,21 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import request_leftovers
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
+from bulletin.roles.machine.roster_file import write_private
 from bulletin.roles.server.leftovers import PrefixState
 from bulletin.roles.server.options import LOG
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.offline.offline_moves import find_moved_aside
-from bulletin.storage.offline.offline_reader import read_recovery
+from bulletin.storage.offline.offline_reader import find_server_directories, read_recovery
 from bulletin.storage.prefixes import recorded_etcd_prefix
 
 REMINDER_SECONDS: Final = 30 * 24 * 3600.0
 """A prefix whose deletion the board cannot see is named for this long after a recovery."""
+
+DISMISSED_FILE: Final = "leftovers.dismissed"
+"""Ends those reminders early. It is in the servers' directories, which the next recovery replaces."""
+
+_UNCHECKABLE: Final = (PrefixState.UNKNOWN, PrefixState.SAME_NAME)
 
 _TEMPLATES: Final = {
     PrefixState.UNUSED: N_(
@@ -45,6 +51,12 @@ _REHEARSAL_WARNING: Final = N_(
 _VERSIONS_NOTE: Final = N_("A versioned bucket keeps deleted objects; see 'Versioned buckets' in the manual.")
 
 
+def dismiss_leftovers(data: Path) -> None:
+    """Stop this machine's reminders of the prefixes that the board cannot check."""
+    for server in find_server_directories(data):
+        write_private(server / DISMISSED_FILE, b"")
+
+
 async def say_leftovers(admin: Admin, server: Path) -> None:
     """Name the leftovers that the server in this directory finds. They don't make a board unhealthy."""
     say = admin.show.notice if admin.show.json else admin.show.say
@@ -64,7 +76,7 @@ async def say_leftovers(admin: Admin, server: Path) -> None:
             N_("Could not check {what}."),
             what=admin.show.translate(N_("the prefixes that the recovery has left in etcd and S3")),
         )
-    expired = () if age < REMINDER_SECONDS else (PrefixState.UNKNOWN, PrefixState.SAME_NAME)
+    expired = _UNCHECKABLE if age >= REMINDER_SECONDS or (server / DISMISSED_FILE).exists() else ()
     named = {url: state for url, state in (found or {}).items() if state not in expired}
     if named:
         say(_REHEARSAL_WARNING)
@@ -72,6 +84,9 @@ async def say_leftovers(admin: Admin, server: Path) -> None:
         say(_TEMPLATES[state], prefix=url.partition("?")[0], command=_delete_command(url))
     if any(url.startswith("s3:") for url in named):
         say(_VERSIONS_NOTE)
+    if any(state in _UNCHECKABLE for state in named.values()):
+        template = N_("Once the old data is gone, dismiss these reminders with: {command}")
+        say(template, command=admin.command("doctor", "--dismiss-leftovers"))
 
 
 def _delete_command(url: str) -> str:

@@ -3,16 +3,21 @@
 import os
 import re
 import shlex
-from contextlib import suppress
 from pathlib import Path
 from secrets import token_hex
 from typing import Final
 
 import attrs
 
-from bulletin.cli.admin.cluster_view import ClusterView, ServerRow, host_name, inspect_cluster
+from bulletin.cli.admin.cluster_view import (
+    ClusterView,
+    ServerRow,
+    host_name,
+    inspect_cluster,
+    not_ready_error,
+)
 from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
-from bulletin.cli.admin.control_client import fetch_local_states
+from bulletin.cli.admin.control_client import NoServerError, ServerState, fetch_local_states
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.votes import (
     NO_LEADER,
@@ -24,7 +29,7 @@ from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
-from bulletin.i18n import UserError
+from bulletin.i18n import Language, UserError
 from bulletin.roles.machine import invitations
 from bulletin.roles.machine.options import ADVERTISE, MACHINE_ADDRESS
 from bulletin.roles.machine.roster import Machine, Roster, Stage
@@ -43,7 +48,9 @@ from bulletin.runtime.option_types import FLAG, Option, integer
 from bulletin.runtime.reservations import is_port_free
 from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.offline.offline_reader import is_in_use
-from bulletin.transport.curve import CurveKeys
+
+READY_TIMEOUT_SECONDS: Final = 15.0
+"""Outlasts an election. A running board that stays unready for longer needs its operator."""
 
 RESTART_TIMEOUT_SECONDS: Final = 300.0
 """How long ``add-machine`` waits for the board to come back with encryption. A large one takes minutes."""
@@ -62,6 +69,7 @@ async def add_machine(admin: Admin, minutes: int, advertise: str | None) -> None
     show, cluster = admin.show, await _inspect_after_restart(admin)
     data, roster = cluster.directory, cluster.roster
     if roster is None:
+        await _wait_until_ready(admin)  # or it would not come back from the restart
         roster = _create_roster(cluster, advertise)
         show.notice(
             N_(
@@ -76,7 +84,8 @@ async def add_machine(admin: Admin, minutes: int, advertise: str | None) -> None
     elif advertise not in {None, roster.own.host}:
         template = N_("This machine's address is {host}. To change it, restart the board with --advertise.")
         raise UserError(template, host=roster.own.host)
-    keys = await _wait_until_reachable(admin, roster.own)
+    state = await _wait_until_ready(admin, roster.own.host, restarts=roster != cluster.roster)
+    keys = key_options.read_key_file(Path(state["keys"]))
     names = {*(name for each in roster.records for name in each.server_names), *roster.retired_servers}
     numbered = (
         re.fullmatch(r"server(\d{1,9})", name, re.ASCII)
@@ -113,9 +122,11 @@ async def _inspect_after_restart(admin: Admin) -> ClusterView:
     """Inspect the cluster. An interrupted ``add-machine`` may have left the supervisor restarting its servers."""
     data, wait = admin.options["data"], Wait(admin, RESTART_TIMEOUT_SECONDS, N_("the servers"))
     while load_roster(data) is not None and is_in_use(data):
-        with suppress(UserError):
+        try:
             return await inspect_cluster(admin)
-        if not await wait.pause():
+        except UserError as error:
+            reason = "" if isinstance(error, NoServerError) else admin.show.language.translate_error(error)
+        if not await wait.pause(reason):
             break
     return await inspect_cluster(admin)
 
@@ -185,20 +196,31 @@ def _store_keys(path: Path, in_use: str | None) -> None:
         raise UserError(N_("Cannot write {file}: {why}"), file=path, why=error.strerror) from None
 
 
-async def _wait_until_reachable(admin: Admin, own: Machine) -> CurveKeys:
-    """Wait until the board has a leader that knows this machine's servers by their public address."""
-    wait = Wait(admin, RESTART_TIMEOUT_SECONDS, N_("the servers"))
+async def _wait_until_ready(admin: Admin, host: str | None = None, *, restarts: bool = False) -> ServerState:
+    """Wait until a local server is ready, and return its state.
+
+    :param host: also wait until it has keys, and the board knows it by this address.
+    :param restarts: whether the board has just been told to restart.
+    """
+    language = admin.show.language
+    wait = Wait(admin, max(READY_TIMEOUT_SECONDS, admin.options["timeout"]), N_("the servers"))
     while True:
-        with suppress(UserError):  # no server answers while the board restarts
+        reason = ""
+        try:
             state = (await fetch_local_states(admin))[0]
-            rows = [row for row in state["servers"] if row["name"] == state["name"]]
-            if state["ready"] and state["keys"] and any(f"//{own.host}:" in row["address"] for row in rows):
-                return key_options.read_key_file(Path(state["keys"]))
-        if not await wait.pause():
-            break
-    raise UnavailableError(
-        N_("The board is not ready. To find out why, run: {command}"), command=admin.command("doctor")
-    )
+        except UserError:  # no server answers while the board restarts
+            restarts = True
+        else:
+            addresses = [row["address"] for row in state["servers"] if row["name"] == state["name"]]
+            if not state["ready"]:
+                reason = language.translate_error(not_ready_error(state, language))
+            elif host is None or (state["keys"] and any(f"//{host}:" in each for each in addresses)):
+                return state
+        if restarts:
+            wait.seconds = max(wait.seconds, RESTART_TIMEOUT_SECONDS)
+        if not await wait.pause(reason):
+            template = N_("The board is not ready. To find out why, run: {command}")
+            raise UnavailableError(template, command=admin.command("doctor"))
 
 
 @command(
@@ -230,7 +252,7 @@ async def remove_machine(admin: Admin, address: str) -> None:
             await admin.confirm(question, machine=leaving.address)
             cluster = await inspect_cluster(admin)  # the answer may have taken long
         if cluster.uses_etcd:
-            _require_complete_copy_elsewhere(cluster, leaving)
+            _require_complete_copy_elsewhere(cluster, leaving, admin.show.language)
         elif (spare := _plan_removal(cluster, roster, leaving)) is not None:
             await change_vote(admin, spare, votes=True, pins=False)
         for server in cluster.servers:
@@ -258,13 +280,15 @@ def is_running_replacement(cluster: ClusterView, machine: Machine) -> bool:
     )
 
 
-def _require_complete_copy_elsewhere(cluster: ClusterView, leaving: Machine) -> None:
+def _require_complete_copy_elsewhere(cluster: ClusterView, leaving: Machine, language: Language) -> None:
     """Refuse to remove the best copy of a board on etcd, which holds neither old posts nor attachments."""
     missing = {
         each.name: each.files_missing for each in cluster.working_servers if each.files_missing is not None
     }
     fewest = min(missing.values(), default=0)  # some attachments may be lost everywhere
     if not any(count == fewest and name not in leaving.server_names for name, count in missing.items()):
+        if not any(state["ready"] for state in cluster.local_servers):
+            raise not_ready_error(cluster.local_servers[0], language)
         raise UserError(
             N_(
                 "No other machine has a ready server with all attachments. Start one, or wait until it has caught up."

@@ -24,8 +24,8 @@ _COMPOSE_START: Final = ("docker", "compose", "up", "-d", "--wait")
 _SYSTEMD_START: Final = ("sudo", "systemctl", "start", "bulletin.target")
 
 _NEW_ETCD_NAME: Final = N_(
-    "If the new board uses etcd too, it must stay apart from the old board's data. In that case, start all"
-    " servers with an unused NAME in this option: --log etcd://HOST/NAME"
+    "The old board used etcd. Unless you move to the built-in log, start all servers with an unused NAME in "
+    "BULLETIN_LOG, or in this option: --log etcd://HOST/NAME"
 )
 
 
@@ -51,7 +51,11 @@ def print_next_steps(
             show.line("  " + shlex.join(_COMPOSE_START))
         else:
             _print_server_steps(admin, server, name)
-    show.say(_NEW_ETCD_NAME if uses_etcd else N_("Once three servers run, they become voters by themselves."))
+    show.say(
+        _NEW_ETCD_NAME
+        if uses_etcd
+        else N_("With the built-in log, the servers become voters once three run.")
+    )
     if lacking := space_lacking_for_copies(server, FAULT_TOLERANT_VOTERS - 1):
         template = N_(
             "This disk has too little room for three servers. If they are all to run here, free {size} MiB "

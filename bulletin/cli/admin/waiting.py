@@ -6,6 +6,7 @@ from twisted.internet.task import deferLater
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.core.errors import N_
+from bulletin.runtime.escape import escape_controls
 
 POLL_INTERVAL_SECONDS: Final = 0.25
 
@@ -26,13 +27,18 @@ class Wait:
         self._began_at = admin.now().monotonic
         self._notice_due = FIRST_NOTICE_SECONDS
 
-    async def pause(self) -> bool:
-        """Sleep until the next attempt and return True, or return False after the timeout."""
+    async def pause(self, reason: str = "") -> bool:
+        """Sleep until the next attempt and return True, or return False after the timeout.
+
+        :param reason: why the last attempt failed, translated. It is printed with each notice.
+        """
         show, elapsed = self._admin.show, self._admin.now().monotonic - self._began_at
         if elapsed >= self.seconds:
             return False
-        if elapsed >= self._notice_due:
+        if self._notice_due <= elapsed <= self.seconds - 1:
             self._notice_due = elapsed + NOTICE_INTERVAL_SECONDS
+            if reason:
+                show.console.print_error(escape_controls(reason))
             template = N_("Waiting up to {seconds} s more for {what}.")
             show.notice(template, seconds=round(self.seconds - elapsed), what=show.translate(self._what))
         await deferLater(self._admin.reactor, POLL_INTERVAL_SECONDS)

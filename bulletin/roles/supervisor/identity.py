@@ -57,12 +57,19 @@ def has_joined_with(directory: Path, roster: Roster, secret: Secret) -> bool:
     return own.number > 1 and not was_issued_here(directory, secret)
 
 
-def adopt_cluster(directory: Path, roster: Roster) -> Roster:
+def adopt_cluster(directory: Path, roster: Roster, *, is_log_given: bool) -> Roster:
     """Record the cluster of this machine's servers in its roster. A rescue changes it, as does undoing one."""
     cluster = find_board_id(directory / name for name in roster.own.server_names)
     if cluster is None or cluster == roster.cluster:
         return roster
     if roster.cluster:
+        if not is_log_given and "log" in load_shared_options(directory):
+            raise UsageError(
+                "the board in {data} was replaced, and the --log in its options.json belongs to the previous "
+                "one. To stay on etcd, give --log with a name of this board's own. For the built-in log, "
+                "give --log='' or an empty BULLETIN_LOG",
+                data=directory,
+            )
         return _switch_roster(directory, roster, cluster)
     try:
         return update_roster(directory, lambda latest: attrs.evolve(latest, cluster=cluster))

@@ -31,6 +31,7 @@ from bulletin.roles.machine.invitations import (
 from bulletin.roles.machine.roster import MACHINES_MAX, Port
 from bulletin.roles.machine.roster_file import save_roster, save_shared_options, write_private
 from bulletin.roles.supervisor import layout
+from bulletin.roles.supervisor.layout import SHARED_OPTIONS
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import write_key_file
 from bulletin.runtime.option_types import HostPort
@@ -81,7 +82,8 @@ def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, b
         raise UsageError(template, inviter=inviter.host, theirs=reply.version, ours=request.version)
     try:
         write_key_file(CurveKeys(secret.board_key, reply.secret_key, directory / layout.KEYS_FILE))
-        save_shared_options(directory, reply.options)
+        inherited = {name: text for name, text in reply.options.items() if name in SHARED_OPTIONS}
+        save_shared_options(directory, inherited)
         save_roster(directory, reply.roster.with_own(base_port=base_port))
         layout.save_layout(directory, (1, base_port))
         marker.unlink()

@@ -42,7 +42,10 @@ _WEB_OPTIONS: Final = ("address", "hostnames", "origins")
 """The options of ``bulletin-board`` that it passes on unchanged, to its servers and to its web role."""
 
 SHARED_OPTIONS: Final = frozenset({"open", "encrypted-only", "log", *_SERVER_OPTIONS, *_WEB_OPTIONS})
-"""The options that a board on several machines remembers, and that a new machine inherits when it joins."""
+"""The options that a new machine inherits when it joins."""
+
+REMEMBERED_OPTIONS: Final = SHARED_OPTIONS | {"metrics"}
+"""The options that each machine remembers, if the board has several."""
 
 _INTERNAL_ENDPOINT_OPTIONS: Final = frozenset({"servers", "publishers", "joining", "gossip"})
 _CLIENT_ENDPOINT_OPTIONS: Final = frozenset({"clients", "subscribers"})

@@ -26,8 +26,8 @@ from bulletin.roles.supervisor import identity, join, layout, logs
 from bulletin.roles.supervisor.layout import (
     DEFAULT_DATA,
     DEFAULT_SERVERS,
+    REMEMBERED_OPTIONS,
     SERVERS_MAX,
-    SHARED_OPTIONS,
     required_ports,
 )
 from bulletin.roles.web.options import SSO_SECRET, Options as WebOptions
@@ -152,15 +152,15 @@ class Options(ProgramOptions):
     """The board's machines at startup, or None if it has never had a second one."""
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
-        """Parse the options. One of `SHARED_OPTIONS` that is given as empty text is no longer remembered."""
+        """Parse the options. An empty value clears one of the `REMEMBERED_OPTIONS`."""
         self._given = {
             option.name: values.get(option.name, read_variable(self.environment, option.variable) or "")
             for option in table
-            if option.name in SHARED_OPTIONS
+            if option.name in REMEMBERED_OPTIONS
             and (option.name in values or option.variable in self.environment)
         }
         super().store_values(
-            {name: text for name, text in values.items() if text or name not in SHARED_OPTIONS}, table
+            {name: text for name, text in values.items() if text or name not in REMEMBERED_OPTIONS}, table
         )
 
     def check(self) -> None:
@@ -288,7 +288,7 @@ class Options(ProgramOptions):
         self.roster = roster = load_roster(directory)
         if roster is None:
             return
-        self.roster = roster = identity.adopt_cluster(directory, roster)
+        self.roster = roster = identity.adopt_cluster(directory, roster, is_log_given="log" in self._given)
         if roster.own_id in roster.removed:
             raise UsageError(
                 "this machine was removed from its board. To join again, delete {data} and use a new secret",
@@ -313,7 +313,7 @@ class Options(ProgramOptions):
         stored = load_shared_options(self["data"])
         if self["log"] is not None and "log" not in stored:
             self._check_move_to_etcd(self.roster)
-        remembered = {name: text for name, text in stored.items() if name in SHARED_OPTIONS}
+        remembered = {name: text for name, text in stored.items() if name in REMEMBERED_OPTIONS}
         self["remembered"] = sorted(remembered.keys() - self._given.keys())
         for option in self.table:
             if option.name in self["remembered"]:

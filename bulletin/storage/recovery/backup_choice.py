@@ -185,7 +185,8 @@ def _may_be_newer(file: Path, backup: Backup) -> bool:
     time = backup.provenance.backed_up
     with suppress(apsw.Error, OSError, RowDamaged), closing(open_immutable(file)) as tables:
         tables.pragma("writable_schema", True)  # lets SQLite read the start of a truncated file
-        if (file_time := read_provenance(tables, b"").backed_up) or time:
+        # Versions before 1.0 record no time, and after a rollback their backups are the newer ones.
+        if file_time := read_provenance(tables, b"").backed_up:
             return file_time >= time
         if (document := read_bootstrap_document(tables)) is not None and document.cluster == backup.cluster:
             index, term = last_entry(tables)

@@ -58,6 +58,7 @@ class LeftoverTests(SynchronousTestCase):
         admin = SimpleNamespace(
             options={"data": self.directory},
             show=Printer(Console(output, output), Language(), False),
+            command=lambda *words: " ".join(words),
             now=lambda: SimpleNamespace(wall=time.time() + age),
         )
         self.successResultOf(leftovers.say_leftovers(admin, self.directory))
@@ -70,6 +71,14 @@ class LeftoverTests(SynchronousTestCase):
         output = self.doctor(f"{OLD_LOG}2")
         self.assertIn("rehearsal", output)
         self.assertIn("etcdctl --endpoints http://old.invalid:2379 del --prefix school/\n", output)
+
+    def test_dismissal_hides_only_prefixes_that_cannot_be_checked(self):
+        self.assertIn("--dismiss-leftovers", self.doctor())
+        leftovers.dismiss_leftovers(self.directory)
+        self.assertEqual(self.doctor(), "")
+        start = LogStart(BootstrapDocument(CLUSTER, MEMBERS).encode(), 1, 1)
+        self.etcd.ask(TXN_PATH, EtcdKeys("school").bootstrap(start))
+        self.assertIn("--prefix school/", self.doctor(f"{OLD_LOG}2"))
 
     def test_own_name_at_another_address_is_named_for_a_while_without_a_command(self):
         self.assertEqual(self.doctor(OLD_LOG), "")

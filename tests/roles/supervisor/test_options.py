@@ -14,7 +14,7 @@ from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.reference.registration import ReferenceRecord
-from bulletin.roles.machine.invitations import Rejected, Rejection, Secret, invite
+from bulletin.roles.machine.invitations import Admitted, Rejected, Rejection, Secret, invite
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import load_roster, save_roster, update_roster
 from bulletin.roles.supervisor import join, logs, options as board_options
@@ -111,6 +111,38 @@ class OptionsTests(SynchronousTestCase):
         options = self.parse()
         self.assertEqual((options["open"], options["hostnames"], options["retain-seconds"]), (True, None, 9))
         self.assertEqual(options["remembered"], ["open", "retain-seconds"])
+
+    def test_metrics_address_is_remembered_until_it_is_cleared(self):
+        self.grow("--metrics=127.0.0.1:9110")
+        options = self.parse()
+        options.release()
+        self.assertEqual(options["metrics"].port, 9110)
+        self.parse("--metrics=").release()
+        self.assertIsNone(self.parse()["metrics"])
+
+    def test_new_machine_does_not_inherit_the_metrics_address(self):
+        keys, roster = self.grow(), load_roster(self.directory)
+        self.directory = Path(self.mktemp()).absolute()
+        reply = Admitted(roster, {"open": "yes", "metrics": "127.0.0.2:9110"}, keys.secret)
+        self.patch(join, "exchange", lambda *_: reply)
+        secret = Secret(keys.public, bytes(18)).encode()
+        options = self.parse_with_base_port("--join", "127.0.0.1", "--secret", secret)
+        self.assertEqual((options["open"], options["metrics"]), (True, None))
+
+    def test_recovered_board_leaves_etcd_only_on_request(self):
+        self.grow("--log=etcd://127.0.0.1:1/old")
+        disk = SqliteHarness.unsynced(self, self.directory / "server1")
+        disk.peer_ids = ()
+        disk.begin()
+        disk.stop()
+        for log, name in (("etcd://127.0.0.1:1/new", "new"), ("", None)):
+            save_roster(self.directory, attrs.evolve(load_roster(self.directory), cluster=b"o" * 16))
+            for _ in range(2):
+                self.assertIn("--log", self.usage_error())
+            self.parse(f"--log={log}").release()
+            options = self.parse()
+            options.release()
+            self.assertEqual(options["log"] and options["log"].name, name)
 
     def test_log_is_refused_and_not_remembered_if_the_board_has_several_voters(self):
         self.grow()

@@ -275,6 +275,15 @@ class IncrementalBackupTests(SynchronousTestCase):
             self.assertEqual(candidates(self.target), [best])
             self.assertEqual(compare_backups(self.target).newest_may_be_unreadable, newest_may_be_unreadable)
 
+    def test_truncated_backup_from_after_a_rollback_leaves_the_choice_in_doubt(self):
+        self.board.attach("b.pdf")
+        self.back_up()
+        self.board.attach("c.pdf")
+        for file, is_newest in ((self.first, False), (self.back_up().file, True)):
+            remove_provenance(file)
+            os.truncate(file, file.stat().st_size - 1)
+            self.assertEqual(compare_backups(self.target).newest_may_be_unreadable, is_newest)
+
     def test_renamed_backup_with_a_conflicting_history_leaves_the_choice_to_the_operator(self):
         clone = BoardWithFiles.new(self, "a.pdf", "b.pdf")  # the harness gives all new boards the same id
         elsewhere = Path(self.mktemp()).absolute()

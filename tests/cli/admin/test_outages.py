@@ -1,0 +1,69 @@
+"""Tests that admin commands name the cause of an outage, and don't wait long for its end."""
+
+from io import BytesIO
+from pathlib import Path
+from types import SimpleNamespace
+
+from twisted.internet.defer import Deferred, succeed
+from twisted.internet.error import DNSLookupError
+from twisted.internet.testing import MemoryReactorClock
+from twisted.python.failure import Failure
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.admin import cluster_view, machines
+from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
+from bulletin.cli.admin.command_runner import UnavailableError
+from bulletin.cli.admin.health_check import check_roles
+from bulletin.cli.output import Console, Printer
+from bulletin.i18n import Language, UserError
+from bulletin.runtime.option_types import HostPort
+from tests.cli.admin.test_tolerance import machines_at
+
+REASON = "etcd is full."
+STATE = {"name": "server1", "ready": False, "reason": REASON, "servers": []}
+
+
+class OutageTests(SynchronousTestCase):
+    def setUp(self):
+        self.output, self.reactor, self.roster = BytesIO(), MemoryReactorClock(), machines_at("a", "b")
+        self.admin = SimpleNamespace(
+            options={"data": Path(self.mktemp()), "timeout": 5, "json": True},
+            show=Printer(Console(self.output, self.output), Language(), False),
+            reactor=self.reactor,
+            now=lambda: SimpleNamespace(monotonic=self.reactor.seconds()),
+            command=str,
+            require_unambiguous_board=lambda: None,
+        )
+        for module in (machines, cluster_view):
+            self.patch(module, "fetch_local_states", lambda _: succeed([STATE]))
+        self.patch(machines, "inspect_cluster", self.inspect_cluster)
+
+    async def inspect_cluster(self, _admin):
+        server = ServerRow("1", "server1", "", votes=False, leads=False, answers=True, problem=REASON)
+        return ClusterView([STATE], "", None, [server], self.admin.options["data"], self.roster)
+
+    def test_add_machine_gives_up_early_with_the_reason(self):
+        adding = Deferred.fromCoroutine(machines.add_machine(self.admin, 60, None))
+        self.reactor.pump([1] * int(machines.READY_TIMEOUT_SECONDS))
+        self.failureResultOf(adding, UnavailableError)
+        self.assertIn(REASON, self.output.getvalue().decode())
+
+    def test_first_add_machine_does_not_restart_an_unready_board(self):
+        self.roster = None
+        self.test_add_machine_gives_up_early_with_the_reason()
+        self.assertFalse(self.admin.options["data"].exists())
+
+    def test_remove_machine_names_the_reason(self):
+        failure = self.failureResultOf(machines.remove_machine(self.admin, "a"), UserError)
+        self.assertIn(REASON, str(failure.value))
+
+    def test_outage_is_explained_with_the_servers_reason(self):
+        self.successResultOf(cluster_view.explain_outage(self.admin))
+        self.assertIn(REASON, self.output.getvalue().decode())
+
+    def test_role_whose_name_does_not_resolve_does_not_answer(self):
+        checking = Deferred.fromCoroutine(check_roles(self.admin, [HostPort("web", 8080)]))
+        _, _, factory, *_ = self.reactor.tcpClients[0]
+        factory.clientConnectionFailed(None, Failure(DNSLookupError("web")))
+        self.reactor.advance(0)
+        self.assertEqual([report.answers for report in self.successResultOf(checking)], [False])
