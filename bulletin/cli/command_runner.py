@@ -26,7 +26,7 @@ from bulletin.client.connection import (
     Refused,
     connection_settings,
 )
-from bulletin.core.errors import N_, Code
+from bulletin.core.errors import N_, Code, Reason
 from bulletin.core.wire.replies import Posted
 from bulletin.runtime.escape import escape_controls
 from bulletin.system import SYSTEM
@@ -189,6 +189,9 @@ class CommandRunner(Job):
             await report_mute_expiry(
                 self.board, show, self.options.parameters.get("channel") or "", self.now().wall
             )
+        elif refusal.reason is Reason.ETCD_FULL:
+            if self.options.parameters.get("local") is False:
+                show.notice(N_("To read from one server, which may miss the newest posts, add --local."))
         elif advice := board_advice(self.link, show.language, refusal):
             show.console.print_error(advice)
         elif suggestion is None and refusal.code in HINTS and not has_advice:
