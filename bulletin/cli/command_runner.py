@@ -189,7 +189,7 @@ class CommandRunner(Job):
             await report_mute_expiry(
                 self.board, show, self.options.parameters.get("channel") or "", self.now().wall
             )
-        elif refusal.reason is Reason.ETCD_FULL:
+        elif refusal.reason in {Reason.ETCD_FULL, Reason.ETCD_UNAVAILABLE}:
             if self.options.parameters.get("local") is False:
                 show.notice(N_("To read from one server, which may miss the newest posts, add --local."))
         elif advice := board_advice(self.link, show.language, refusal):

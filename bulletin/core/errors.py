@@ -796,6 +796,11 @@ class Reason(Enum):
         "O etcd do mural está cheio, e só leituras locais funcionam. Avise quem opera o mural.",
         "The board's etcd is full, so only local reads work. Tell the board's operator.",
     )
+    ETCD_UNAVAILABLE = (
+        "etcd_indisponivel",
+        "Os servidores não conseguem eleger um líder no etcd. Se continuar, avise quem opera o mural.",
+        "The servers cannot elect a leader in etcd. If this persists, tell the board's operator.",
+    )
     EMPTY_SERVERS = (
         "servidores_vazios",
         (

@@ -255,6 +255,10 @@ class Replica:
         return has_etcd_data or self.membership.find(self._context.member) is not None
 
     @property
+    def uses_etcd(self) -> bool:
+        return self._etcd is not None
+
+    @property
     def is_etcd_full(self) -> bool:
         return self._etcd is not None and self._etcd.is_full
 

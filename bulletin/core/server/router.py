@@ -295,10 +295,13 @@ class RequestRouter:
         self, request: Request, result: Result | Refusal, now: Instant
     ) -> broker_wire.ForwardedReply:
         lacks_leader = isinstance(result, Refusal) and result.code is Code.NO_LEADER
-        if lacks_leader and self.replica is not None and self.replica.is_etcd_full:
+        if lacks_leader and self.replica is not None and self.replica.uses_etcd:
             assert isinstance(result, Refusal)
-            # No other server would do better, and with this code the broker tries none.
-            result = Refusal(Code.DISK_FULL, reason=Reason.ETCD_FULL, definite=result.definite)
+            if self.replica.is_etcd_full:
+                # No other server would do better, and with this code the broker tries none.
+                result = Refusal(Code.DISK_FULL, reason=Reason.ETCD_FULL, definite=result.definite)
+            else:
+                result = Refusal(Code.NO_LEADER, reason=Reason.ETCD_UNAVAILABLE, definite=result.definite)
         return self._requests.reply(request, result, now)
 
     # Forwarding to the leader

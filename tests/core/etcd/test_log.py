@@ -145,6 +145,9 @@ class FailureTests(LogCase):
         call = self.post(cluster, "lost")
         cluster.until(lambda: call.answered_at is not None, 6.0)
         self.assertIn(call.data["erro"], {"sem_lider", "tempo_esgotado"})
+        call = self.post(cluster, "refused")
+        cluster.until(lambda: call.answered_at is not None, 6.0)
+        self.assertEqual((call.data["erro"], call.data["motivo"]), ("sem_lider", "etcd_indisponivel"))
         for reason in cluster.unready():
             self.assertIn("can't use etcd at", reason)
         self.assertEqual(len(cluster.ask("history", canal="geral", leitura="local")["messages"]), 1)
