@@ -717,8 +717,8 @@ class Reason(Enum):
     )
     UNREACHABLE = (
         "inalcancavel",
-        "Não é possível entregar isto a quem você escolheu. Escolha outra pessoa.",
-        "This can't be delivered to a person you chose. Choose somebody else.",
+        "Não é possível entregar isto a quem você escolheu.",
+        "This can't be delivered to a person you chose.",
     )
     BLOCKS_SELF = (
         "proprio_nome",
