@@ -37,8 +37,8 @@ class TextTests(SynchronousTestCase):
 
     def evaluate(self, function, *lists, module="model/formatting/markup"):
         """Call a JavaScript function, given as an expression, with each argument list; return the results."""
-        script = f"const [lists, done] = arguments; import('/{module}.js').then((text) => done(lists.map(({function}))))"
-        return self.reader.driver.execute_async_script(script, lists)
+        script = f"return import('/{module}.js').then((text) => arguments[0].map(({function})))"
+        return self.reader.driver.execute_script(script, lists)
 
     def render(self, *texts):
         """Render texts for the user ana, with tags for styles and a | between blocks."""
