@@ -95,7 +95,7 @@ def send_request(
             try:
                 protocol = await creator.connectTCP(host.strip("[]"), port)
             except DNSLookupError as error:  # not a ConnectError
-                raise UnknownHostError(string=host) from error
+                raise UnknownHostError(string=host) from error  # type: ignore[no-untyped-call]
         return await protocol.response  # type: ignore[no-any-return]
 
     return Deferred.fromCoroutine(send()).addTimeout(seconds, reactor)

@@ -217,8 +217,8 @@ def _server_row(
 
 def not_ready_error(state: ServerState, language: Language) -> UserError:
     """Return an error with a local server's own reason for not being ready."""
-    reason = translate_problem(state["reason"], language)
-    return UserError(N_("{server} is not ready: {reason}"), server=state["name"], reason=reason)
+    name, reason = state["name"], translate_problem(state["reason"], language)
+    return UserError(N_("{server} is not ready: {reason}"), server=name, reason=reason)
 
 
 async def explain_outage(admin: Admin) -> None:
