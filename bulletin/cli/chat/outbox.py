@@ -9,7 +9,7 @@ from contextlib import suppress
 from functools import partial
 
 import attrs
-from twisted.internet.defer import Deferred, succeed
+from twisted.internet.defer import Deferred
 
 from bulletin.cli.chat.local_state import LocalState, OutboxEntry, QueuedRequest, text_of
 from bulletin.cli.chat.people import People
@@ -50,8 +50,11 @@ class Outbox:
         """The current channel, in which typed text is posted."""
         self.entries: dict[str, OutboxEntry] = {}
         """The unacknowledged entries by request id, oldest first."""
-        self.drained: Deferred[None] = succeed(None)
-        """Fires when sending stops: the queue is empty, or a non-interactive session has timed out."""
+        self.drained: Deferred[None] = Deferred()
+        """Fires when sending stops: the queue is empty, or a non-interactive session has timed out.
+
+        It is also pending before `start`, so that entries typed during the login are waited for.
+        """
         self._board = board
         self._subscriptions = subscriptions
         self._people = people
@@ -59,7 +62,6 @@ class Outbox:
         self._state = state
         self._exact = exact
         self._session_id, _, _ = board.link.caller.next_id().partition(":")  # unique to this session
-        self._is_started = False
         self._confirmed_channel: str | None = None
         """The last channel name that was refused for resembling an existing one.
 
@@ -144,8 +146,7 @@ class Outbox:
 
     def start(self) -> None:
         """Start sending queued entries."""
-        self._is_started = True
-        self._send_if_idle()
+        self._board.start(self._send_all()).chainDeferred(self.drained)
 
     def enqueue(self, request: QueuedRequest) -> None:
         """Queue a request. It is sent now, or when the board is reachable again."""
@@ -196,7 +197,7 @@ class Outbox:
             self._renderer.notice(template, why=error.strerror or str(error))
 
     def _send_if_idle(self) -> None:
-        if self._is_started and self.drained.called:
+        if self.drained.called:
             self.drained = self._board.start(self._send_all())
 
     async def _send_all(self) -> None:

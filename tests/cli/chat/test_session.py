@@ -1,8 +1,10 @@
 """Tests of how a chat session handles input, posts and outages, against an in-memory board."""
 
 import attrs
+from twisted.internet.task import deferLater
 
 from bulletin.cli.chat.line_parser import COMMANDS, slash_name
+from bulletin.cli.chat.outbox import Outbox
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.cli.output import CONTINUATION_PREFIX
 from bulletin.client import api
@@ -564,6 +566,15 @@ class FailureTests(SessionTestCase):
         self.screen.stop()
         self.assertEqual(self.status, 0)
         self.assertIn("1", self.output.stderr_lines[0])
+
+    def test_exit_waits_for_a_post_that_was_typed_while_the_session_started(self):
+        self.patch(Outbox, "drop_stale", lambda _: deferLater(self.clock, 1))  # the start's last step
+        self.begin()
+        self.type("/join geral", "tchau")
+        self.screen.stop()
+        self.pass_time(1.5)
+        self.assertEqual((self.status, self.posts()), (0, ["um", "tchau"]))
+        self.assertEqual(self.output.stderr_lines, [])
 
     def test_lines_typed_just_before_exit_are_executed_if_connected_and_shown_as_unsent_otherwise(self):
         self.begin()
