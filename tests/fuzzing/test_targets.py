@@ -1,6 +1,7 @@
 """Tests that each decoder returns a value or raises a documented error, in bounded time and memory."""
 
 import gc
+import re
 import tracemalloc
 
 from hypothesis import HealthCheck, Phase, given, settings
@@ -32,6 +33,14 @@ class CorpusTests(SynchronousTestCase):
         self.assertEqual(set(inputs()), set(TARGETS))
         for name, target in TARGETS.items():
             self.assertTrue(any(map(target.feed, inputs()[name])), name)
+
+    def test_no_field_of_a_request_admits_invalid_utf8(self):
+        """Such a string could be neither forwarded nor stored."""
+        for seed in inputs()["request"]:
+            for word in re.finditer(rb"[a-z]{2,}", seed):
+                data = seed[: word.start()] + b"\x83" + seed[word.start() + 1 :]
+                with self.subTest(data=data):
+                    TARGETS["request"].feed(data)
 
     def test_stored_inputs_are_small_named_by_hash_and_all_replayed(self):
         files = [path for path in CORPUS.rglob("*") if path.is_file()]

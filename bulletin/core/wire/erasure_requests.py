@@ -49,7 +49,7 @@ class ListUserPosts(Query):
 
 def _address(raw: object, field: str) -> Address:
     parts = list_of(partial(of_type, str))(raw, field)
-    if len(parts) != len(_START):
+    if len(parts) != len(_START) or any(map(validation.CONTROL_IN_TEXT.search, parts)):
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
     setting, subject, which = parts
     return setting, subject, which
