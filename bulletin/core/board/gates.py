@@ -101,3 +101,6 @@ class Gate:
     """An erasure also removes settings whose value names the user, and always has the logs compacted."""
     TOPIC_AUTHOR_STORED: Final = 9
     WEBHOOK_CREATOR_KEPT: Final = 9
+
+    EXPIRY_NOTICE_KEPT: Final = 9
+    """A login leaves the user's expired tokens whose devices have yet to be told so by a push."""

@@ -58,6 +58,14 @@ def subscriptions(settings: SettingsStore, user: str, time: float) -> list[Store
     ]
 
 
+def expired_subscriptions(settings: SettingsStore, user: str, time: float) -> list[StoredSubscription]:
+    return [
+        StoredSubscription(token, *subscription)
+        for token, subscription in sorted(settings.get_all(PUSH, user).items())
+        if settings.token_owner(token, time) != user
+    ]
+
+
 def is_quiet(settings: SettingsStore, user: str, *times: float) -> bool:
     """Return whether a user's quiet hours or pause cover any of these times.
 

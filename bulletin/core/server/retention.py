@@ -35,6 +35,14 @@ CLOCK_STABLE_SECONDS: Final = 600.0
 """Nothing is removed by age until the clock has run this long without a jump. A machine may boot with its clock a month ahead, and NTP takes a moment to correct it."""
 
 
+def trusted_time(clock: CorrectedClock, now: Instant) -> float | None:
+    """Return a lower bound of the board's time, or None if this machine's clock may be wrong."""
+    bound = clock.error_bound(now)
+    if bound is None or now.monotonic - clock.jumped_at < CLOCK_STABLE_SECONDS:
+        return None
+    return clock.read(now) - bound
+
+
 class Retention:
     """Periodically scans all channels for posts to remove.
 
@@ -60,7 +68,7 @@ class Retention:
 
     async def _scan(self, request: Request, board: StateMachine) -> Result:
         try:
-            if (time := self._trusted_time(self._start_step(request))) is not None:
+            if (time := trusted_time(self._time, self._start_step(request))) is not None:
                 begun_before = time - DAY
                 waiting = board.settings.files.unattached
                 for file in [file for file, begun in waiting.items() if begun < begun_before]:
@@ -86,13 +94,6 @@ class Retention:
         now = self._start_step(request)
         await self._requests.command(request, now, change, deduplicate=False)
 
-    def _trusted_time(self, now: Instant) -> float | None:
-        """Return a lower bound of the board's time, or None if this machine's clock may be wrong."""
-        bound = self._time.error_bound(now)
-        if bound is None or now.monotonic - self._time.jumped_at < CLOCK_STABLE_SECONDS:
-            return None
-        return self._time.read(now) - bound
-
     async def _next_removal(self, request: Request, board: StateMachine, channel: str) -> Draft | None:
         """Return the command that removes a channel's next batch of expired posts, if it has any."""
         is_conditional = REVISION_OF_LEVEL[board.level] >= Gate.CONDITIONAL_EXPIRY
@@ -110,7 +111,7 @@ class Retention:
         days, posts_max = retention_limits(board.settings, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)
-        time = self._trusted_time(self._start_step(request))
+        time = trusted_time(self._time, self._start_step(request))
         if days is None or head.seq == gone or time is None:
             return 0
         limit = days * DAY

@@ -579,6 +579,8 @@ class ServerCore:
             self._start_internal(self._upgrades.start_if_due(replica, now))
         if self.pusher is not None:
             self._start_internal(self.pusher.tick(now))
+            if log.is_leader and status.draining_since is None:
+                self._start_internal(self.pusher.expired_logins.start_if_due(now))
         self._start_internal(self.blobs.claim.start_if_due(replica, now))
         replica.trim_if_due(now)
 

@@ -51,6 +51,7 @@ from bulletin.core.board.settings import (
     PASSWORD_RESET,
     POLICY,
     PRIVATE,
+    PUSH,
     ROLE,
     SET_UP,
     THREADED,
@@ -284,6 +285,8 @@ def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
         revoked = list(tokens)
     else:
         revoked = [id_ for id_, token in tokens.items() if token.expires_at <= actor.time]
+        if actor.revision >= Gate.EXPIRY_NOTICE_KEPT:
+            revoked = [id_ for id_ in revoked if id_ not in settings.get_all(PUSH, user)]
         # Sort by age, because the dictionary's order differs after a restart.
         remaining = sorted((token.issued_at, id_) for id_, token in tokens.items() if id_ not in revoked)
         if actor.revision >= Gate.BUSIEST_DEVICE_EVICTED:

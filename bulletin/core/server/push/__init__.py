@@ -4,6 +4,7 @@ The server that proposed a post sends its pushes, so each post is pushed by one 
 roles, and never in a replay of the log. Pending pushes are kept in memory only: a killed leader loses them.
 
 - ``pusher.py`` decides which devices are notified of which post, and when.
+- ``expired_logins.py`` tells a device that its login has expired.
 - ``operations.py`` executes the requests for the key, to subscribe, and for a test.
 - ``dispatcher.py`` sends pushes and handles the services' answers.
 - ``outbox.py`` queues pushes by service, and retries them.

@@ -6,15 +6,15 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from bulletin.core.board.notifications import StoredSubscription, subscriptions
-from bulletin.core.board.settings import PAGE_URL
+from bulletin.core.board.notifications import StoredSubscription, is_quiet, subscriptions
+from bulletin.core.board.settings import PAGE_URL, TOKEN
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.push.contact import vapid_contact
 from bulletin.core.server.push.gateway import PushGateway, PushRequest, PushResponse
 from bulletin.core.server.push.outbox import Audience, Outbox, Push
-from bulletin.core.server.push.payload import post_payload, report_payload, trial_payload
+from bulletin.core.server.push.payload import expiry_payload, post_payload, report_payload, trial_payload
 from bulletin.core.server.requests import Requests
 
 RESULTS: Final = ("accepted", "retried", "gone", "failed", "dropped")
@@ -55,10 +55,17 @@ class Dispatcher:
     def devices_of(self, user: str) -> list[StoredSubscription]:
         return subscriptions(self.board.settings, user, self._time.read(self._context.clock()))
 
-    def enqueue(self, user: str, subscription: StoredSubscription, audience: Audience | None) -> bool:
+    def enqueue(
+        self,
+        user: str,
+        subscription: StoredSubscription,
+        audience: Audience | None,
+        *,
+        is_expiry_notice: bool = False,
+    ) -> bool:
         """Queue a push. Return False if its service is no longer allowed, or the outbox is full."""
         endpoint = self.services.resolve(subscription.endpoint)
-        if endpoint is not None and self.outbox.add(Push(user, subscription, endpoint, audience)):
+        if endpoint and self.outbox.add(Push(user, subscription, endpoint, audience, is_expiry_notice)):
             return True
         self.counts["dropped"] += 1
         reason = "too many are waiting" if endpoint else "this server's --push-origins lacks its push service"
@@ -82,6 +89,11 @@ class Dispatcher:
         }
 
     def _is_wanted(self, push: Push) -> bool:
+        if push.is_expiry_notice:
+            # An expired token stays stored, unlike one that a logout or a removal has revoked.
+            settings, time = self.board.settings, self._time.read(self._context.clock())
+            is_stored = push.subscription.token in settings.get_all(TOKEN, push.user)
+            return is_stored and not is_quiet(settings, push.user, time)
         is_recipient = push.audience is None or push.user in push.audience.users
         return is_recipient and push.subscription in self.devices_of(push.user)
 
@@ -89,7 +101,9 @@ class Dispatcher:
         settings, subscription = self.board.settings, push.subscription
         board_page = settings.get(PAGE_URL) or ""
         page = subscription.page or board_page
-        if push.audience is None:
+        if push.is_expiry_notice:
+            payload = expiry_payload(page, subscription.language)
+        elif push.audience is None:
             payload = trial_payload(page, subscription.language)
         elif push.audience.post is None:
             payload = report_payload(page, subscription.language)
@@ -116,6 +130,6 @@ class Dispatcher:
             self._failures[service] = (now.monotonic, str(response))
             notice = f"A push notification through {service} failed: {response}"
             self._context.notices.add_rate_limited("push failed", notice, now, urgent=True)
-        if push.audience is None:
+        if push.is_test:
             self.on_test_answered(push, response)
         self.send_ready()

@@ -15,7 +15,7 @@ import attrs
 from bulletin.core.board.model import Post
 from bulletin.core.board.notifications import StoredSubscription
 from bulletin.core.server.push.gateway import PushResponse
-from bulletin.core.server.push.payload import REPORTS_TAG, conversation_of
+from bulletin.core.server.push.payload import EXPIRY_TAG, REPORTS_TAG, conversation_of
 from bulletin.core.server.push.services import Endpoint
 
 IN_FLIGHT_RESERVED: Final = 8
@@ -63,7 +63,7 @@ class Audience:
 class Push:
     """A notification for one device.
 
-    :param audience: None for a test, which is never retried.
+    :param audience: None for a test, which is never retried, and for the notice of an expired login.
     :param retries: the number of attempts that have failed.
     :param retry_at: in monotonic seconds.
     """
@@ -72,6 +72,7 @@ class Push:
     subscription: StoredSubscription
     endpoint: Endpoint
     audience: Audience | None
+    is_expiry_notice: bool = False
     retries: int = 0
     retry_at: float = -inf
 
@@ -80,9 +81,13 @@ class Push:
         return self.user, self.subscription.endpoint
 
     @property
+    def is_test(self) -> bool:
+        return self.audience is None and not self.is_expiry_notice
+
+    @property
     def conversation(self) -> str:
         if self.audience is None:
-            return ""
+            return "" if self.is_test else EXPIRY_TAG
         return conversation_of(self.audience.post) if self.audience.post else REPORTS_TAG
 
 
@@ -158,7 +163,7 @@ class Outbox:
         self._in_flight[push.endpoint.service].remove(push.device)
         if (
             not response.is_temporary
-            or push.audience is None
+            or push.is_test
             or push.retries == len(RETRY_DELAYS_SECONDS)
             or response.retry_after > RETRY_AFTER_SECONDS_MAX
         ):

@@ -26,7 +26,10 @@ BADGE: Final = f"{SHIELD}\ufe0f Admin"
 """Begins an administrator's post's title, in both languages. ``model/names/push-title.js`` has it too."""
 
 REPORTS_TAG: Final = "reports"
+EXPIRY_TAG: Final = "login"
 
+_EXPIRY_BODY_ENGLISH: Final = "Your login has expired. Log in again to keep getting notifications."
+_EXPIRY_BODY_PORTUGUESE: Final = "Seu login expirou. Entre de novo para continuar recebendo notificações."
 _REPORT_BODY_ENGLISH: Final = "A post was reported."
 _REPORT_BODY_PORTUGUESE: Final = "Uma mensagem foi denunciada."
 _TEST_BODY_ENGLISH: Final = "Notifications work on this device."
@@ -79,6 +82,12 @@ def report_payload(page: str, language: str) -> bytes:
     """Return the push for reviewers. It has no names or text, because others may see a lock screen."""
     body = _REPORT_BODY_PORTUGUESE if language.lower().startswith("pt") else _REPORT_BODY_ENGLISH
     return _encode("BulletInBoard", body, REPORTS_TAG, f"{_with_slash(page)}#/reports", {})
+
+
+def expiry_payload(page: str, language: str) -> bytes:
+    """Return the push for an expired login, which may no longer learn anything from the board."""
+    body = _EXPIRY_BODY_PORTUGUESE if language.lower().startswith("pt") else _EXPIRY_BODY_ENGLISH
+    return _encode("BulletInBoard", body, EXPIRY_TAG, _with_slash(page), {})
 
 
 def _in_title(name: str) -> str:

@@ -24,6 +24,7 @@ from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.push.dispatcher import Dispatcher
+from bulletin.core.server.push.expired_logins import ExpiredLogins
 from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.operations import PushOperations
 from bulletin.core.server.push.outbox import Audience
@@ -73,6 +74,7 @@ class Pusher:
         self._requests = requests
         self._time = time
         self.dispatcher: Final = Dispatcher(context, time, requests, gateway)
+        self.expired_logins: Final = ExpiredLogins(time, requests, self.dispatcher)
         self._operations: Final = PushOperations(requests, self.dispatcher, context.finished)
         self._backlogs: dict[Stream, _Backlog] = {}
         self._reports: list[int] = []
