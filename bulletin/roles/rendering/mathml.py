@@ -19,17 +19,31 @@ _REWRITES: Final = (
     (r"\\\\(?:\[ *-?[\d.]+ *(?:pt|em|ex|mm|cm|in) *\])?", r"\\\\ "),
     (r"(?<![\\\w])\$([^$]+)\$(?=[^}]*\})", r"}\1\\text{"),  # a formula inside \text
     (r"(?<!\\)%", r"\\%"),  # in a chat it is a percentage, and a comment would hide the rest
-    (r"\\(begin|end)\{(?:align|aligned|split)\}", r"\\\1{align*}"),
-    (r"\\(begin|end)\{(?:gather|gathered|eqnarray)\*?\}", r"\\\1{matrix}"),
+    (r"\\color *(?:\[\w+\])?\{[^{}]*\}", " "),  # it would take the later cells as its argument
+    (r"\\(begin|end)\s+\{", r"\\\1{"),
+    (r"\\(?:begin|end)\{(?:equation\*?|displaymath|math)\}", " "),
+    (r"(\\begin\{(?:\w?matrix\*|aligned|alignedat|gathered)\})\s*\[[lcrtb]\]", r"\1"),  # only alignment
+    (r"(\\begin\{align(?:ed)?at\*?\})\s*\{\d+\}", r"\1"),  # the number of columns
+    (r"\\(begin|end)\{(?:align(?:ed)?(?:at)?|flalign|split)\*?\}", r"\\\1{align*}"),
+    (r"\\(begin|end)\{(?:gather|gathered|eqnarray|multline)\*?\}", r"\\\1{matrix}"),
+    (r"\\(begin|end)\{(?:(\w?matrix)\*|d(cases))\}", r"\\\1{\2\3}"),
+    (r"\\begin\{(?!array)[\w*]+\}", r"\g<0>{}"),  # a first cell such as {c} would be read as an alignment
+    (r"(?<!\\)&(?=\s*\\end\{)", "&{}"),  # a last row that ends in an empty cell would be dropped
     (r"\\begin\{[pbBvV]matrix\}", r"{\g<0>"),  # brackets stretch to the height of their group
     (r"\\end\{[pbBvV]matrix\}", r"\g<0>}"),
     (r"\\((?:arc)?(?:senh?|tgh?|cotg|cossec))(?![a-zA-Z])", r"\\operatorname{\1}"),  # Portuguese names
+    (r"\\arg(?![a-zA-Z])", r"\\operatorname{arg}"),
     (r"(?<=\d)\{,\}(?=\d)", r"\\text{,}"),  # a decimal comma
     (r"\\mathrm\{(\w)\}", r"{\\rm \1}"),  # a single letter would stay italic
     (r"\\sim(?![a-zA-Z])", "∼"),
     (r"\\not *=", r"\\neq "),
     (r"\\([NZQRC])(?![a-zA-Z])", r"\\mathbb{\1}"),
 )
+
+_UNSUPPORTED_ENVIRONMENT: Final = re.compile(
+    r"\\begin\{(?!(?:[pbBvV]?matrix|smallmatrix|cases|align\*)\}|array\}\s*(?:\{[lcr| ]*\}|[^\s{\[]))"
+)
+"""Matches what ``latex2mathml`` would show without its brackets, or with its arguments in the first cell."""
 
 _SCRIPTS: Final = frozenset(ARITIES) - {"mfrac", "mroot"}
 _WITH_LIMITS: Final = re.compile(r"lim.*|max|min|sup|inf|[∑∏⋃⋂]")
@@ -45,17 +59,30 @@ def render_formula(source: str) -> list[Any]:
     """Return the tree of a formula that is given with its delimiters. Invalid TeX raises any exception."""
     display = "block" if source.startswith(("$$", "\\[")) else "inline"
     tex = source[1:-1] if source[0] == "$" and display == "inline" else source[2:-2]
-    for pattern, replacement in _REWRITES:
-        tex = re.sub(pattern, replacement, tex)
-    root = convert_to_element(tex, display=display)
-    if root.find("mrow/mspace[@linebreak]") is not None:  # only tables have several lines
-        root = convert_to_element(rf"\begin{{matrix}}{tex}\end{{matrix}}", display=display)
+    root = _convert(tex, display)
+    if root.find(".//mspace[@linebreak]") is not None:
+        root = _convert(rf"\begin{{matrix}}{tex}\end{{matrix}}", display)
+    if _has_stray_separator(root):
+        raise ValueError("rows or cells would run together")
     if sum(1 + len(each.text or "") for each in root.iter()) > EXPANSION_MAX * len(source):
         raise ValueError("the formula's macros expand too far")
     _adapt(root)
     if not "".join(root.itertext()).strip():
         raise ValueError("the formula is empty")
     return allowed_tree(root)
+
+
+def _convert(tex: str, display: str) -> Element:
+    for pattern, replacement in _REWRITES:
+        tex = re.sub(pattern, replacement, tex)
+    if _UNSUPPORTED_ENVIRONMENT.search(tex):
+        raise ValueError("unsupported environment")
+    return convert_to_element(tex, display=display)
+
+
+def _has_stray_separator(root: Element) -> bool:
+    """Return whether a row or a cell ends outside a table. MathML Core has no other line breaks."""
+    return any("linebreak" in each.attrib or (each.tag, each.text) == ("mi", "&") for each in root.iter())
 
 
 def _adapt(element: Element) -> None:

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import subprocess
 import sys
 from pathlib import Path
 from random import Random
@@ -57,6 +58,10 @@ def text_of(tree):
     return tree if isinstance(tree, str) else "".join(map(text_of, tree[2:]))
 
 
+def rows_of(tree):
+    return [[text_of(cell) for cell in row[2:]] for row in elements(tree) if row[0] == "mtr"]
+
+
 def random_tex(random, depth=2):
     if not depth or random.random() < 0.3:
         return random.choice(ARGUMENTS)
@@ -81,6 +86,53 @@ class FormulaTests(SynchronousTestCase):
             r"$\begin{aligned}a&=b\end{aligned}$": "a=b",
         }.items():
             self.assertEqual(text_of(rendered(source)), text)
+
+    def test_rows_stay_apart(self):
+        for tex in (
+            r"\displaystyle x & 1 \\ 2y & c",
+            r"\color{red} x & 1 \\ 2y & c",
+            r"\begin{equation*} x & 1 \\ 2y & c \end{equation*}",
+            r"\begin{multline} x & 1 \\ 2y & c \end{multline}",
+            r"\begin {dcases} x & 1 \\ 2y & c \end {dcases}",
+            r"\begin{pmatrix} \color{red}{x} & 1 \\ 2y & c \end{pmatrix}",
+            r"\begin{aligned}[t] x & \color[rgb]{0,0,1} 1 \\ 2y & c \end{aligned}",
+            r"\begin{alignat}{2} x & 1 \\ 2y & c \end{alignat}",
+        ):
+            self.assertEqual(rows_of(rendered(f"$${tex}$$")), [["x", "1"], ["2y", "c"]], tex)
+
+    def test_first_and_last_cells_are_kept(self):
+        for tex, rows in {
+            r"\begin{pmatrix} 1 & 2 \\ 3 & \end{pmatrix}": [["1", "2"], ["3", ""]],
+            r"1 & 2 \\ 3 &": [["1", "2"], ["3", ""]],
+            r"\begin{pmatrix} {c} & d \end{pmatrix}": [["c", "d"]],
+            r"[r] \\ 1": [["[r]"], ["1"]],
+        }.items():
+            self.assertEqual(rows_of(rendered(f"$${tex}$$")), rows, tex)
+
+    def test_layout_that_would_be_lost_has_no_result(self):
+        for tex in (
+            r"\boxed{x = 1 \\ 2y = 3}",
+            r"\left\{ x = 1 \\ 2y = 3 \right.",
+            r"a \\ \sum_{i = 1 \\ 2j = 3} i",
+            r"\begin{pmatrix} 1 \over 2 & 3 \end{pmatrix}",
+            r"\begin{rcases} x \end{rcases}",
+            r"\begin{array}{*{2}{c}} 1 & 2 \end{array}",
+        ):
+            self.assertIsNone(rendered(f"$${tex}$$"), tex)
+
+    def test_starred_matrices_keep_their_brackets(self):
+        for kind, text in {"p": "(1)", "b": "[1]", "B": "{1}", "v": "|1|", "V": "‖1‖"}.items():
+            for option in ("", "[r]"):
+                source = rf"$\begin{{{kind}matrix*}}{option} 1 \end{{{kind}matrix*}}$"
+                self.assertEqual(text_of(rendered(source)), text)
+
+    def test_function_names_of_latex_are_known(self):
+        names = (
+            "arccos arcsin arctan arg cos cosh cot coth csc deg det dim exp gcd hom inf "
+            "ker lg lim ln log max min Pr sec sin sinh sup tan tanh"
+        )
+        for name in names.split():
+            self.assertEqual(text_of(rendered(rf"$\{name} z$")), f"{name}z")
 
     def test_invalid_formulas_have_no_result(self):
         for tex in (r"\frac{a}", r"\unknown", "x^", r"\,", "{" * 1500 + "x" + "}" * 1500, "x" * 3500):
@@ -131,6 +183,13 @@ worker.main()
 
 
 class ProcessTests(TestCase):
+    def test_web_role_does_not_import_the_libraries(self):
+        program = "import sys, bulletin.roles.web.service, bulletin.runtime.process; print(*sys.modules)"
+        output = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
+        modules = set(output.stdout.split())
+        self.assertIn("bulletin.roles.rendering.renderer", modules)
+        self.assertEqual(modules & {"pygments", "latex2mathml"}, set())
+
     async def test_limits_end_one_job_and_the_next_one_works(self):
         self.patch(process, "COMMAND", (sys.executable, "-c", FAULTY_WORKER))
         self.patch(os, "environ", os.environ | {"BULLETIN_SSO_SECRET": "secret"})
