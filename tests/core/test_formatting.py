@@ -29,6 +29,7 @@ FORMULAS = [
     *(Path(__file__).parents[1] / "support/course_formulas.txt").read_text(encoding="utf-8").splitlines(),
     *("$ x^2 $", "$$\n  a\n- b^2\n$$", "$2 + 2$", r"\( -x \)", "$a *b* c$", "$2+2=$", "$0^-$", "$ x + 1 $"),
     *("$$\n2x - 3\n$$", "$$ f(x) $$", r"\[ 2x \]", "$$\nx=1;\ny=2\n$$", r"$$f=1 \text{ se $x>0$}$$"),
+    r"\[x\]",
 ]
 NO_FORMULAS = [
     *("R$ 5 e R$ 10", "R$5,00 ou R$6", "$5-$10", "$5 ou R$ 25", "5 $ + 3 $", "$5 or 5$", "$$ ou $$$"),
@@ -38,14 +39,23 @@ NO_FORMULAS = [
     *("$a=$_GET[x]", "$x->$_", "echo $1-$?", "echo $$; kill -9 $$", "$$ = 0;\n$$ = 1;", "$$\nSELECT 1\n$$"),
     *(r"s/\(a\)-\(b\)-\(c\)/", r"sed 's,\(a\),b,'", r'grep "\(a\)"', r"\[ \] a", "$$ (caro) ou $$"),
     *('def f():\n  title("$x$")', "\\begin{a}\n  \\item $x$", "a:\n  b = 1 # $x$", "$x$\n  @rui"),
+    *(r"- \[x\] feito", "\\[a\\] um\n\\[b\\] dois", r"ok? \[y\]es", r"veja \[1\]"),
 ]
 TABLES = [
     *("Nome\t# faltas\t# aulas\nRui\t\t3", "Nome\tNota\tObs\nRui\t\tok;"),
     *("Turma\tNome\nA\tLima, Rui\n\tAna", "Item\tValor\nGiz\t   5,00"),
+    *("\tP1\tP2\nRui\t\t8\nMédia:\t7\t8", "\tSeg\tTer\nTarde:\taula\tprova", "\tP1\tP2\ntotal:\t\t8"),
+    "Turma\tNota\nA\t7\n\t8\nMédia:\t7,5",
 ]
 NO_TABLES = [
     *("SELECT\ta,\n\tb\nFROM\tt", "CFLAGS =\t-O2 \\\n\t-Wall", "loop\tadd\tr1,r2\n\tsub\tr2,r3"),
     *("1\tif x:\n2\t    y = 1", "static\tint\ta;\nint\t\tb;", "a\t1\t# b\nc\t2"),
+    *(
+        "\tpush\tax\nloop:\tdec\tbx",
+        "\tCLR\tA\nL1:\tINC\tA",
+        "Loop:\tinc\tax\n\tjmp\tLoop",
+        "clean:\t\n\trm a",
+    ),
 ]
 
 PAGE_SCRIPT = """
@@ -78,6 +88,7 @@ class FormattingTests(SynchronousTestCase):
         cases[r"\(a\),\(b\)-\(c\)"] = [r"\(a\)", r"\(b\)", r"\(c\)"]
         cases["Resolva $x^2=4$\n  dica: fatore"] = ["$x^2=4$"]
         cases["Exercício 2:\n  a) $\\frac{1}{2}$;\n\tb) $f(x)$ (em R$)"] = [r"$\frac{1}{2}$", "$f(x)$"]
+        cases["\\[x\\]\nseja \\[A\\] real\n\\[y\\]"] = [r"\[x\]", r"\[A\]", r"\[y\]"]
         cases["$$ ou $x^2$ e $$"] = ["$x^2$"]
         cases["a|b\n-|-\n$\\|v\\|$|c"] = [r"$\|v\|$"]
         for text, expected in cases.items():

@@ -24,11 +24,14 @@ _NOT_TEX: Final = re.compile(
     | ^\$[^$]*[/"({:]\$$ | ^\$['"] | ^\$\(['"]           # $dir/$*, '$' and $('a')
     | ^\$[\d.,]+\ [^\\^_=+<>]*(?:R|US|[a-z]\ [\d.,]+)\$$ # $5 ou R$ 25, and $5 or 5$
     | ^\\\(\ (?:!\ )?-[a-z]{4}                           # find \( -name a \)
-    | ^\\\[(?!\ \w)[a-zA-Z\d\ ]+\\\]                     # escaped brackets: \[INFO\]
+    | ^\\\[(?!\ \w|[a-zA-Z]\\)[a-zA-Z\d\ ]+\\\]          # escaped brackets: \[INFO\]
     | ^\\.*(?:\.\*|\[(?:\^|0-9|a-z))                     # a group in a regular expression
     """,
     re.VERBOSE | re.ASCII,
 )
+
+_CHECKBOX_OR_KEY: Final = re.compile(r"\n\\\[\w\\\] |\\\[\w\\\]\w", re.ASCII)
+r"""Matches a letter in escaped brackets, with its neighbors: ``\[x\] done`` on a line, and ``\[y\]es``."""
 
 _SPECIAL_VARIABLE: Final = re.compile(r"[^^](?:[-+=>.,]\$_|-\$\?)")
 """Matches around the second dollar of ``$a=$_GET`` and ``$1-$?``, but not of ``$2+2=$?`` or ``$0^-$?``."""
@@ -43,7 +46,8 @@ def _is_formula(source: str, neighbors: str) -> bool:
     if len(source) < 3 or _NOT_TEX.search(source):
         return False
     if source[0] == "\\":
-        return bool(_BRACKET_NEIGHBORS.match(neighbors))
+        is_escaped = _CHECKBOX_OR_KEY.search(neighbors[0] + source + neighbors[1])
+        return not is_escaped and bool(_BRACKET_NEIGHBORS.match(neighbors))
     if not _DOLLAR_NEIGHBORS.match(neighbors) or _SPECIAL_VARIABLE.match(source[-3:] + neighbors[1]):
         return False
     evidence = _PADDED_DISPLAY if source[1] == "$" else _PADDED_INLINE
@@ -57,9 +61,8 @@ def split_formulas(text: str, is_wanted: Callable[[re.Match[str]], bool] = bool)
     while match := _CANDIDATE.search(text, position):
         start, position = match.span()
         continues_list = end and start == end + 1 and text[start] == "\\"  # as in \(a\),\(b\)
-        neighbors = (" " if continues_list or not start else text[start - 1]) + (
-            text[position : position + 1] or " "
-        )
+        before = " " if continues_list else text[start - 1] if start else "\n"
+        neighbors = before + (text[position : position + 1] or "\n")
         if not _is_formula(match[0], neighbors):
             position = start + (1 if text[start] == "$" else 2)
         elif is_wanted(match):

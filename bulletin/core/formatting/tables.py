@@ -35,6 +35,12 @@ _STATEMENT_END: Final = re.compile(r"[;{}]$|\t(?://|/\*|[#;] |:?=[ \t]).*", re.M
 
 _CONTINUATION_OR_REGISTER: Final = re.compile(r"[,\\]$|\t[$%]?(?:[a-z][0-9]+|[er]?[a-d]x),", re.MULTILINE)
 
+_LABEL: Final = re.compile(r"^[^\t\n]*:\t(?!\t*[0-9])", re.MULTILINE)
+"""Matches a label in assembly or a Makefile, but not the ``Total:`` before a number."""
+
+_LABELED_INSTRUCTION: Final = re.compile(r"^(?:[a-z_.][\w.]*|[A-Z\d_]+):\t[.a-zA-Z]", re.MULTILINE | re.ASCII)
+"""Replaces `_LABEL` if only the corner is empty, which is usual in a table and rare in code."""
+
 _AMOUNT: Final = re.compile(r"(?![0-9]{4}$)[0-9.,]+")
 """Matches a number other than a year. A first row with one is no header."""
 
@@ -136,9 +142,10 @@ def _pasted_table(source: str, cells: list[list[str]]) -> Table | None:
     is_full = all(first[1:])
     is_even = all(len(row) == len(first) or (len(row) < len(first) and is_full) for row in cells)
     # An empty first cell looks like indentation, as under a label in assembly or a Makefile.
+    label = _LABELED_INSTRUCTION if indented == [first] else _LABEL
     is_code = indented and (
         not any(row[0] for row in cells)
-        or any(row[0].endswith(":") for row in cells)
+        or label.search(source)
         or any(len(row) < len(first) for row in indented)
         or _CONTINUATION_OR_REGISTER.search(source)
     )

@@ -14,8 +14,9 @@ const NOT_TEX = new RegExp([
   /[@`]|:\/\/|^\$[^$]*[/"({:]\$$|^\$['"]|^\$\(['"]/,
   /^(?!..\n(?![ \t\n]*(?:[a-zA-Z]{4}|--)))[^]*[^\\];\n|^\$\$(?:\\(?!text)[^]|[^$\\])*\$[^$]/,
   /^\$[\d.,]+ [^\\^_=+<>]*(?:R|US|[a-z] [\d.,]+)\$$/,
-  /^\\(?:\( (?:! )?-[a-z]{4}|\[(?! \w)[a-zA-Z\d ]+\\\]|.*(?:\.\*|\[(?:\^|0-9|a-z)))/,
+  /^\\(?:\( (?:! )?-[a-z]{4}|\[(?! \w|[a-zA-Z]\\)[a-zA-Z\d ]+\\\]|.*(?:\.\*|\[(?:\^|0-9|a-z)))/,
 ].map(({ source }) => source).join('|'));
+const CHECKBOX_OR_KEY = /\n\\\[\w\\\] |\\\[\w\\\]\w/;
 const SPECIAL_VARIABLE = /^[^^](?:[-+=>.,]\$_|-\$\?)/;
 const PADDED_DISPLAY = /[\\^_=+<>]|^(?![^]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])/;
 const PADDED_INLINE = /^\$ (?=.* \$$)(?:\d*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))/;
@@ -23,7 +24,9 @@ const PADDED_INLINE = /^\$ (?=.* \$$)(?:\d*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[
 /** @type {(source: string, neighbors: string) => boolean} */
 const isFormula = (source, neighbors) => {
   if (source.length < 3 || NOT_TEX.test(source)) return false;
-  if (source[0] === '\\') return BRACKET_NEIGHBORS.test(neighbors);
+  if (source[0] === '\\') {
+    return BRACKET_NEIGHBORS.test(neighbors) && !CHECKBOX_OR_KEY.test(neighbors[0] + source + neighbors[1]);
+  }
   if (!DOLLAR_NEIGHBORS.test(neighbors)) return false;
   if (SPECIAL_VARIABLE.test(source.slice(-3) + neighbors[1])) return false;
   if (!/^\$+[ \t\n]|[ \t\n]\$+$/.test(source)) return true;
@@ -42,7 +45,7 @@ export function splitFormulas(text, isWanted = () => true) {
     const { 0: source, index } = found;
     const after = index + source.length;
     const continuesList = end && index === end + 1 && source[0] === '\\';
-    if (!isFormula(source, (continuesList || !index ? ' ' : text[index - 1]) + (text[after] ?? ' '))) {
+    if (!isFormula(source, (continuesList ? ' ' : text[index - 1] ?? '\n') + (text[after] ?? '\n'))) {
       CANDIDATE.lastIndex = index + (source[0] === '$' ? 1 : 2);
     } else if (isWanted(source, index)) {
       pieces.push(text.slice(end, index), source);

@@ -12,6 +12,8 @@ const TAB_CELL = /(?:"((?:[^"\t]|"")*)"|[^\t\n]*)([\t\n])/g;
 const CODE_OR_LIST = /^(?: {2}|> |#[a-z]+[ \t]|(?:[-*•◦▪·]|\w{1,2}[.)])\t[^\t\n]*$)|\t {2,}[a-zA-Z_]/m;
 const STATEMENT_END = /[;{}]$|\t(?:\/\/|\/\*|[#;] |:?=[ \t]).*/gm;
 const CONTINUATION_OR_REGISTER = /[,\\]$|\t[$%]?(?:[a-z]\d+|[er]?[a-d]x),/m;
+const LABEL = /^[^\t\n]*:\t(?!\t*\d)/m;
+const LABELED_INSTRUCTION = /^(?:[a-z_.][\w.]*|[A-Z\d_]+):\t[.a-zA-Z]/m;
 const AMOUNT = /^(?!\d{4}$)[\d.,]+$/;
 
 /**
@@ -57,8 +59,9 @@ const pastedTable = (source, cells) => {
   const isFull = cells[0].slice(1).every(Boolean);
   const indented = cells.filter((row) => !row[0] && row.some(Boolean));
   const isEven = cells.every((row) => row.length === width || (row.length < width && isFull));
+  const label = indented.length === 1 && indented[0] === cells[0] ? LABELED_INSTRUCTION : LABEL;
   const isCode = indented.length && (!cells.some((row) => row[0]) || CONTINUATION_OR_REGISTER.test(source) ||
-    cells.some((row) => row[0].endsWith(':')) || indented.some((row) => row.length < width));
+    label.test(source) || indented.some((row) => row.length < width));
   const hasGap = isFull && !indented.length && source.includes('\t\t');
   if ([...source.matchAll(STATEMENT_END)].length > (hasGap ? 1 : 0)) return false;
   return isEven && !isCode && !CODE_OR_LIST.test(source) && padded(source, cells);
