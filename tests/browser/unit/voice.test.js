@@ -2,10 +2,32 @@ import './navigator.js';
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 
 import { durationLimit, record } from '../../../bulletin/roles/web/page/features/voice/recorder.js';
 import { durationInName, formatDuration, recordingName }
   from '../../../bulletin/roles/web/page/model/recordings.js';
+
+globalThis.document = Object.assign(new EventTarget(), { hidden: false });
+
+/** Gives the fake browser wake locks, and returns those that are held. */
+function fakeWakeLocks(context) {
+  const held = new Set();
+  navigator.wakeLock = {
+    async request(type) {
+      const lock = { type, release: async () => held.delete(lock) };
+      held.add(lock);
+      return lock;
+    },
+  };
+  context.after(() => delete navigator.wakeLock);
+  return held;
+}
+
+function setHidden(hidden) {
+  globalThis.document.hidden = hidden;
+  globalThis.document.dispatchEvent(new Event('visibilitychange'));
+}
 
 /** Starts a recording in a fake browser. `ready` resolves once it runs. */
 function start({ types = ['audio/webm'], isSecure = true, refusal, sound = 'opus', secondsMax = 300 } = {}) {
@@ -59,6 +81,42 @@ test('a recording ends at its limit, which a low limit for files shortens', asyn
   const { track, done } = start({ secondsMax: 0.001 });
   assert.deepEqual([await (await done).text(), track.isLive], ['opus', false]);
   assert.deepEqual([undefined, 25e6, 1e6, 0].map((bytes) => durationLimit(bytes)), [300, 300, 200, 0]);
+});
+
+test('the screen stays on during a recording, also after the page was hidden', async (context) => {
+  const held = fakeWakeLocks(context);
+  const { stopper, ready, done } = start();
+  await ready;
+  const types = () => [...held].map(({ type }) => type);
+  const first = types();
+  held.clear(); // as browsers do for a hidden page
+  setHidden(true);
+  setHidden(false);
+  const second = types();
+  stopper.abort();
+  await done;
+  setHidden(false);
+  await setImmediate();
+  assert.deepEqual([first, second, types()], [['screen'], ['screen'], []]);
+});
+
+test('the wake lock is released after a failure, the limit, or a cancellation', async (context) => {
+  const held = fakeWakeLocks(context);
+  await assert.rejects(start({ refusal: 'NotAllowedError' }).done, { code: 'denied' });
+  await start({ secondsMax: 0.001 }).done;
+  const { stopper, done } = start();
+  stopper.abort();
+  await done;
+  await setImmediate();
+  assert.equal(held.size, 0);
+});
+
+test('a refused wake lock does not stop the recording', async (context) => {
+  fakeWakeLocks(context);
+  navigator.wakeLock.request = () => Promise.reject(new DOMException('', 'NotAllowedError'));
+  const warn = context.mock.method(console, 'warn', () => {});
+  assert.equal(await (await start({ secondsMax: 0.001 }).done).text(), 'opus');
+  assert.equal(warn.mock.callCount(), 1);
 });
 
 test('each failure names its cause', async () => {

@@ -33,6 +33,25 @@ export const durationLimit = (bytesMax = Infinity) =>
   Math.min(SECONDS_MAX, Math.floor(bytesMax / BYTES_PER_SECOND_MAX));
 
 /**
+ * Holds a screen wake lock where there is one, since a phone that locks may stop the microphone.
+ * @returns {() => void} Releases it, even if it is granted later.
+ */
+function keepScreenOn() {
+  /** @type {Promise<WakeLockSentinel | void>[]} */
+  const requests = [];
+  const request = () => {
+    if (document.hidden || !navigator.wakeLock) return;
+    requests.push(navigator.wakeLock.request('screen').catch(console.warn)); // a battery saver may refuse
+  };
+  request();
+  document.addEventListener('visibilitychange', request); // a hidden page loses its lock
+  return () => {
+    document.removeEventListener('visibilitychange', request);
+    for (const each of requests) each.then((lock) => lock?.release());
+  };
+}
+
+/**
  * Records until the signal aborts, the time is up, or the microphone is disconnected.
  * @param {{signal: AbortSignal, secondsMax: number, started: () => void}} options
  * @returns {Promise<File | null>} Null if it was stopped before it began.
@@ -46,6 +65,7 @@ export async function record({ signal, secondsMax, started }) {
   /** @type {MediaStream | undefined} */
   let stream;
   const release = () => stream?.getTracks().forEach((track) => track.stop());
+  const releaseScreen = keepScreenOn();
   let timer;
   try {
     stream = await navigator.mediaDevices.getUserMedia({ audio: { channelCount: 1 } });
@@ -74,5 +94,6 @@ export async function record({ signal, secondsMax, started }) {
   } finally {
     clearTimeout(timer);
     release();
+    releaseScreen();
   }
 }
