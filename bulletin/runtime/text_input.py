@@ -24,7 +24,11 @@ STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16
 It is about four times the message size limit, because a CRLF in UTF-16 shrinks from four bytes to one.
 """
 
-_UNLIKELY: Final = re.compile("[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑªº°§€«»‘’“”–—…]")
+_UNLIKELY: Final = re.compile(
+    "[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑÄÈËÏØäèëìîïòöøùûªº°§€«»´‘’“”–—…]"
+    "|äe"  # "õe" in code page 850
+    "|[À-ÿ]{3}"  # a word in another alphabet
+)
 """Matches characters which suggest that text was decoded with the wrong encoding."""
 
 _TERMINAL_SEQUENCE: Final = re.compile(

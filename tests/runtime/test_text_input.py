@@ -50,6 +50,13 @@ class TextTests(SynchronousTestCase):
         for data in ("não".encode("cp850"), "Привет".encode("cp1251"), "olá".encode("mac_roman"), b"\xff"):
             self.assertRaises(UnicodeDecodeError, text_input.decode, data)
 
+    def test_foreign_names_in_windows_1252_are_told_from_other_encodings(self):
+        self.set_locale_encoding("utf-8")
+        for name in ("Joana D´Arc", "Michèle", "Zoë", "Loïc", "Niccolò", "Schröder", "Jäger", "Søren"):
+            self.assertEqual(text_input.decode(name.encode("cp1252")), name)
+        for data in ("botões".encode("cp850"), "olá".encode("cp850"), "книга".encode("cp1251")):
+            self.assertRaises(UnicodeDecodeError, text_input.decode, data)
+
     def test_vertical_tab_form_feed_and_next_line_become_line_feeds(self):
         """Text copied from a presentation can contain these characters."""
         self.assertEqual(text_input.decode("Redes\vAula 1\x85x\fy".encode()), "Redes\nAula 1\nx\ny")
