@@ -10,10 +10,11 @@ from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.spaces.enrolment_file import parse_enrolments
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
-from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, PROVIDER, SPACE_RESET
+from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, SPACE_RESET
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
 from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_board import CapturedConsole
 from tests.support.fake_terminal import SessionTestCase
 
 
@@ -186,6 +187,30 @@ class SyncTests(SpaceCase):
         self.sync("7A,ana,", "--yes --remove-missing")
         self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "moderator", "robo": "member"})
 
+    def test_member_stays_if_the_file_only_lost_their_leading_zeros_or_added_a_domain(self):
+        for user in ("012345", "012346"):
+            self.board.account(user)
+        self.sync("7A,012345, 7A,012346, 7A,bia, 7A,caio,")
+        records = self.sync("7A,12345, 7A,Bia@escola.example,", "--yes --remove-missing")
+        self.assertIn({"type": "skipped", "reason": "similar", "users": ["012345", "bia"]}, records)
+        self.assertEqual(set(self.roster("7A")), {"012345", "bia"})
+
+    def test_member_stays_if_the_file_lost_the_leading_zeros_of_their_claim(self):
+        self.link(bia="007")
+        self.sync("7A,007,")
+        self.sync("7A,7,", "--yes --remove-missing")
+        self.assertIn("bia", self.roster("7A"))
+
+    def test_progress_shows_only_on_a_terminal(self):
+        self.sync("6A,bia,")
+        self.assertEqual(self.screen.stderr_lines, [])
+        self.set_stdin("space,user,role\n7A,bia,\n7B,caio,")
+        terminal = CapturedConsole()
+        terminal.console.err.isatty = lambda: True
+        self.run_as("ana", "space sync --yes -", console=terminal.console)
+        for label in ("Comparing", "Syncing"):
+            self.assertRegex(terminal.err.getvalue().decode(), rf"{label} \[-+\] +0% 0 / 2")
+
     def link(self, **claimed_names):
         issuer = "https://sso.example.org"
         self.board.configure(PROVIDER, list(Provider(issuer, "board", "Escola", "openid", "", "uid", 7)))
@@ -261,6 +286,14 @@ class EnrolmentFileTests(SynchronousTestCase):
             '"SPACE"\t"User name"\t"Role"\nFi\u0301sica, 1\t007\tMember\n',
         ):
             self.assertEqual(parse_enrolments(text), [("Física, 1", "007", "membro")], text)
+
+    def test_teacher_from_moodle_is_an_owner(self):
+        self.assertEqual(parse_enrolments("space,user,role\n7A,bia,editingteacher")[0].role, OWNER)
+
+    def test_number_that_a_spreadsheet_rounded_is_refused(self):
+        for user in ("2,02412E+11", "2.02412e+11", "2E+11"):
+            error = self.assertRaises(UserError, parse_enrolments, f"space;user;role\n7A;{user};")
+            self.assertEqual(error.values["line"], 2, user)
 
     def test_doubtful_row_is_refused_with_its_line(self):
         for row in ("7A,bia,chefe", ",bia,member", "7A", '7A,"bia,member', "7,A,,member", "x" * 65 + ",bia,"):

@@ -4,6 +4,7 @@ A row that can't be understood fails the whole file: skipping it could remove th
 """
 
 import csv
+import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -25,10 +26,12 @@ FILE_BYTES_MAX: Final = 64 * MIB
 _HEADINGS: Final = ({"space", "espaco"}, {"user", "username", "usuario"}, {"role", "papel"})
 _DELIMITERS: Final = ",;\t|"
 _WORKBOOK_SIGNATURES: Final = (b"PK\3\4", b"\xd0\xcf\x11\xe0")
+_SCIENTIFIC_NOTATION: Final = re.compile(r"\d(?:[.,]\d+)?[eE]\+\d+")
 _ROLES: Final = {
     **dict.fromkeys(("owner", "teacher", "dono", "dona", "professor", "professora"), OWNER),
     **dict.fromkeys(("moderator", "assistant", "moderador", "moderadora", "monitor", "monitora"), MODERATOR),
     **dict.fromkeys(("member", "student", "membro", "aluno", "aluna", "estudante"), MEMBER),
+    "editingteacher": OWNER,  # Moodle's name
     "": "",
 }
 
@@ -107,6 +110,9 @@ def _rows(lines: list[str], start: int, delimiter: str) -> Iterator[tuple[int, l
 def _enrolment(line: int, space: str, user: str, role: str) -> Enrolment:
     if not (space and user):
         raise UserError(N_("Line {line} lacks the space or the user. Complete it, or remove it."), line=line)
+    if _SCIENTIFIC_NOTATION.fullmatch(user):
+        message = N_("Line {line}: a spreadsheet rounded the user to {given}. Import that column as text.")
+        raise UserError(message, line=line, given=quote_input(user))
     if role.lower() not in _ROLES:
         message = N_("Line {line}: {given} is not a role. Use owner, moderator or member.")
         raise UserError(message, line=line, given=quote_input(role))

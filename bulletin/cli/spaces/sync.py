@@ -37,6 +37,10 @@ _SKIPPED_USERS: Final = {
     "unidentified": N_(
         "Kept, because the file may list them by their single sign-on name ({number}): {users}"
     ),
+    "similar": N_(
+        "Kept, because the file has their names with other leading zeros or another domain. "
+        "Correct the file ({number}): {users}"
+    ),
     "bot": N_("Not enrolled, because they are bots whose owner lacks the required role ({number}): {users}"),
 }
 _REFUSED_SPACES: Final = {
@@ -241,7 +245,7 @@ def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan]) -> None:
     skipped: defaultdict[str, list[str]] = defaultdict(list)
     reasons = {each for plan in plans for each in plan.skipped.items()}
     reasons |= {(name, "unknown") for plan in plans for name in plan.unknown}
-    reasons |= {(user, "unidentified") for plan in plans for user in plan.unidentified}
+    reasons |= {each for plan in plans for each in plan.kept.items()}
     for user, reason in sorted(reasons):
         skipped[reason].append(user)
     for reason, users in skipped.items():

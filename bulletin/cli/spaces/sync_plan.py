@@ -24,6 +24,11 @@ def _by_lowercase(users: Iterable[str], claimed: Mapping[str, str]) -> dict[str,
     return index
 
 
+def _stem(name: str) -> str:
+    """Return a name without its leading zeros, which spreadsheets drop, and without an e-mail domain."""
+    return name.lower().partition("@")[0].lstrip("0")
+
+
 class Accounts:
     """Finds accounts by user name, or by the identity provider's name claim if it has one.
 
@@ -38,6 +43,7 @@ class Accounts:
     ) -> None:
         self._people: Final = {person.name: person for person in people}
         self.unverified: Final = unverified
+        self.claimed: Final = claimed
         verified = (name for name in self._people if name not in unverified)
         # A claim takes precedence over an unverified account's user name.
         self._by_lowercase: Final = _by_lowercase(unverified, {}) | _by_lowercase(verified, claimed)
@@ -122,7 +128,7 @@ class SpacePlan:
     :param current: the roster on the board.
     :param changes: the new roles. None removes a member.
     :param absent: the ordinary members whom the file omits. Bots don't count.
-    :param unidentified: the unverified members, whom the file may list under a name that is still unknown.
+    :param kept: the reason for each omitted member whom the file may list under an unknown name.
     :param skipped: the reason for each listed user who can't be enrolled.
     :param readmitted: those among the added users who were once removed from the space.
     :param resets: whether to remove the mutes, the retention limits and non-owners' webhooks.
@@ -135,7 +141,7 @@ class SpacePlan:
     current: Mapping[str, str] = attrs.Factory(dict)
     changes: dict[str, str | None] = attrs.Factory(dict)
     absent: list[str] = attrs.Factory(list)
-    unidentified: list[str] = attrs.Factory(list)
+    kept: dict[str, str] = attrs.Factory(dict)
     skipped: dict[str, str] = attrs.Factory(dict)
     readmitted: list[str] = attrs.Factory(list)
     creates: bool = False
@@ -152,11 +158,7 @@ class SpacePlan:
                 self.skipped[user] = reason
             elif role != current.get(user):
                 self.changes[user] = role
-        has_unmatched = self.unknown or any(map(accounts.is_active_person, self.skipped))
-        for user, role in current.items():
-            if role == MEMBER and user not in self.listed and user not in bots:
-                may_be_listed = has_unmatched and user in accounts.unverified
-                (self.unidentified if may_be_listed else self.absent).append(user)
+        self._find_absent(accounts, bots)
         if removes:
             self.changes |= dict.fromkeys(self.absent)
         roster = self.result
@@ -165,6 +167,19 @@ class SpacePlan:
                 self.skipped[user] = "bot"
                 if accounts.rank(user, roster) > accounts.rank(user, current):
                     del self.changes[user]
+
+    def _find_absent(self, accounts: Accounts, bots: Container[str]) -> None:
+        has_unmatched = self.unknown or any(map(accounts.is_active_person, self.skipped))
+        unknown_stems = set(map(_stem, self.unknown))
+        for user, role in self.current.items():
+            if role != MEMBER or user in self.listed or user in bots:
+                continue
+            if has_unmatched and user in accounts.unverified:
+                self.kept[user] = "unidentified"
+            elif _stem(accounts.claimed.get(user, user)) in unknown_stems:
+                self.kept[user] = "similar"
+            else:
+                self.absent.append(user)
 
     def label(self, user: str) -> str:
         """Return a listed user's name, after the file's name for them if that differs."""
