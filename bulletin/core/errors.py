@@ -680,6 +680,11 @@ class Reason(Enum):
         "Esta tentativa de login expirou, já foi usada ou começou em outro lugar. Entre de novo.",
         "This login attempt has expired, was already used, or began elsewhere. Log in again.",
     )
+    SSO_BEFORE_LOGOUT = (
+        "sso_anterior_a_saida",
+        "Este login data de antes de você sair ou trocar a senha. Entre de novo; se falhar, espere 5 min.",
+        "This login is dated before your logout or new password. Log in again; if that fails, wait 5 min.",
+    )
     SSO_IDENTITY_TAKEN = (
         "sso_identidade_em_uso",
         "Esta identidade pertence a outra conta do mural. Use essa conta, ou fale com um admin.",

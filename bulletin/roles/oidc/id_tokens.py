@@ -18,6 +18,8 @@ LEEWAY_SECONDS: Final = 120
 AGE_SECONDS_MAX: Final = 600
 
 _ENTRA_ISSUERS: Final = ("https://login.microsoftonline.com/", "https://login.microsoftonline.us/")
+_ENTRA_BACKDATING_SECONDS: Final = 300
+_ENTRA_LIFETIME_SECONDS: Final = 3600
 
 _REGISTRY: Final = jws.JWSRegistry(algorithms=ALGORITHMS, strict_check_header=False)
 """Providers add headers of their own. An unknown one that is listed in ``crit`` is still refused."""
@@ -38,7 +40,9 @@ class IdTokenVerifier:
         try:
             if jws.extract_compact(id_token.encode(), registry=_REGISTRY).headers()["alg"] not in ALGORITHMS:
                 raise InvalidIdTokenError("it is not signed with RS256 or ES256", Reason.SSO_ALGORITHM)
-            claims = jwt.decode(id_token, self._keys, registry=_REGISTRY).claims
+            claims = _without_backdating(
+                jwt.decode(id_token, self._keys, registry=_REGISTRY).claims, provider
+            )
             _check_claims(claims, provider, nonce, time)
         except InvalidIdTokenError:
             raise
@@ -60,6 +64,19 @@ def _signing_key(jwk: Any) -> Key | None:
         return ECKey.import_key(members) if members.get("crv") == "P-256" else None
     except (JoseError, ValueError, LookupError, TypeError, AttributeError):
         return None
+
+
+def _without_backdating(claims: dict[str, Any], provider: Provider) -> dict[str, Any]:
+    """Correct Entra's ``iat``, which would put a new login before a logout of the last five minutes.
+
+    The token's lifetime must show the backdating. Otherwise one from before a logout could pass for newer.
+    """
+    iat = claims.get("iat")
+    if provider.issuer.startswith(_ENTRA_ISSUERS) and isinstance(iat, int):
+        issued_at = iat + _ENTRA_BACKDATING_SECONDS
+        if claims.get("exp") == issued_at + _ENTRA_LIFETIME_SECONDS:
+            return claims | {"iat": issued_at}
+    return claims
 
 
 def _stable_subject(claims: Claims, provider: Provider) -> str:

@@ -62,6 +62,11 @@ class IdTokenTests(SynchronousTestCase):
         self.assertRaises(InvalidIdTokenError, self.verify, self.token(iss=entra), entra)
         self.assertEqual(self.verify(self.token(oid="o"))["sub"], "1")
 
+    def test_only_entras_backdating_is_corrected(self):
+        entra, times = "https://login.microsoftonline.com/tenant/v2.0", {"iat": NOW - 300, "exp": NOW + 3600}
+        self.assertEqual(self.verify(self.token(iss=entra, oid="o", **times), entra)["iat"], NOW)
+        self.assertEqual(self.verify(self.token(**times))["iat"], NOW - 300)
+
     def test_rs256_works_with_a_long_header_and_beside_an_unusable_key(self):
         key = RSAKey.generate_key(2048, auto_kid=True)
         self.verifier = IdTokenVerifier(

@@ -124,7 +124,7 @@ def _updated_identity(
     if identity is None or identity.hash != login.identity:
         identity = LinkedIdentity(login.identity, login.namespace, actor.time)
     if login.issued_at < int(identity.revoked_at):  # Providers round down to whole seconds.
-        raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_EXPIRED)
+        raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_BEFORE_LOGOUT)
     revoked_at = login.issued_at if is_reset else identity.revoked_at
     return identity._replace(
         name_claim=login.name_claim, claimed_name=login.claimed_name, revoked_at=revoked_at

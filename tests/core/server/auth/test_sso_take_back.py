@@ -3,6 +3,8 @@
 from bulletin.core.errors import Reason
 from tests.core.server.auth.test_sso import TERMINAL, SsoTestCase
 
+ENTRA = "https://login.microsoftonline.com/tenant/v2.0"
+
 
 class SsoTakeBackTests(SsoTestCase):
     def setUp(self):
@@ -42,7 +44,7 @@ class SsoTakeBackTests(SsoTestCase):
             self.cluster.run(1)
             self.done(operation, user="ana", token=self.ana, **fields)
             self.assertEqual(self.account(self.sso("1")), "ana")
-            self.assert_reason(self.ask("sso_login", **held), Reason.SSO_EXPIRED)
+            self.assert_reason(self.ask("sso_login", **held), Reason.SSO_BEFORE_LOGOUT)
 
     def test_identity_stays_if_it_is_the_only_way_in(self):
         bia = self.join("2", "bia")
@@ -65,3 +67,35 @@ class SsoTakeBackTests(SsoTestCase):
         self.assertEqual(self.holder(TERMINAL, almost_a_lease), "ana")
         self.done("end_logins", token=shared)
         self.assertIsNone(self.holder(TERMINAL))
+
+
+class EntraTests(SsoTestCase):
+    def setUp(self):
+        super().setUp()
+        self.configure(issuer=ENTRA)
+        self.done("sso_login", **self.proof(), user="ana", password="segredo")
+
+    def proof(self, backdated=300, lifetime=3600):
+        now = int(self.provider.now())
+        return self.provider.proof("1", iss=ENTRA, oid="o", iat=now - backdated, exp=now + lifetime)
+
+    def test_backdated_token_works_right_after_a_take_back_but_an_earlier_one_does_not(self):
+        for operation, fields in (
+            ("end_logins", {}),
+            ("login", {"password": "segredo", "new_password": "outra"}),
+        ):
+            held = self.proof(), self.proof(backdated=0)
+            self.cluster.run(1)
+            self.done(operation, user="ana", token=self.ana, **fields)
+            self.assertEqual(self.account(self.ask("sso_login", **self.proof())), "ana")
+            self.cluster.ahead += 200
+            self.cluster.run(3)
+            for proof in held:
+                self.assert_reason(self.ask("sso_login", **proof), Reason.SSO_BEFORE_LOGOUT)
+
+    def test_with_another_lifetime_the_user_is_told_how_long_to_wait(self):
+        self.done("end_logins", token=self.ana)
+        self.assert_reason(self.ask("sso_login", **self.proof(lifetime=7200)), Reason.SSO_BEFORE_LOGOUT)
+        self.cluster.ahead += 300
+        self.cluster.run(3)
+        self.assertEqual(self.account(self.ask("sso_login", **self.proof(lifetime=7200))), "ana")
