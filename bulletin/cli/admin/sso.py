@@ -1,5 +1,6 @@
 """The ``sso`` command, which configures single sign-on, and the doctor's check of the provider."""
 
+import re
 from typing import Any, Final
 
 import attrs
@@ -10,7 +11,7 @@ from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import YES, Argument
-from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX
+from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX, split_join_rule
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
 from bulletin.core.errors import N_, Reason
 from bulletin.core.server.push.services import split_url
@@ -35,6 +36,9 @@ CHECK_TIMEOUT_SECONDS: Final = 60.0
 
 _EDITABLE_CLAIMS: Final = frozenset({"name", "nickname", "given_name", "middle_name", "family_name"})
 
+_DISTINGUISHED_NAME: Final = re.compile(r"\w+=")
+"""Matches the start of an LDAP name such as ``cn=staff,ou=groups``, whose commas separate no values."""
+
 _UNUSABLE: Final = N_("The single sign-on provider cannot be used. {cause}")
 _NEEDS_HTTPS: Final = N_("Single sign-on needs the board's https address. Set it with: {command}")
 _WRONG_SECRET: Final = N_(
@@ -50,12 +54,21 @@ _SET_PAGE: Final = ("page", "https://board.example.org")
 
 
 def _parse_join_rule(text: str) -> str:
-    claim, _, value = map(str.strip, text.partition("="))
-    if claim == "-":
+    if text.strip() == "-":
         return ""
+    claims, values = zip(*map(_parse_claim_and_value, text.split("\0")), strict=True)
+    if len(set(claims)) > 1:
+        raise UsageError(N_("only one claim is supported. Give several values of the same claim"))
+    return f"{claims[0]}=" + "\n".join(dict.fromkeys(values))
+
+
+def _parse_claim_and_value(text: str) -> tuple[str, str]:
+    claim, _, value = map(str.strip, text.partition("="))
     if not (claim and value):
         raise UsageError(N_("give a claim and its value, such as hd=example.edu"))
-    return f"{claim}={value}"
+    if "," in value and not _DISTINGUISHED_NAME.match(value):
+        raise UsageError(N_("commas don't separate values. Repeat the option for each value"))
+    return claim, value
 
 
 def _parse_name_claim(text: str) -> str:
@@ -89,8 +102,10 @@ def _parse_scope(text: str) -> str:
         Option("label", OptionType(str.strip), N_("the provider's name on the login button")),
         Option(
             "admit",
-            OptionType(_parse_join_rule),
-            N_("CLAIM=VALUE with which people join without an invitation; - removes it"),
+            OptionType(_parse_join_rule, repeatable=True),
+            N_(
+                "CLAIM=VALUE with which people join without an invitation; repeat it for more values; - removes it"
+            ),
         ),
         Option(
             "name-claim",
@@ -232,7 +247,10 @@ async def _show(admin: Admin) -> ProviderShown:
         say(N_("It is optional: passwords also work. Days per login: {days}"), **values)
     is_invite_only = (await fetch_settings(admin))[POLICY] == INVITE_ONLY
     if provider.join_rule:
-        say(N_("People with the claim {join_rule} can join without an invitation."), **values)
+        claim, admitted = split_join_rule(provider.join_rule)
+        for each in admitted:
+            template = N_("People with the claim {join_rule} can join without an invitation.")
+            say(template, join_rule=f"{claim}={each}")
     elif is_invite_only:
         say(N_("New accounts need an invitation."))
     if not (is_invite_only or (provider.join_rule and (provider.is_required or provider.name_claim))):

@@ -11,11 +11,18 @@ LOGIN_DAYS_DEFAULT: Final = 7
 LOGIN_DAYS_MAX: Final = 30
 
 
+def split_join_rule(rule: str) -> tuple[str, list[str]]:
+    """Return a join rule's claim, and the values of which a person needs one."""
+    claim, _, values = rule.partition("=")
+    return claim, [value for value in values.split("\n") if value]
+
+
 class Provider(NamedTuple):
     """The stored provider.
 
     :param label: its name on the login button.
-    :param join_rule: ``CLAIM=VALUE``, which replaces an invitation; or empty.
+    :param join_rule: ``CLAIM=VALUE``, which replaces an invitation; or empty. Further values follow on
+        lines of their own.
     :param name_claim: the claim that fixes a new account's user name, or empty.
     :param namespace: replaces the issuer in identities, so that links can outlast its address; or empty.
     :param required_since: when single sign-on became required, in seconds since the epoch; or 0.
@@ -38,7 +45,7 @@ class Provider(NamedTuple):
     @property
     def configured_claims(self) -> tuple[str, ...]:
         """The claims that the join rule and fixed names need in the ID token."""
-        names = {self.join_rule.partition("=")[0], self.name_claim} - {""}
+        names = {split_join_rule(self.join_rule)[0], self.name_claim} - {""}
         return tuple(sorted(names | {"email_verified"} if "email" in names else names))
 
     @property

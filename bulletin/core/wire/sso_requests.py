@@ -44,6 +44,7 @@ def _flag(name: str) -> Field:
 
 
 _DAYS: Final = number_field("dias days", 1, LOGIN_DAYS_MAX, LOGIN_DAYS_DEFAULT)
+_JOIN_RULE: Final = Field("join_rule", validation.Text(KIB, forbidden=validation.CONTROL_IN_TEXT), "")
 
 
 # Logins
@@ -116,7 +117,7 @@ class ProviderShown(Reply):
     client_id: Annotated[str, _text("client_id")] = ""
     label: Annotated[str, _text("label")] = ""
     scope: Annotated[str, _text("scope", DEFAULT_SCOPE)] = DEFAULT_SCOPE
-    join_rule: Annotated[str, _text("join_rule")] = ""
+    join_rule: Annotated[str, _JOIN_RULE] = ""
     name_claim: Annotated[str, _text("name_claim")] = ""
     days: Annotated[int, _DAYS] = LOGIN_DAYS_DEFAULT
     is_required: Annotated[bool, Field("required", FLAG, default=False)] = False
@@ -149,7 +150,7 @@ class SetProvider(Write):
     client_id: Annotated[str, _text("client_id")] = ""
     label: Annotated[str, Field("label", validation.name, "")] = ""
     scope: Annotated[str, _text("scope", DEFAULT_SCOPE)] = DEFAULT_SCOPE
-    join_rule: Annotated[str, _text("join_rule")] = ""
+    join_rule: Annotated[str, _JOIN_RULE] = ""
     name_claim: Annotated[str, _text("name_claim")] = ""
     days: Annotated[int, _DAYS] = LOGIN_DAYS_DEFAULT
     is_required: Annotated[bool, _flag("required")] = False

@@ -40,6 +40,25 @@ class SsoCommandTests(SynchronousTestCase):
         self.assertEqual(self.shown("join_rule", "redirect_uri"), ["", "https://board.invalid/class/"])
         self.assertRaises(CommandLineError, self.admin, "sso", "setup", "--name-claim", "nickname")
 
+    def admit(self, *rules):
+        return self.admin("sso", "setup", *(f"--admit={rule}" for rule in rules))[0]
+
+    def test_several_values_of_one_claim_are_admitted(self):
+        groups = [f"cn=class {number},ou=groups,dc=school,dc=invalid" for number in range(10)]
+        self.assertEqual(self.admit(*(f"groups={group}" for group in groups)), 0)
+        self.assertEqual(self.shown("join_rule", "claims"), ["groups=" + "\n".join(groups), ["groups"]])
+
+    def test_unsupported_join_rules_are_refused(self):
+        for rules, hint in (
+            (["hd=b", "groups=c"], "one claim"),
+            (["hd=b,c"], "Repeat"),
+            (["hd=b,hd=c"], "Repeat"),
+            (["hd=b", "-"], "hd=example.edu"),
+            (["hd=b", "hd="], "hd=example.edu"),
+        ):
+            self.assertIn(hint, str(self.assertRaises(CommandLineError, self.admit, *rules)))
+        self.assertEqual(self.shown("join_rule"), ["hd=a"])
+
     def test_changes_that_can_lock_people_out_need_a_confirmation(self):
         self.cluster.ask("login", user="ana", password="segredo")
         self.assertEqual(self.admin("sso", "require"), (1, [{"unlinked": "ana"}]))

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from itertools import chain, count
 from typing import Final
 
-from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.identity_provider import Provider, split_join_rule
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import DISPLAY_NAME
 from bulletin.core.board.state_machine import StateMachine
@@ -47,8 +47,8 @@ def is_session_reused(claims: Claims) -> bool:
 
 
 def matches_join_rule(provider: Provider, claims: Claims) -> bool:
-    name, _, wanted = provider.join_rule.partition("=")
-    return bool(wanted) and wanted in _values(claims, name)
+    name, wanted = split_join_rule(provider.join_rule)
+    return any(value in wanted for value in _values(claims, name))
 
 
 def _is_valid_name(name: str) -> bool:

@@ -188,6 +188,13 @@ class LoginTests(SsoTestCase):
         self.operate("set", setting="convida", which="ana", value=True)
         self.join("5", "pupil", invite=key)
 
+    def test_any_value_of_the_join_rule_admits(self):
+        self.configure(join_rule="hd=uni.invalid\naluno.uni.invalid")
+        for hd in ("uni.invalid", "aluno.uni.invalid"):
+            self.assertNotIn("obstacle", self.sso("1", {"hd": hd}))
+        for hd in ("other.invalid", "", "uni.invalid\naluno.uni.invalid"):
+            self.assertEqual(self.sso("1", {"hd": hd})["obstacle"], "uninvited")
+
     def test_new_key_is_fetched_at_most_once_a_minute(self):
         self.join("1", "bia")
         self.provider.rotate()
