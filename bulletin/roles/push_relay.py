@@ -19,6 +19,7 @@ from twisted.python.failure import Failure
 from bulletin.core.server.push.services import Origin, PushServices, split_url
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter
+from bulletin.runtime.http_proxy import UnusableProxyError, find_tunnel_proxy
 from bulletin.runtime.option_types import HOST_PORT, Option
 from bulletin.runtime.options import HTTP, ProgramOptions
 from bulletin.runtime.process import Process, make_process_service
@@ -53,6 +54,12 @@ class Options(ProgramOptions):
         ),
         HTTP,
     )
+
+
+def _connect_request(origin: Origin, headers: dict[str, str]) -> bytes:
+    target = f"[{origin.host}]:{origin.port}" if ":" in origin.host else f"{origin.host}:{origin.port}"
+    fields = "".join(f"{name}: {value}\r\n" for name, value in {"Host": target, **headers}.items())
+    return f"CONNECT {target} HTTP/1.1\r\n{fields}\r\n".encode()
 
 
 class _End(Protocol):
@@ -111,16 +118,27 @@ class _ServerEnd(_End, TimeoutMixin):
         super().connectionLost(reason)
 
     def _connect(self, origin: Origin) -> None:
-        endpoint = HostnameEndpoint(self._relay.reactor, origin.host, origin.port, CONNECT_TIMEOUT_SECONDS)
-        connectProtocol(endpoint, _End()).addCallbacks(self._on_connected, self._on_failed)
+        try:
+            proxy, headers = (None, {}) if origin.is_loopback else find_tunnel_proxy(origin.host, origin.port)
+        except UnusableProxyError as error:
+            self._answer("failed", f"502 The relay's {error}")
+            return
+        host, port = (proxy.host.strip("[]"), proxy.port) if proxy else (origin.host, origin.port)
+        endpoint = HostnameEndpoint(self._relay.reactor, host, port, CONNECT_TIMEOUT_SECONDS)
+        proxy_request = _connect_request(origin, headers) if proxy else b""
+        connectProtocol(endpoint, _End()).addCallbacks(self._on_connected, self._on_failed, (proxy_request,))
 
-    def _on_connected(self, service: _End) -> None:
+    def _on_connected(self, service: _End, proxy_request: bytes) -> None:
         if self not in self._relay.connections:
             service.transport.loseConnection()
             return
         self.join(service)
         service.join(self)
-        self._answer("opened", "200 OK")
+        if proxy_request:
+            self._relay.counts["opened"] += 1
+            service.transport.write(proxy_request)  # The proxy's answer passes through to the server.
+        else:
+            self._answer("opened", "200 OK")
 
     def _on_failed(self, failure: Failure) -> None:
         self._answer(

@@ -21,12 +21,24 @@ class _Handler(BaseHTTPRequestHandler):
         self.server.exchanges.append(form)
         self.do_GET()
 
+    def do_CONNECT(self):
+        self.server.tunnels.append((self.path, self.headers["Proxy-Authorization"]))
+        self.send_response(200 if self.server.tls else 403)
+        self.end_headers()
+        if self.server.tls:
+            with self.server.tls.wrap_socket(self.connection, server_side=True) as tunnel:
+                _Handler(tunnel, self.client_address, self.server)
+
     def log_message(self, *_arguments):
         pass
 
 
 class HttpProvider(HTTPServer):
-    """Serves until the test ends. ``responses`` has the status and JSON for each path."""
+    """Serves until the test ends. ``responses`` has the status and JSON for each path.
+
+    It is also a proxy that leads to itself, once ``tls`` is a server's context. ``tunnels`` has the target
+    and the credentials of each ``CONNECT``.
+    """
 
     def __init__(self, test):
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -39,6 +51,7 @@ class HttpProvider(HTTPServer):
         }
         self.discovery = {name: self.issuer + path for name, path in paths.items()}
         self.responses, self.exchanges = {DISCOVERY: (200, self.discovery)}, []
+        self.tls, self.tunnels = None, []
         Thread(target=self.serve_forever, args=(0.005,), daemon=True).start()
         test.addCleanup(self.server_close)
         test.addCleanup(self.shutdown)

@@ -5,8 +5,7 @@ import sys
 from collections.abc import Callable
 from functools import cached_property
 from typing import Any, Final
-from urllib.parse import quote, unquote, urlsplit
-from urllib.request import getproxies, proxy_bypass
+from urllib.parse import quote, urlsplit
 
 import attrs
 import certifi
@@ -23,6 +22,7 @@ from bulletin.client.web.answers import (
     classify_response,
 )
 from bulletin.core.wire.english import NAMES_HEADER, WIRE_NAMES
+from bulletin.runtime.http_proxy import find_proxy
 from bulletin.transport.endpoints import TCP
 
 CONNECTIONS_MAX: Final = 8
@@ -45,12 +45,10 @@ class WebSession:
         options: dict[str, Any] = {"maxsize": CONNECTIONS_MAX, "timeout": TIMEOUT, "retries": False}
         if url.scheme == "https":
             options["ssl_context"] = _tls_context()
-        proxy = getproxies().get(url.scheme)
-        if not proxy or is_loopback(f"{TCP}{url.hostname}:0") or proxy_bypass(url.netloc):
+        proxy = None if is_loopback(f"{TCP}{url.hostname}:0") else find_proxy(url.scheme, url.netloc)
+        if proxy is None:
             return urllib3.PoolManager(**options)
-        parsed = urllib3.util.parse_url(proxy if "://" in proxy else f"http://{proxy}")
-        headers = urllib3.make_headers(proxy_basic_auth=parsed.auth and unquote(parsed.auth))
-        return urllib3.ProxyManager(parsed.url, proxy_headers=headers, **options)
+        return urllib3.ProxyManager(proxy.url.url, proxy_headers=proxy.headers, **options)
 
     def request(
         self, path: str, token: str | None, headers: dict[str, str], body: bytes | None = None

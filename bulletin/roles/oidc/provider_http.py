@@ -16,6 +16,7 @@ from bulletin.core.server.push.services import Origin, split_url
 from bulletin.core.wire.sso_requests import ID_TOKEN_BYTES_MAX
 from bulletin.roles.oidc.workers import ProviderError
 from bulletin.roles.outgoing_http import new_connection
+from bulletin.runtime.http_proxy import UnusableProxyError, find_tunnel_proxy
 from bulletin.runtime.option_types import HostPort
 
 ALGORITHMS: Final = ("RS256", "ES256")
@@ -47,9 +48,14 @@ def _request(
     """Return the status and the JSON object of a response. The object is empty if the body is none."""
     origin, path = _split(url)
     headers = {"Accept": "application/json", "User-Agent": "BulletInBoard", **headers}
+    try:
+        skips_proxy = relay or origin.is_loopback
+        proxy, proxy_headers = (None, {}) if skips_proxy else find_tunnel_proxy(origin.host, origin.port)
+    except UnusableProxyError as error:
+        raise ProviderError(f"{error}.") from None
     data, deadline = b"", time.monotonic() + TIMEOUT_SECONDS
     try:
-        with closing(new_connection(origin, relay, TIMEOUT_SECONDS)) as connection:
+        with closing(new_connection(origin, relay or proxy, TIMEOUT_SECONDS, proxy_headers)) as connection:
             connection.request("GET" if body is None else "POST", path, body, headers)
             with connection.getresponse() as response:
                 while chunk := response.read1(64 * KIB):
@@ -57,10 +63,11 @@ def _request(
                     if len(data) > RESPONSE_BYTES_MAX or time.monotonic() > deadline:
                         raise ProviderError(f"The response of {url} is too large or too slow.")
     except (OSError, HTTPException) as error:
-        if "Tunnel connection failed: 403" in str(error):
+        if "Tunnel connection failed: 403 The relay" in str(error):
             message = f"The relay does not allow {origin}. Add that to its BULLETIN_SSO_ORIGINS."
             raise ProviderError(message) from error
-        raise ProviderError(f"Cannot reach {origin}: {error!s:.200}.") from error
+        route = f" through the proxy {proxy} of HTTPS_PROXY" if proxy else ""
+        raise ProviderError(f"Cannot reach {origin}{route}: {error!s:.200}.") from error
     try:
         document = json.loads(data)
     except (ValueError, RecursionError):

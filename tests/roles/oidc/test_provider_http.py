@@ -1,11 +1,22 @@
 """Which providers are usable, and what an operator learns about the others."""
 
+import os
+import socket
+import ssl
+import subprocess
+from base64 import b64encode
+from pathlib import Path
+
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Reason
+from bulletin.roles import outgoing_http
 from bulletin.roles.oidc.provider_http import discover, exchange_code
 from bulletin.roles.oidc.workers import ProviderError
+from bulletin.runtime.option_types import HostPort
+from tests.deployment.push_probe import HOST, MAKE_CERTIFICATE
 from tests.support.http_provider import DISCOVERY, HttpProvider
+from tests.support.optional import OPENSSL, require
 
 
 class ProviderTests(SynchronousTestCase):
@@ -51,3 +62,64 @@ class ProviderTests(SynchronousTestCase):
                 ProviderError, exchange_code, discover(self.provider.issuer), "board", "s", {}
             )
             self.assertEqual((error.reason, self.provider.exchanges[-1]["client_secret"]), (reason, "s"))
+
+
+class ProxyTests(SynchronousTestCase):
+    """The site resolves no outside name. One server is both its proxy and the provider behind that."""
+
+    issuer = f"https://{HOST}"
+
+    def setUp(self):
+        self.provider = HttpProvider(self)
+        self.proxy = f"127.0.0.1:{self.provider.server_port}"
+        self.patch(os, "environ", {"PATH": os.environ["PATH"], "HTTPS_PROXY": self.proxy})
+        resolve = socket.getaddrinfo
+
+        def resolve_only_loopback(host, *arguments):
+            if host != "127.0.0.1":
+                raise socket.gaierror(f"{host} is unknown here")
+            return resolve(host, *arguments)
+
+        self.patch(socket, "getaddrinfo", resolve_only_loopback)
+
+    def allow_tunnels(self):
+        require(OPENSSL)
+        folder = Path(self.mktemp()).absolute()
+        folder.mkdir()
+        subprocess.run(["sh", "-c", MAKE_CERTIFICATE], cwd=folder, check=True, capture_output=True)
+        self.provider.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.provider.tls.load_cert_chain(folder / "push.pem", folder / "push.key")
+        trusting = ssl.create_default_context(cafile=folder / "push.pem")
+        self.patch(outgoing_http, "_tls_context", lambda: trusting)
+
+    def failure(self, relay=None):
+        return str(self.assertRaises(ProviderError, discover, self.issuer, relay))
+
+    def test_discovery_and_exchange_pass_through_a_proxy_with_a_password(self):
+        self.allow_tunnels()
+        os.environ["HTTPS_PROXY"] = f"http://board:p%40ss@{self.proxy}/"
+        for name, url in self.provider.discovery.items():
+            self.provider.discovery[name] = url.replace(self.provider.issuer, self.issuer)
+        self.provider.responses["/token"] = 200, {"id_token": "t"}
+        self.assertEqual(exchange_code(discover(self.issuer), "board", "s", {}), "t")
+        credentials = f"Basic {b64encode(b'board:p@ss').decode()}"
+        self.assertEqual(self.provider.tunnels, [(f"{HOST}:443", credentials)] * 2)
+
+    def test_no_proxy_and_loopback_bypass_it(self):
+        os.environ["NO_PROXY"] = f"other.invalid,{HOST}"
+        self.assertIn("unknown here", self.failure())
+        discover(self.provider.issuer)
+        self.assertEqual(self.provider.tunnels, [])
+
+    def test_relay_comes_first(self):
+        relay = HttpProvider(self)
+        self.failure(HostPort("127.0.0.1", relay.server_port))
+        self.assertEqual((relay.tunnels, self.provider.tunnels), ([(f"{HOST}:443", None)], []))
+
+    def test_refusing_or_unusable_proxy_is_named_without_its_password(self):
+        for proxy in (f"http://{{}}@{self.proxy}", f"socks5://{{}}@{self.proxy}", "{}@127.0.0.1:port"):
+            os.environ["HTTPS_PROXY"] = proxy.format("board:s3cret")
+            failure = self.failure()
+            self.assertIn("HTTPS_PROXY", failure)
+            self.assertNotIn("s3cret", failure)
+        self.assertEqual(len(self.provider.tunnels), 1)

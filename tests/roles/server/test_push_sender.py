@@ -1,6 +1,7 @@
 """Tests of the push sender and the push relay over real sockets, with mock push services on loopback."""
 
 import json
+import os
 import socket
 import ssl
 import subprocess
@@ -17,11 +18,15 @@ from twisted.trial.unittest import TestCase
 
 from bulletin.core.server.push.gateway import NO_ANSWER, PushRequest
 from bulletin.core.server.push.services import Origin, PushServices
-from bulletin.roles import push_relay
+from bulletin.roles import outgoing_http, push_relay
+from bulletin.roles.oidc.provider_http import discover
+from bulletin.roles.oidc.workers import ProviderError
 from bulletin.roles.server.push_crypto import generate_key
 from bulletin.roles.server.push_sender import PushSender, deliver
+from bulletin.runtime.option_types import HOST_PORT
 from bulletin.runtime.web_options import PUSH_ORIGINS
 from tests.deployment import push_probe
+from tests.support.http_provider import HttpProvider
 from tests.support.optional import OPENSSL, require
 from tests.support.push_service import MockPushService, PushHandler
 
@@ -135,7 +140,8 @@ class RelayTests(PushCase):
         self.certificate = self.make_certificate()
         self.service = self.start_service(certificate=self.certificate)
         options = push_relay.Options({})
-        options.parseOptions(["--listen", "127.0.0.1:0", "--push-origins", self.service.origin])
+        origins = "--push-origins", self.service.origin, "--sso-origins", push_probe.ORIGIN
+        options.parseOptions(["--listen", "127.0.0.1:0", *origins])
         self.relay = push_relay.PushRelay(options)
         self.relay.startService()
         self.addCleanup(self.stop_relay)
@@ -165,6 +171,33 @@ class RelayTests(PushCase):
         origins = [Origin("https", "login.invalid", port) for port in (443, 8443)]
         self.assertEqual(list(map(push_relay.PushRelay(options).allows, origins)), [True, False])
         self.assertFalse(self.relay.allows(origins[0]))
+
+    async def test_provider_is_reached_through_the_sites_proxy(self):
+        proxy, connect = HttpProvider(self), push_relay.HostnameEndpoint
+        proxy.discovery |= {
+            name: url.replace(proxy.issuer, push_probe.ORIGIN) for name, url in proxy.discovery.items()
+        }
+
+        def connect_only_to_loopback(reactor, host, *arguments):
+            self.assertEqual(host, "127.0.0.1")
+            return connect(reactor, host, *arguments)
+
+        self.patch(push_relay, "HostnameEndpoint", connect_only_to_loopback)
+        self.patch(os, "environ", {"HTTPS_PROXY": f"a:b@127.0.0.1:{proxy.server_port}"})
+        trusting = ssl.create_default_context(cafile=self.certificate[0])
+        self.patch(outgoing_http, "_tls_context", lambda: trusting)
+        arguments = discover, push_probe.ORIGIN, HOST_PORT.parse(dict(self.relay.endpoints())["listen"])
+        refusal = str(await self.assertFailure(deferToThread(*arguments), ProviderError))
+        self.assertIn("403", refusal)
+        self.assertNotIn("BULLETIN_SSO_ORIGINS", refusal)
+        proxy.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        proxy.tls.load_cert_chain(*self.certificate)
+        self.assertEqual((await deferToThread(*arguments)).jwks_uri, f"{push_probe.ORIGIN}/keys")
+        self.assertEqual(proxy.tunnels[-1], (f"{push_probe.HOST}:{push_probe.PORT}", "Basic YTpi"))
+        unlisted = deferToThread(discover, "https://other.invalid", arguments[-1])
+        self.assertIn("BULLETIN_SSO_ORIGINS", str(await self.assertFailure(unlisted, ProviderError)))
+        os.environ["HTTPS_PROXY"] = "socks5://127.0.0.1"
+        self.assertIn("HTTPS_PROXY", str(await self.assertFailure(deferToThread(*arguments), ProviderError)))
 
     async def test_other_destinations_are_refused(self):
         other = self.start_service(certificate=self.certificate)
