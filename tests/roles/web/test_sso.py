@@ -2,13 +2,17 @@
 
 import json
 import re
+from pathlib import Path
 from urllib.parse import parse_qsl, urlsplit
 
+from ruamel.yaml import YAML
 from twisted.internet.defer import execute
+from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.settings import PROVIDER
 from bulletin.core.errors import Reason
 from bulletin.roles.oidc.workers import Workers
+from bulletin.roles.web.options import SSO_SECRET, Options
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 from tests.support.fake_browser import WebTestCase
 from tests.support.http_provider import HttpProvider
@@ -78,3 +82,18 @@ class CodeFlowTests(WebTestCase):
             login = re.search(r"bulletin-\w+=bib_\w+", head)[0]
             settings = self.request("/api/settings?user=bia", Cookie=login).json["settings"]
             self.assertTrue(settings["provider"]["linked"])
+
+
+class ComposeTests(SynchronousTestCase):
+    def test_only_the_web_role_gets_the_secret(self):
+        services = YAML(typ="safe").load(Path(__file__).parents[3] / "docker-compose.yml")["services"]
+        holders = [name for name, service in services.items() if SSO_SECRET.variable in str(service)]
+        self.assertEqual(holders, ["web"])
+        environment = {
+            name: "s3cret"
+            for name, value in services["web"]["environment"].items()
+            if value == "${BULLETIN_SSO_SECRET:-}"
+        }
+        options = Options(environment)
+        options.parseOptions(services["web"]["command"][1:])
+        self.assertEqual(options["sso-secret"], "s3cret")
