@@ -27,6 +27,7 @@ import zmq
 
 from benchmarks.crowd_pages import CHANNEL, Page
 from benchmarks.publish import cpu_seconds
+from benchmarks.warm_up import wait_until_idle
 from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
 
@@ -156,7 +157,7 @@ class Hall:
         fill(self.board, self.options.posts, self.teacher.token)
         if not self.options.formulas:
             fill_threads(self.board, self.teacher.token)
-        await self.wait_for_idle_servers()
+        await wait_until_idle(self.cpu)
         if self.options.browser:
             self.browser = Person(self.web, "real")
             self.browser.open("/")
@@ -165,14 +166,6 @@ class Hall:
                 "return fetch('api/login', {method: 'POST', body: JSON.stringify(arguments[0])})", login
             )
             self.browser.log_in(f"/#{CHANNEL}")
-
-    async def wait_for_idle_servers(self):
-        """Wait until the search index is built."""
-        used = 1.0
-        while used > 0.6:
-            before = sum(self.cpu().values())
-            await asyncio.sleep(6)  # the indexer pauses for up to 5 s
-            used = sum(self.cpu().values()) - before
 
     async def announce(self, text="aviso " * 20):
         return (await self.teacher.ask("publish", write=True, channel=CHANNEL, message=text))["seq"]

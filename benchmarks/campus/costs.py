@@ -8,6 +8,7 @@ from collections import Counter
 from benchmarks.campus.filler import COMMON_WORD, OTHERS_WORD
 from benchmarks.campus.pages import CampusPage
 from benchmarks.campus.population import ADMINISTRATOR, COURSE_SIZE, STUDENT, display_name
+from benchmarks.warm_up import wait_until_idle
 
 ROUNDS = 3
 
@@ -59,7 +60,7 @@ ACTIONS = (
 
 
 async def compare_costs(small, large):
-    boards = [(each, Actions(each), await each.idle_rate(), []) for each in (small, large)]
+    boards = [(each, Actions(each), await wait_until_idle(each.cpu), []) for each in (small, large)]
     print(f"CPU time in all roles, with {small.population.people:,} and {large.population.people:,} people")
     for label, act, repeats in ACTIONS:
         for deployment, actions, idle_rate, samples in boards * ROUNDS:

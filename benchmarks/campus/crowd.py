@@ -6,6 +6,7 @@ import time
 from collections import Counter, defaultdict
 
 from benchmarks.campus.pages import CampusPage
+from benchmarks.warm_up import wait_until_idle
 
 OPENING_AT_ONCE = 16
 DELIVERY_SECONDS_MAX = 120
@@ -32,7 +33,7 @@ class Crowd:
         }
 
     async def measure(self):
-        await self._deployment.idle_rate()
+        await wait_until_idle(self._deployment.cpu)
         async with asyncio.TaskGroup() as group:  # A page that fails ends the run.
             tasks, slots = [], asyncio.Semaphore(OPENING_AT_ONCE)
 

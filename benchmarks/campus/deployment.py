@@ -1,9 +1,7 @@
 """The running board that the benchmark measures."""
 
-import asyncio
 import shutil
 import tempfile
-import time
 from collections import Counter
 from contextlib import contextmanager
 from pathlib import Path
@@ -16,7 +14,6 @@ from bulletin.torture.cluster import LOOPBACK, ProcessCluster, RoleProcess
 
 _WEB_PORT_OFFSETS = (12, 14, 16)
 _START_SECONDS_MAX = 600
-_IDLE_CORES_MAX = 0.12
 
 
 @attrs.frozen
@@ -36,16 +33,6 @@ class Deployment:
         """Return the CPU time of each running role."""
         roles = self.cluster.roles if self.cluster else ()
         return Counter({role.name: cpu_seconds(role.running.pid) for role in roles if role.alive})
-
-    async def idle_rate(self) -> float:
-        """Wait until the servers have checked their indexes, and return the idle CPU time per second."""
-        rate, deadline = 1.0, time.monotonic() + _START_SECONDS_MAX
-        while rate > _IDLE_CORES_MAX:
-            assert time.monotonic() < deadline, f"without load, the board still uses {rate:.0%} of a core"
-            before, started = self.cpu(), time.monotonic()
-            await asyncio.sleep(6)  # The indexer pauses for up to 5 s.
-            rate = (self.cpu() - before).total() / (time.monotonic() - started)
-        return rate
 
 
 def _web_role(cluster: ProcessCluster, name: str, port: int) -> RoleProcess:

@@ -10,6 +10,7 @@ from itertools import cycle, islice
 
 from benchmarks.campus.population import ADMINISTRATOR, COURSE_SIZE, PUBLIC_CHANNELS, STUDENT
 from benchmarks.crowd_pages import Page
+from benchmarks.warm_up import wait_until_idle
 
 SYNCED_SPACES = 2000
 POST_INTERVAL_SECONDS = 0.1
@@ -66,7 +67,7 @@ async def _beside_a_poster(deployment, job) -> None:
 async def measure_sync(deployment) -> None:
     print("a registrar's file, and the same file again")
     file = _registrar_file(deployment.population)
-    await deployment.idle_rate()
+    await wait_until_idle(deployment.cpu)
     await _beside_a_poster(deployment, asyncio.sleep(BASELINE_SECONDS, "without a sync"))
     for _ in range(2):
         await _beside_a_poster(deployment, _sync(deployment, file))
