@@ -5,7 +5,8 @@ Each machine is a network namespace that this program creates::
     python -m tests.processes.rolling_upgrade
 
 It prints the longest pause of a writer in each phase. It fails if an acknowledged write is lost, if the
-servers' tables differ, or if a pause exceeds ``--limit`` seconds.
+servers' tables differ, or if a pause exceeds ``--limit`` seconds. With ``--pages``, Chromium keeps a page
+open on two of the machines, and in each phase both must post, and show the other's post.
 """
 
 import argparse
@@ -16,7 +17,7 @@ import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -24,6 +25,7 @@ import bulletin
 from bulletin.client import run
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.torture.cluster import parse_metrics
+from tests.browser.driver import Person
 from tests.processes.machines import (
     BULLETIN,
     TIMEOUT_SECONDS,
@@ -72,6 +74,27 @@ def doctor_codes(machine):
     return {json.loads(line)["code"] for line in machine.run("--json", "doctor").stdout.splitlines()}
 
 
+class OpenPages:
+    """Two people who keep the page open throughout, each on another machine."""
+
+    def __init__(self, machines, stack):
+        self._people, self._texts = [], []
+        machines[0].get("/api/channel", {"channel": "aula"})
+        for machine, name in zip(machines, ("paula", "pedro"), strict=False):
+            person = Person(SimpleNamespace(address=f"http://{machine.address}:5559"), name)
+            stack.callback(person.quit)
+            person.log_in("/#aula")
+            self._people.append(person)
+
+    def exchange_posts(self, phase):
+        for person in self._people:
+            self._texts.append(f"{person.name}: {phase}")
+            person.send_posts(self._texts[-1])
+        for person in self._people:
+            person.wait_for_posts(self._texts)
+            assert len(person.post_texts()) == len(self._texts), person.post_texts()
+
+
 class Operator:
     """Runs the scenario on three machines.
 
@@ -82,7 +105,7 @@ class Operator:
     def __init__(self, site, previous, level):
         self.site, self.level = site, level
         self.old, self.new = previous, Path(bulletin.__file__).parents[1]
-        self.pauses = {}
+        self.pauses, self.pages = {}, None
         self.machines = one, two, three = [*map(site.new_machine, ("one", "two", "three"))]
         for machine in self.machines:
             self.install(machine, self.old)
@@ -148,6 +171,8 @@ class Operator:
         assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == (level or self.level), name
         # Each machine has its own broker, so posts get through even if old and new roles can't talk.
         wait_for(lambda: doctor_codes(self.machines[1]) <= {"versions"}, f"a healthy board after: {name}")
+        if self.pages:
+            self.pages.exchange_posts(name)
         self.pauses[name] = longest_pause(self.site.acknowledged_at[first - 1 :])
 
     def operate(self):
@@ -182,9 +207,11 @@ class Operator:
         self.workload.check_nothing_is_lost()
 
 
-def scenario(site, previous, level):
+def scenario(site, previous, level, with_pages):
     operator = Operator(site, previous, level)
-    with ThreadPoolExecutor() as threads:
+    with ExitStack() as stack, ThreadPoolExecutor() as threads:
+        if with_pages:
+            operator.pages = OpenPages(operator.machines, stack)
         work = threads.submit(operator.operate)
         work.add_done_callback(lambda _: site.is_over.set())
         run(site.write_and_read, "dora", broker=site.machines[0].address, timeout=str(TIMEOUT_SECONDS))
@@ -205,6 +232,7 @@ def main():
     parser.add_argument(
         "--level", type=int, choices=RELEASE_OF_LEVEL, default=PREVIOUS_LEVEL, help="the level to start from"
     )
+    parser.add_argument("--pages", action="store_true", help="keep two pages open; needs Chromium")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
@@ -214,7 +242,7 @@ def main():
         isolate_clients(directory)
         site = Site(Path(directory), arguments.limit, post_interval=0.2)
         with site.logs_on_failure():
-            scenario(site, arguments.inside, arguments.level)
+            scenario(site, arguments.inside, arguments.level, arguments.pages)
 
 
 if __name__ == "__main__":
