@@ -23,11 +23,11 @@ async def users(client: CommandRunner, *, local: bool) -> None:
 
 
 async def channels(client: CommandRunner, *, local: bool) -> None:
-    names, groups = await client.board.channels(local=local), await client.board.groups(local=local)
-    spaces = client.show.spaces
+    # Scripts read each line as a channel's name, and get others' private channels too.
+    is_terminal = client.show.console.out.isatty()
+    names = await client.board.channels(local=local, mine=is_terminal and not client.show.json)
+    groups, spaces = await client.board.groups(local=local), client.show.spaces
     for channel in names:
-        # Scripts read each line as a channel's name.
-        is_terminal = client.show.console.out.isatty()
         line = (
             members.channel_label(spaces.label(channel), groups) if is_terminal else escape_controls(channel)
         )

@@ -7,6 +7,7 @@ from unicodedata import normalize
 
 import attrs
 
+from bulletin.client import api
 from bulletin.client.api import Board
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.settings import SPACE, SPACE_TITLE, TITLE
@@ -91,7 +92,7 @@ class SpaceNames:
 
 async def fetch_space_names(board: Board, *, local: bool = False) -> SpaceNames:
     names, level = SpaceNames(), ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE
-    while True:
+    while len(names.readable) < api.LISTED_CHANNELS_MAX:  # A broker might always report more.
         after = names.readable[-1] if names.readable else None
         page = await board.ask(ListChannels(level, after, mine=True), ChannelNames)
         names.readable += page.names
@@ -99,4 +100,5 @@ async def fetch_space_names(board: Board, *, local: bool = False) -> SpaceNames:
             label = page.space_titles.get(space, space)
             names.channels[channel] = SpaceChannel(space, label, page.titles.get(channel, channel))
         if not (page.more and page.names):
-            return names
+            break
+    return names

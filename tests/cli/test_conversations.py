@@ -152,6 +152,14 @@ class PollTests(ConversationTestCase):
 
 
 class PeopleTests(ConversationTestCase):
+    def test_only_scripts_get_the_private_channels_of_others(self):
+        self.run_as("bia", "create alheio --private")
+        self.assertEqual(self.run_as("ana", "channels"), ["geral", "alheio"])
+        terminal = CapturedConsole()
+        terminal.out.isatty = lambda: True
+        self.run_as("ana", "channels", console=terminal.console)
+        self.assertEqual(terminal.lines, ["geral"])
+
     def test_same_people_get_the_same_group_however_they_are_written(self):
         self.run_as("caio", "name Caio Souza")
         (channel,) = self.run_as("ana", "group bia caio")

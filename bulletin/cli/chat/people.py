@@ -43,10 +43,10 @@ class People:
                 await self._board.people()
         await self.load_settings()
 
-    async def load_settings(self, *, mine: bool = True) -> dict[str, Any]:
+    async def load_settings(self) -> dict[str, Any]:
         """Fetch the user's notification levels, groups and followed threads. Return the settings, or nothing after a failure."""
         try:
-            settings = await self._board.settings(mine=mine)
+            settings = await self._board.settings(mine=True)
         except (Refused, NoAnswer):
             return {}
         self._renderer.notification_levels = notification_levels(settings)

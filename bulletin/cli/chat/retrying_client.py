@@ -174,8 +174,9 @@ class RetryingClient(Board):
             self.names.looked_up -= users  # their next post retries
 
     async def refresh_channels(self) -> None:
-        """Add the channels created since the last refresh to the name cache."""
-        self.names.channels.add_page(await self.channels(after=self.names.channels.cursor))
+        """Add the channels that the user may read to the name cache, and learn their spaces."""
+        spaces = self.renderer.spaces = await fetch_space_names(self)
+        self.names.channels.update(dict.fromkeys(spaces.readable))
 
     async def look_up_channel(self, typed: str) -> None:
         """Cache the channel that a typed name refers to, or else the readable ones, for a suggestion."""
@@ -188,10 +189,9 @@ class RetryingClient(Board):
             await self.load_own_channels()
 
     async def load_own_channels(self) -> None:
-        """Add the channels that the user may read to the name cache, and learn their spaces. Ignore failures."""
+        """Like `refresh_channels`, but ignore failures."""
         with suppress(Refused, NoAnswer):
-            spaces = self.renderer.spaces = await fetch_space_names(self)
-            self.names.channels.update(dict.fromkeys(spaces.readable))
+            await self.refresh_channels()
 
     async def search_users(self, **selector: Any) -> PeopleFound | None:
         """Add those whom a `FindPeople` selects to the name cache. On an older board, add all and return None."""

@@ -144,17 +144,16 @@ async def leave(session: Session, channel: str | None) -> None:
 @command("canais", "channels", N_("list the channels and their unread counts"), aliases=("list",))
 async def channels(session: Session) -> None:
     await session.board.refresh_channels()
-    if session.show.is_authenticated:
-        await session.board.load_own_channels()
+    readable = KnownNames(dict.fromkeys(session.show.spaces.readable))
     notes = {
         name: str(number) for name, number in (await session.subscriptions.positions.unread_counts()).items()
     }
     private = session.show.translate(N_("private"))
-    for name in (await session.people.load_settings(mine=False)).get("privados") or ():
+    for name in (await session.people.load_settings()).get("privados") or ():
         kind = session.show.group_label(name) or private
         notes[name] = f"{kind}, {notes[name]}" if name in notes else kind
-    _print_names(session, session.board.names.channels, notes)
-    if not len(session.board.names.channels):
+    _print_names(session, readable, notes)
+    if not readable:
         template = N_("There are no channels yet. To create one, type {create}")
         session.show.notice(template, create=session.show.usage("create"))
 

@@ -16,6 +16,11 @@ PERMISSION_SECONDS: Final = 60.0
 REMEMBERED_LOGINS_MAX: Final = 2000
 
 
+async def check_read_permission(link: BoardConnection, request: StreamingRequest, user: str) -> HttpResponse:
+    """Return the response to a cheap read, which has status 200 if the user may read the board."""
+    return await call_operation(link, "channels", request, {"user": user, "leitura": "local", "mine": True})
+
+
 class Readers:
     """Admits everybody who may read the board.
 
@@ -33,7 +38,7 @@ class Readers:
         permitted, now = self._permitted_until, self._seconds()
         if not self._events.requires_login or now < permitted.get(token, now):
             return None
-        response = await call_operation(self._link, "channels", request, {"user": user, "leitura": "local"})
+        response = await check_read_permission(self._link, request, user)
         was_permitted = permitted.pop(token, None) is not None
         # A member may go on watching while all servers are down.
         if response.status != 200 and not (response.status >= 500 and was_permitted):

@@ -22,6 +22,7 @@ from bulletin.roles.web.feed import ChangeFeed, Subscription
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.member_events import MemberEvents
 from bulletin.roles.web.presence import OnlineUsers
+from bulletin.roles.web.readers import check_read_permission
 from bulletin.roles.web.stream_reads import StreamReads
 from bulletin.roles.web.streams import EventStream, OpenStreams, encode_event
 from bulletin.roles.web.update_stream import UpdateStream
@@ -99,9 +100,7 @@ class StreamRoutes:
     async def open_events(self, request: StreamingRequest) -> HttpResponse | None:
         user, token = _credentials(request)
         if self.events.requires_login:
-            response = await call_operation(
-                self._link, "channels", request, {"user": user, "leitura": "local"}
-            )
+            response = await check_read_permission(self._link, request, user)
             if response.status != 200:
                 return response
         channels = frozenset(text for name, text in query_fields(request) if name == "channel")
