@@ -90,6 +90,7 @@ class TextTests(SynchronousTestCase):
             ({"title": "T", "text": "T", "details": "disco"}, "T\ndisco"),
             ({"title": "T", "message": "disco", "alerts": [{"token": "S3"}]}, "T\ndisco"),
             ({"text": "oi", "body": {"password": "p"}, "message": False}, "oi\n⚠️ body: […]"),
+            ({"title": "T", "text": "T", "summary": "a", "username": "b"}, "T\n⚠️ summary: […]"),
             ({"title": "T", "text": "a", "sections": [{"text": "b"}]}, "T\na\n⚠️ sections: […]"),
             ({"text": "<http://a|b>", "content": "<http://a|b>"}, "b (http://a)"),
             ({"version": "1.0", "title": "Backup", "message": "", "attachments": []}, "Backup"),

@@ -100,6 +100,8 @@ def webhook_text(message: Node) -> str:
         has_only_title = not (slack_text or bodies or files)
         if omissions or (has_only_title and unread):
             return ""
+        if not (bodies or files):  # The text only repeats the title, so the body is in an unknown field.
+            omissions = [f"⚠️ {field}: […]" for field in _cleaned(sorted(unread))]
     extras = [text for text in dict.fromkeys(titles + bodies) if f"\n{text}\n" not in f"\n{slack_text}\n"]
     parts = [slack_text, *extras] if slack_text in titles else [*extras, slack_text]
     return "\n".join(filter(None, (*parts, *omissions, *(f"📎 {name}" for name in files))))
