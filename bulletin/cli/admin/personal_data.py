@@ -72,9 +72,9 @@ async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
         await admin.confirm(question, name=name)
     count, is_complete = 0, False
     try:
-        while (await step()).more:
-            pass
         with Progress(admin.show.console) as progress:
+            while (await step()).more:
+                progress.update(admin.show.translate(N_("Erasing the account's data…")))
             async for posts in _batches(admin, name, progress):
                 count += (await step(*posts)).count
         is_complete = True

@@ -12,6 +12,7 @@ from bulletin.cli.admin.personal_data import erase_user, export_user
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
+from bulletin.cli.progress import Progress
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import Value
@@ -135,12 +136,14 @@ async def users(
 
 async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
     total = 0
-    while True:
-        reply = await send_request(admin, DeleteRecent("", name, everything))
-        assert isinstance(reply, PostsDeleted)
-        if not (reply.count or reply.more):
-            break
-        total += reply.count
+    with Progress(admin.show.console) as progress:
+        while True:
+            reply = await send_request(admin, DeleteRecent("", name, everything))
+            assert isinstance(reply, PostsDeleted)
+            if not (reply.count or reply.more):
+                break
+            total += reply.count
+            progress.update(admin.show.language.count("{number} post", "{number} posts", total))
     report_deleted(admin.show, name, total)
 
 
