@@ -673,6 +673,8 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         After a login with a password, the user's private messages are searched too. ``from:ana`` and ``in:geral``
         among the words select authors and channels. The page's ``filters`` tell which of them had a ``problem``.
         """
+        if not isinstance(words, str):
+            raise wrong_type("the words as a str", words)
         return await self.ask(
             requests.Search(
                 _read_level(local=local),

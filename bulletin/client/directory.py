@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Final, TypeVar
 
+from bulletin.client.arguments import wrong_type
 from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import closest_match
@@ -131,6 +132,8 @@ class DirectoryOperations(CommunityOperations):
 
         :raises Refused: the list has more than 5,000 people, or 768 KiB.
         """
+        if not isinstance(text, str):
+            raise wrong_type("the list as a str, with a person in each line", text)
         too_long = Refused(Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG), "")
         if len(text.encode(errors="replace")) > CLASS_LIST_BYTES_MAX:
             raise too_long

@@ -290,7 +290,8 @@ class PostTests(BotCase):
             bot.reply(post, files=[b"a"]), bot.reply(post, files=BytesIO()), bot.reply(post, key=1),
             bot.send("ana", "a", reply=post), bot.publish("geral", "a", reply=post),
             bot.reply(post, files={"a.csv": "a,b"}), bot.serve(lambda post: (yield post)),
-            bot.serve(None), bot.serve(lambda _board, _post: None),
+            bot.serve(None), bot.serve(lambda _board, _post: None), bot.search(None),
+            bot.read_class_list(["ana"]),
         ):  # fmt: skip
             self.assertRegex(str(self.failureResultOf(call, TypeError).value), r"\.$")
         self.failureResultOf(bot.serve(print, concurrency=0), ValueError)
