@@ -189,9 +189,8 @@ class Requests:
         # Only requests with steps present credentials, so a plain write skips the lookup.
         if request.steps is not None and status != wire.RETRY_ELSEWHERE and self.board is not None:
             handler = self._features.handlers.get(type(request.operation))
-            is_guess = isinstance(result, Refusal) and result.code is Code.WRONG_PASSWORD
-            if is_guess or (handler is not None and handler.authenticates):
-                self._security_log.record_login(self.board, request, result)
+            authenticates = handler is not None and handler.authenticates
+            self._security_log.record_result(self.board, request, result, authenticates=authenticates)
         if self._trace is not None:
             outcome = f"refused ({result.word})" if isinstance(result, Refusal) else "answered"
             self._trace.request(request.incoming, outcome)

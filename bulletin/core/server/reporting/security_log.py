@@ -21,7 +21,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Refusal
+from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.features import RequestContext, handles
 from bulletin.core.server.reading.read_access import check_administrator
 from bulletin.core.server.reporting.notices import Notices
@@ -67,8 +67,12 @@ class SecurityLog:
         oldest = now.monotonic - LOCKOUT_RETENTION_SECONDS
         self._lockouts = {name: entry for name, entry in self._lockouts.items() if entry[1] > oldest}
 
-    def record_login(self, board: StateMachine, request: Request, result: Result | Refusal) -> None:
-        """Log the result of a request that presents credentials."""
+    def record_result(
+        self, board: StateMachine, request: Request, result: Result | Refusal, *, authenticates: bool
+    ) -> None:
+        """Log the result of a request that authenticates its user, or of any other with a wrong password."""
+        if not (authenticates or (isinstance(result, Refusal) and result.code is Code.WRONG_PASSWORD)):
+            return
         operation = request.operation
         assert not isinstance(operation, Refusal)
         name, method = getattr(operation, "user", ""), operation.operation.name_in(Dialect.SERVICE)
