@@ -1,7 +1,8 @@
-"""Checks that the GitHub workflow runs every stage of ``.ci/run``."""
+"""Checks that the GitHub workflow is valid, and runs every stage of ``.ci/run``."""
 
 import re
 import subprocess
+import sys
 from pathlib import Path
 
 from ruamel.yaml import YAML
@@ -13,6 +14,11 @@ ROOT = Path(__file__).parent.parent
 
 
 class WorkflowTests(SynchronousTestCase):
+    def test_workflow_matches_the_schema(self):
+        checker = [sys.executable, "-m", "check_jsonschema", "--builtin-schema", "vendor.github-workflows"]
+        done = subprocess.run([*checker, ROOT / ".github/workflows/ci.yml"], capture_output=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_workflow_runs_every_stage(self):
         usage = subprocess.check_output([BASH.path, ROOT / ".ci/run", "--help"], text=True)
         jobs = YAML(typ="safe").load(ROOT / ".github/workflows/ci.yml")["jobs"]

@@ -5,6 +5,7 @@ from random import Random
 
 import msgpack
 from twisted.internet.task import Clock
+from twisted.logger import capturedLogs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
@@ -181,6 +182,19 @@ class ServiceTests(SynchronousTestCase):
         vars(self.server.transport).clear()
         self.server.free_state()
         self.assertIsNone(settings())
+
+    def test_server_in_a_pool_repeats_the_trace_hint_for_a_terminal_that_attaches_later(self):
+        self.patch(service, "TRACE_HINT_INTERVAL_SECONDS", 1.0)
+        self.patch(service, "TRACE_HINTS", 3)
+        for pool, hints in ((None, 1), ("pool", 3)):
+            server = self.make_server()
+            server.options["data-pool"] = pool
+            with capturedLogs() as events:
+                server.startService()
+                self.pass_time(5)
+            self.assertEqual(sum("--trace" in event["log_format"] for event in events), hints)
+            server.stopService()
+            self.pass_time(1)
 
     def test_login_can_be_retried_after_key_derivation_fails(self):
         """Key derivation can fail temporarily, for example when memory is short."""
