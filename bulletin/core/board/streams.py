@@ -3,8 +3,8 @@
 A user's stream is their inbox. Users and channels share one namespace, because a stream's name is also its publication topic.
 
 Each stream takes about half a KiB of memory, and 120 bytes more if its name has capitals. So the default limits of 100,000
-users and 10,000 channels need at most about 70 MiB, and the index of names
-(:mod:`bulletin.core.board.text.names`) 85 MiB more.
+users and 10,000 active channels need at most about 70 MiB, and the index of names
+(:mod:`bulletin.core.board.text.names`) 85 MiB more. Archived channels and group conversations add to that.
 """
 
 from array import array
