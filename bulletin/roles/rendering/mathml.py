@@ -14,6 +14,12 @@ from bulletin.roles.rendering.allow_list import ARITIES, TOKENS, allowed_tree
 EXPANSION_MAX: Final = 16
 """Elements and characters for each character of the source, so that a short post stays cheap to lay out."""
 
+_DECIMAL_COMMA: Final = "\ue000"
+r"""A private-use character stands for it during the conversion, since a command would break inside ``\text``."""
+
+_OUTSIDE_BRACKETS: Final = r"(?!\[|(?:(?!\\\{|\\langle)[^(\[])*(?:[)\]]|\\\}|\\rangle))"
+"""Fails if the next bracket closes, as in a point, an interval or a set."""
+
 _REWRITES: Final = (
     # The blank keeps the rules below from reading a line break's second backslash as the start of a command.
     (r"\\\\(?:\[ *-?[\d.]+ *(?:pt|em|ex|mm|cm|in) *\])?", r"\\\\ "),
@@ -34,6 +40,7 @@ _REWRITES: Final = (
     (r"\\((?:arc)?(?:senh?|tgh?|cotg|cossec))(?![a-zA-Z])", r"\\operatorname{\1}"),  # Portuguese names
     (r"\\arg(?![a-zA-Z])", r"\\operatorname{arg}"),
     (r"(?<=\d)\{,\}(?=\d)", r"\\text{,}"),  # a decimal comma
+    (rf"(?<![\d,_^])(\d+),(?=\d+(?![\d,]){_OUTSIDE_BRACKETS})", rf"\1{_DECIMAL_COMMA}"),  # not in 1,2,3
     (r"\\mathrm\{(\w)\}", r"{\\rm \1}"),  # a single letter would stay italic
     (r"\\sim(?![a-zA-Z])", "∼"),
     (r"\\not *=", r"\\neq "),
@@ -108,6 +115,9 @@ def _adapt_token(token: Element) -> None:
     if text.startswith("\\") and (code_point := convert_symbol(text)):  # the bracket after \big
         text = chr(int(code_point, 16))
     text = re.sub(r"\\([{}$%&#_])", r"\1", text)
+    if text == _DECIMAL_COMMA:
+        token.tag = "mtext"
+    text = text.replace(_DECIMAL_COMMA, ",")
     if re.search(r"\\[a-zA-Z]", text):
         raise ValueError("unknown command")
     if text in _ORDINARY_SYMBOLS:

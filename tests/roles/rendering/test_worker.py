@@ -70,6 +70,22 @@ def random_tex(random, depth=2):
 
 
 class FormulaTests(SynchronousTestCase):
+    def test_only_commas_that_separate_items_are_spaced(self):
+        for tex, separators in {
+            r"3,14 \cdot 2,5": 0,
+            r"\frac{0,5}{1.000,25} \in \{a\}": 0,
+            r"f(x) = 2,5(x + 1) \text{ ou 3,5}": 0,
+            r"x = 1, 2": 1,
+            r"x_1,2": 1,
+            r"1,2,3": 2,
+            r"10,20,\dots": 2,
+            r"(1,2) + (x-1,2y)": 2,
+            r"[0,1) \cup ]2,3[ \cup \left\{4,5\right\} \cup \langle 6,7 \rangle": 4,
+        }.items():
+            tree = rendered(f"${tex}$")
+            spaced = [each for each in elements(tree) if each[0] == "mo" and text_of(each) == ","]
+            self.assertEqual((len(spaced), text_of(tree).count(",")), (separators, tex.count(",")), tex)
+
     def test_formulas_of_a_course_keep_their_symbols(self):
         expected = (SUPPORT / "course_formula_texts.txt").read_text().splitlines()
         self.assertEqual(["".join(text_of(rendered(formula)).split()) for formula in COURSE], expected)
