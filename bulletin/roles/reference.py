@@ -156,6 +156,8 @@ class Reference(Role):
             "Correction still to be applied to the board's time, in seconds.",
             clocks.left,
         )
+        if self._relay.active is not None:
+            return  # On standby the clock is never set, which must not fire an alert.
         for state in SyncState:
             current = float(clocks.state is state)
             yield gauge(

@@ -6,6 +6,7 @@ from twisted.logger import formatEvent, globalLogPublisher
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
+from bulletin.core.codec import pack
 from bulletin.core.errors import Code
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.store.errors import StoreError
@@ -154,6 +155,20 @@ class ReferenceTests(SynchronousTestCase):
         self.start_reference()
         self.deliver((b"2", rank_request("b")))
         self.assertEqual(self.sent(), [(b"2", RankReply(2, None))])
+
+    def test_only_the_active_reference_reports_a_clock_state(self):
+        self.stop(self.service)
+        self.directory.mkdir(exist_ok=True)
+        machines = tuple(Machine(str(n), n, f"127.0.0.{n}", 5555, (n,)) for n in (1, 2))
+        save_roster(self.directory, Roster("board", "2", machines))
+        self.options["machines"] = self.directory / ROSTER_FILE
+        service = self.start_reference()
+        active = self.sockets.connected_to("tcp://127.0.0.1:5560")
+        active.deliver(b"relayed", pack([]), b"", b"pong")
+        self.assertIn("standby", service.health().reason)
+        self.assertNotIn("clock_state", [each.name for each in service.samples()])
+        self.reactor.pump([1] * 5)  # the other one stays silent
+        self.assertIn("clock_state", [each.name for each in service.samples()])
 
     def test_malformed_requests_are_refused(self):
         self.deliver((b"1",), (b"2", b"\xc1"), (b"3", b"", b"x"))
