@@ -88,6 +88,12 @@ _NEW_BOARD_LACKS_FILES: Final = N_(
     "them."
 )
 
+_UNDOES_CHANGES: Final = N_(
+    "A restore undoes everything since the backup, including removals, erasures, password changes, "
+    "revocations and blocks, so old passwords, tokens and links work again. Repeat those changes as soon as "
+    "the board runs, and ask its users to repeat theirs."
+)
+
 _FILES: Final = Option(
     "files", OptionType(S3Address.parse), N_("put the new board's attachments into this store: s3://BUCKET")
 )
@@ -140,6 +146,7 @@ async def restore(
     )
     if replaces_board and not allow_missing:
         await check_attachments(admin, path)
+    show.notice(_UNDOES_CHANGES)
     if old and not yes:
         question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
         await admin.confirm(question, directory=data)

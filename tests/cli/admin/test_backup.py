@@ -169,6 +169,13 @@ class BackupCommandTests(TestCase):
         shutil.copytree(self.data / "server2", self.data / "server3")  # as in a pool that containers share
         self.assertEqual((await self.run_command("--data", self.data, "backup", self.data / "b"))[0], 0)
 
+    async def test_restore_warns_of_undone_removals_before_it_asks_and_on_a_new_machine(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        for data, expected in ((self.data, 1), (self.data / "new", 0)):  # nobody confirms the first
+            status, _ = await self.run_command("--data", data, "restore", self.file)
+            self.assertEqual(status, expected)
+            self.assertIn(b"removals, erasures, password changes", self.err.getvalue())
+
     async def test_restore_replaces_a_stopped_board_once_that_is_confirmed(self):
         await self.run_command("--data", self.data, "backup", self.file)
         save_layout(self.data, (3, 5555))
