@@ -428,15 +428,18 @@ class Supervisor(Service):
     async def _update_page_setting(self) -> None:
         """Store the web page's URL in the board's settings, where it is the base of attachment links.
 
-        A URL with a host name other than ``localhost`` was chosen by an administrator, and is kept. So is
-        that of another of the board's machines.
+        A URL with ``https``, or a host name other than ``localhost``, was chosen by an administrator, and is
+        kept. So is that of another of the board's machines.
         """
         if self._options.get("address"):  # the servers store --address themselves
             return
         link = self._page_url()
         current = await self._request(ShowSettings(ReadLevel.LINEARIZABLE, "", ""))
         assert isinstance(current, SettingsShown)
-        host = urlsplit(current.settings[PAGE_URL]).hostname or "localhost"
+        stored = urlsplit(current.settings[PAGE_URL])
+        if stored.scheme == "https":
+            return
+        host = stored.hostname or "localhost"
         is_address = ":" in host or host.replace(".", "").isdecimal()
         is_peer = self._roster is not None and any(
             each.host.strip("[]") == host for each in self._roster.peers

@@ -280,10 +280,12 @@ class SupervisorTests(SynchronousTestCase):
         self.healths[SERVER1].callback(ready)
         self.assertFalse(self.supervisor.health().ready)
 
-    def test_supervisor_updates_the_stored_web_page_url_unless_that_url_has_a_host_name(self):
+    def test_supervisor_updates_the_stored_web_page_url_unless_it_has_a_host_name_or_https(self):
         for before, after in (
             ("", "http://127.0.0.1:5559"),
             ("http://192.168.1.5:5559", "http://127.0.0.1:5559"),
+            ("https://192.168.1.5", "https://192.168.1.5"),
+            ("http://board.example.org", "http://board.example.org"),
             ("https://board.example.org", "https://board.example.org"),
         ):
             self.page = before
