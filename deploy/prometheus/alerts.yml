@@ -84,6 +84,13 @@ groups:
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(bulletin_web_response_seconds_bucket{route="api"}[5m]))) > 1
         for: 10m
         annotations: {summary: "{{ $labels.instance }} takes over a second for 5 % of API requests"}
+      - alert: BulletinSsoFails
+        # Other failed exchanges don't count, because any visitor can cause them with a made-up code.
+        expr: |-
+          sum by (instance, cause) (
+            increase(bulletin_web_sso_failures_total{step="discovery"}[15m])
+            or increase(bulletin_web_sso_failures_total{cause="client_rejected"}[15m])) > 0
+        annotations: {summary: "single sign-on fails at {{ $labels.instance }} ({{ $labels.cause }})"}
       # The findings of "bulletin doctor". Several servers report the same one, which fires once.
       - alert: BulletinBackupFailed
         expr: |-

@@ -149,6 +149,26 @@ class AlertTests(SynchronousTestCase):
         self.set_series("bulletin_checks_age_seconds", SECOND, 9111, 60, "60+60")
         self.assert_firing(BulletinChecksStale=[{"job": "bulletin", "instance": f"{SECOND}:9111"}])
 
+    def test_sso_failures_fire_unless_a_visitors_code_can_cause_them(self):
+        for host, step, cause in (
+            (FIRST, "exchange", "client_rejected"),
+            (SECOND, "discovery", "unavailable"),
+            (THIRD, "exchange", "expired"),
+            (THIRD, "exchange", "invalid_token"),
+            (THIRD, "exchange", "unavailable"),
+        ):
+            self.set_series("bulletin_web_sso_failures_total", host, 9104, 0, "0+1", step=step, cause=cause)
+        # One failure, long ago.
+        self.set_series(
+            "bulletin_web_sso_failures_total", THIRD, 9104, 0, 1, step="discovery", cause="algorithm"
+        )
+        self.assert_firing(
+            BulletinSsoFails=[
+                {"instance": f"{FIRST}:9104", "cause": "client_rejected"},
+                {"instance": f"{SECOND}:9104", "cause": "unavailable"},
+            ]
+        )
+
     def test_only_the_failing_and_slow_web_role_fires(self):
         for host, good, bad in ((FIRST, 90, 10), (SECOND, 99, 1), (THIRD, 0, 0)):
             for name, labels, rate in (

@@ -77,7 +77,7 @@ async def doctor(
     cluster, (findings, unchecked) = evidence.cluster, diagnose(evidence)
     backups = read_status(admin.options["data"])
     findings += check_backups(backups, admin.now().wall, format_time)
-    findings += await diagnose_provider(admin) if cluster.leader is not None else []
+    findings += await diagnose_provider(admin, evidence.reports) if cluster.leader is not None else []
     for finding in findings:
         about = finding.about
         values = {

@@ -18,6 +18,7 @@ from bulletin.roles.supervisor.layout import HEALTH_PORTS_FILE, HOST
 from bulletin.runtime.option_types import HostPort
 
 _VERSION: Final = re.compile(r'^bulletin_build_info\{version="([^"]*)"\}', re.MULTILINE)
+_WEB_PORT: Final = re.compile(r'^bulletin_web_port\{scheme="(https?)"\} (\d+)', re.MULTILINE)
 
 
 @attrs.frozen
@@ -26,6 +27,7 @@ class HealthReport:
 
     :param name: the role's name, or its address if the name is unknown.
     :param problem: the reason that it gives for not being ready, or None.
+    :param page_url: where a web role serves the page, without a reverse proxy. None for other roles.
     """
 
     name: str
@@ -33,6 +35,7 @@ class HealthReport:
     answers: bool = False
     problem: str | None = None
     version: str | None = None
+    page_url: str | None = None
 
 
 async def check_roles(admin: Admin, extra_addresses: Iterable[HostPort]) -> list[HealthReport]:
@@ -58,8 +61,13 @@ async def _check_role(admin: Admin, name: str, address: HostPort) -> HealthRepor
         )
     except (ConnectError, ConnectionClosed, DeferTimeoutError):
         return HealthReport(name, address)
-    version = _VERSION.search(metrics.body)
+    version, web = _VERSION.search(metrics.body), _WEB_PORT.search(metrics.body)
     problem = None if ready.status == 200 else ready.body.strip()
     return HealthReport(
-        name, address, answers=True, problem=problem, version=None if version is None else version[1]
+        name,
+        address,
+        answers=True,
+        problem=problem,
+        version=None if version is None else version[1],
+        page_url=None if web is None else f"{web[1]}://{HostPort(address.host, int(web[2]))}/",
     )

@@ -1,6 +1,7 @@
 """The ``sso`` command, which configures single sign-on, and the doctor's check of the provider."""
 
 import re
+from collections.abc import Sequence
 from typing import Any, Final
 
 import attrs
@@ -8,6 +9,7 @@ from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import YES, Argument
@@ -42,10 +44,12 @@ _DISTINGUISHED_NAME: Final = re.compile(r"\w+=")
 _UNUSABLE: Final = N_("The single sign-on provider cannot be used. {cause}")
 _NEEDS_HTTPS: Final = N_("Single sign-on needs the board's https address. Set it with: {command}")
 _WRONG_SECRET: Final = N_(
-    "The provider rejects the client id or secret. Start every web role with the current secret in "
-    "BULLETIN_SSO_SECRET."
+    "The provider rejects the client id or secret of the web role at {address}. Start every web role with "
+    "the current secret in BULLETIN_SSO_SECRET."
 )
-_UNREACHABLE: Final = N_("Logins fail, because the web role cannot use the provider. Its log has the cause.")
+_UNREACHABLE: Final = N_(
+    "Logins fail, because the web role at {address} cannot use the provider. Its log has the cause."
+)
 _WEB_PROBLEMS: Final = {
     Reason.SSO_CLIENT_REJECTED: ("sso_secret", _WRONG_SECRET),
     Reason.SSO_UNAVAILABLE: ("sso_provider", _UNREACHABLE),
@@ -299,24 +303,24 @@ async def _require_working(admin: Admin, issuer: str) -> None:
     admin.show.say(N_("The provider's discovery document and keys are valid."))
 
 
-async def _web_problem(admin: Admin, provider: ProviderShown) -> tuple[str, str] | None:
+async def _web_problem(admin: Admin, address: str) -> tuple[str, str] | None:
     """Try a login at a web role, and return the code and the message of its problem, if any."""
-    reason = await deferToThread(probe_login, provider.redirect_uri)
+    reason = await deferToThread(probe_login, address)
     if reason in _WEB_PROBLEMS:
         return _WEB_PROBLEMS[reason]
     if reason is not Reason.SSO_EXPIRED:
         template = N_("Could not check the client secret at {address}. Try a login.")
-        admin.show.notice(template, address=provider.redirect_uri)
+        admin.show.notice(template, address=address)
     return None
 
 
 async def _require_web_role(admin: Admin, provider: ProviderShown) -> None:
-    if problem := await _web_problem(admin, provider):
+    if problem := await _web_problem(admin, provider.redirect_uri):
         _code, message = problem
-        raise UserError(message)
+        raise UserError(message, address=provider.redirect_uri)
 
 
-async def diagnose_provider(admin: Admin) -> list[Finding]:
+async def diagnose_provider(admin: Admin, reports: Sequence[HealthReport]) -> list[Finding]:
     try:
         provider = await _fetch_provider(admin)
         problem = provider.issuer and await _problem_of(admin, provider.issuer)
@@ -326,7 +330,12 @@ async def diagnose_provider(admin: Admin) -> list[Finding]:
         return [Finding("sso_address", "board", _NEEDS_HTTPS, command=_SET_PAGE)]
     if problem:
         return [Finding("sso_provider", "board", _UNUSABLE, {"cause": problem})]
-    if provider.issuer and (web_problem := await _web_problem(admin, provider)):
-        code, message = web_problem
-        return [Finding(code, "web", message)]
+    if not provider.issuer:
+        return []
+    # The board's address may lead to another machine, which would hide a problem here until a failover.
+    local = [each.page_url for each in reports if each.page_url and each.problem is None]
+    for address in dict.fromkeys([*local, provider.redirect_uri]):
+        if web_problem := await _web_problem(admin, address):
+            code, message = web_problem
+            return [Finding(code, "web", message, {"address": address})]
     return []

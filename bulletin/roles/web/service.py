@@ -87,6 +87,7 @@ class Web(Role):
     ) -> None:
         super().__init__(**arguments)
         self._listen, self._origin_check, self._tls, self._reference = listen, origin_check, tls, reference
+        self._scheme = "http" if tls is None else "https"
         self._port: Any = None
         self.link = VisitorConnection(self, reach)
         self._poll_link = BoardConnection(self, reach)
@@ -166,8 +167,7 @@ class Web(Role):
     def endpoints(self) -> Iterator[tuple[str, str]]:
         yield from super().endpoints()
         if self._port is not None:
-            scheme = "http" if self._tls is None else "https"
-            yield "page", f"{scheme}://{self._listen.host}:{self._port.getHost().port}/"
+            yield "page", f"{self._scheme}://{self._listen.host}:{self._port.getHost().port}/"
 
     def close(self) -> Deferred[Any] | None:
         """Close all event streams. Browsers reconnect, either after a restart or to another instance."""
@@ -192,9 +192,13 @@ class Web(Role):
 
     def samples(self) -> Iterable[Sample]:
         yield gauge("web_listeners", "Open event streams.", len(self.streams.streams))
+        if self._port is not None:
+            yield gauge("web_port", "The port of the web UI.", self._port.getHost().port, scheme=self._scheme)
         yield from self._responses.samples()
         for outcome, count in self._renderer.outcomes.items():
             yield counter("web_renderings_total", "Jobs of the rendering worker.", count, outcome=outcome)
-        for reason, count in self._sso.failures.items():
+        for (step, reason), count in self._sso.failures.items():
             cause = reason.name.lower().removeprefix("sso_")
-            yield counter("web_sso_failures_total", "Failed calls to the login provider.", count, cause=cause)
+            yield counter(
+                "web_sso_failures_total", "Failed calls to the login provider.", count, step=step, cause=cause
+            )

@@ -51,6 +51,16 @@ _CODE: Final = Field("code", validation.Text(8 * KIB))
 _SECRET: Final = re.compile("[0-9a-f]{48}")
 """Matches a secret, and also a ``state``."""
 
+_FAILURES: Final = (
+    ("discovery", Reason.SSO_UNAVAILABLE),
+    ("discovery", Reason.SSO_ALGORITHM),
+    ("exchange", Reason.SSO_UNAVAILABLE),
+    ("exchange", Reason.SSO_CLIENT_REJECTED),
+    ("exchange", Reason.SSO_EXPIRED),
+    ("exchange", Reason.SSO_INVALID_TOKEN),
+)
+"""Each step and cause is counted from 0, or Prometheus would miss its first failure."""
+
 T = TypeVar("T")
 
 _log = Logger()
@@ -74,7 +84,7 @@ class SingleSignOn:
         self._discovered: dict[str, tuple[Discovery, float]] = {}
         self._calls = 0
         self._logged_at: Final[dict[Reason, float]] = {}
-        self.failures: Final[Counter[Reason]] = Counter()
+        self.failures: Final = Counter(dict.fromkeys(_FAILURES, 0))
 
     async def start(self, request: StreamingRequest) -> HttpResponse:
         """Begin an attempt, and return the provider's URL to open."""
@@ -122,7 +132,7 @@ class SingleSignOn:
 
         grant = {"code": code, "code_verifier": derive(secret, "pkce"), "redirect_uri": provider.redirect_uri}
         call = partial(exchange_code, discovery, provider.client_id, self._client_secret, grant)
-        return _success(request, id_token=await self._call(call))
+        return _success(request, id_token=await self._call("exchange", call))
 
     async def finish(self, request: StreamingRequest) -> HttpResponse:
         """Send ``sso_login`` with the attempt's secret, and delete that once the user is logged in."""
@@ -137,18 +147,18 @@ class SingleSignOn:
             raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
         discovery, expires_at = self._discovered.get(provider.issuer, (None, 0.0))
         if discovery is None or expires_at <= self._now():
-            discovery = await self._call(partial(_discover, provider.issuer))
+            discovery = await self._call("discovery", partial(_discover, provider.issuer))
             self._discovered = {provider.issuer: (discovery, self._now() + DISCOVERY_SECONDS)}
         return provider, discovery
 
-    async def _call(self, function: Callable[[], T]) -> T:
+    async def _call(self, step: str, function: Callable[[], T]) -> T:
         if self._calls >= CALLS_MAX:
             raise Refusal(Code.OVERLOADED)
         self._calls += 1
         try:
             result: T = await self._in_thread(function)
         except ProviderError as error:
-            self.failures[error.reason] += 1
+            self.failures[step, error.reason] += 1
             if self._now() - self._logged_at.get(error.reason, -inf) >= LOG_INTERVAL_SECONDS:
                 self._logged_at[error.reason] = self._now()
                 log = _log.info if error.reason is Reason.SSO_EXPIRED else _log.warn  # `doctor` causes that

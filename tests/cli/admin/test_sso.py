@@ -1,15 +1,21 @@
 """Tests of the ``sso`` command against an in-memory cluster."""
 
+from pathlib import Path
 from types import SimpleNamespace
 
-from twisted.internet.defer import execute
+from twisted.internet.defer import execute, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli import foreground_job
 from bulletin.cli.admin import control_client, sso
+from bulletin.cli.admin.health_check import check_roles
 from bulletin.core.errors import Reason
+from bulletin.monitoring import http_client
+from bulletin.monitoring.metrics import render_metrics
 from bulletin.runtime.errors import CommandLineError
+from bulletin.runtime.option_types import HostPort
 from tests.cli.admin import test_users_and_settings as other
+from tests.support import fake_browser
 from tests.support.id_tokens import CLIENT, ISSUER, TokenIssuer
 from tests.support.memory_cluster import MemoryCluster
 
@@ -75,7 +81,7 @@ class SsoCommandTests(SynchronousTestCase):
 
     def test_broken_provider_can_be_made_optional_but_not_required(self):
         self.assertEqual(self.admin("sso", "require")[0], 0)
-        self.assertEqual(self.successResultOf(sso.diagnose_provider(self.doctor())), [])
+        self.assertEqual(self.diagnose(), [])
         for probed, is_down, code in (
             (Reason.SSO_CLIENT_REJECTED, False, "sso_secret"),
             (Reason.SSO_UNAVAILABLE, False, "sso_provider"),
@@ -84,9 +90,24 @@ class SsoCommandTests(SynchronousTestCase):
             self.probed, self.provider.is_down = probed, is_down
             self.cluster.run(2)
             self.assertEqual([self.admin("sso", word)[0] for word in ("optional", "require")], [0, 1])
-            self.assertEqual(
-                [each.code for each in self.successResultOf(sso.diagnose_provider(self.doctor()))], [code]
-            )
+            self.assertEqual([each.code for each in self.diagnose()], [code])
 
-    def doctor(self):
-        return SimpleNamespace(now=lambda: self.cluster.now)
+    def test_doctor_checks_the_local_web_role_although_another_serves_the_boards_address(self):
+        web = fake_browser.WebTestCase()
+        web.setUp()
+        self.addCleanup(web.web.stopService)
+        page = http_client.Response(200, (), render_metrics(web.web.samples()).decode())
+        self.patch(http_client, "send_request", lambda *_, **__: succeed(page))
+        admin = SimpleNamespace(reactor=None, options={"data": Path(self.mktemp()), "timeout": 1})
+        reports = self.successResultOf(check_roles(admin, [HostPort("127.0.0.1", 9104)]))
+        self.assertEqual(self.diagnose(reports), [])
+        local = "http://127.0.0.1:5559/"
+        self.patch(
+            sso, "probe_login", lambda url: Reason.SSO_CLIENT_REJECTED if url == local else self.probed
+        )
+        (finding,) = self.diagnose(reports)
+        self.assertEqual((finding.code, finding.values), ("sso_secret", {"address": local}))
+
+    def diagnose(self, reports=()):
+        admin = SimpleNamespace(now=lambda: self.cluster.now)
+        return self.successResultOf(sso.diagnose_provider(admin, reports))

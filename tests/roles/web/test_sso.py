@@ -15,7 +15,7 @@ from bulletin.roles.oidc.workers import Workers
 from bulletin.roles.web.options import SSO_SECRET, Options
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 from tests.support.fake_browser import WebTestCase
-from tests.support.http_provider import HttpProvider
+from tests.support.http_provider import DISCOVERY, HttpProvider
 from tests.support.id_tokens import CLIENT, TokenIssuer
 from tests.support.memory_cluster import WALL
 
@@ -72,6 +72,23 @@ class CodeFlowTests(WebTestCase):
             self.post("exchange", cookie, state=query["state"], code="c", iss="other").status, 403
         )
         self.assertEqual(self.provider.exchanges, [])
+
+    def test_failures_count_from_zero_by_step_and_cause(self):
+        def failures():
+            samples = [each for each in self.web.samples() if each.name == "web_sso_failures_total"]
+            return {(each.labels["step"], each.labels["cause"]): each.value for each in samples}
+
+        expected = failures()
+        self.provider.responses[DISCOVERY] = (503, {})
+        self.post("start")
+        expected["discovery", "unavailable"] += 1
+        self.provider.responses[DISCOVERY] = (200, self.provider.discovery)
+        for status, cause in ((401, "client_rejected"), (500, "unavailable"), (400, "invalid_token")):
+            self.provider.responses["/token"] = (status, {})
+            query, cookie = self.start()
+            self.post("exchange", cookie, state=query["state"], code="c")
+            expected["exchange", cause] += 1
+        self.assertEqual(failures(), expected)
 
     def test_login_replaces_the_secret_with_the_token_of_the_identitys_account(self):
         for fields in ({"user": "bia", "create": True}, {"user": "somebody else"}):
