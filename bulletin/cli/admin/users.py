@@ -19,8 +19,8 @@ from bulletin.core.board.commands import Value
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
 from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import People, Person, PostsDeleted
-from bulletin.core.wire.people_requests import DeleteRecent, ListPeople
+from bulletin.core.wire.people_replies import About, People, Person, PostsDeleted
+from bulletin.core.wire.people_requests import DeleteRecent, ListPeople, ShowAbout
 from bulletin.core.wire.replies import LoggedIn, Webhook, WebhookList
 from bulletin.core.wire.requests import Login, PasswordLogin
 from bulletin.core.wire.setting_requests import SetSetting
@@ -165,10 +165,19 @@ async def _apply_action(
             admin.show.notice(message, name=name)
             return
         case "password":
+            # Ask first, so that a failure leaves the password unchanged.
+            about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
+            assert isinstance(about, About)
             password = new_secret()  # a new password logs out all devices
             await send_request(admin, PasswordLogin(name, None, password, device=DEVICE_NAME, days=1))
             admin.show.say(N_("The new password of {name} is {password}"), name=name, password=password)
             admin.show.record(user=name, new_password=password)
+            if about.sso:
+                message = N_(
+                    "This removes any link of {name} to single sign-on. To link the account, they log in "
+                    "through the provider, and enter this password."
+                )
+                admin.show.notice(message, name=name)
             return
         case "free":
             question = N_(

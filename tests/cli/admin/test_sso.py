@@ -72,6 +72,18 @@ class SsoCommandTests(SynchronousTestCase):
             self.assertEqual(self.admin("sso", *words)[0], 1)
         self.assertEqual(self.shown("client_id", "required"), [CLIENT, False])
 
+    def test_new_password_says_that_it_unlinks_the_identity(self):
+        self.provider.now = lambda: self.cluster.now.wall
+        proof = self.provider.proof("1", hd="a")
+        self.assertIn("token", self.cluster.ask("sso_login", **proof, user="ana", create=True))
+        self.admin("sso", "require")
+        self.assertEqual(self.admin("users", "ana", "password")[0], 0)
+        self.assertIn(b"removes any link", self.err.getvalue())
+        self.assertEqual(self.admin("sso", "unlinked")[1], [{"unlinked": "ana"}])
+        self.admin("sso", "off", "--yes")
+        self.assertEqual(self.admin("users", "ana", "password")[0], 0)
+        self.assertNotIn(b"single sign-on", self.err.getvalue())
+
     def test_another_issuer_keeps_the_namespace_only_on_request(self):
         self.admin("sso", "setup", f"{ISSUER}/moved", CLIENT, "--namespace", ISSUER, "--yes")
         self.admin("sso", "require")
