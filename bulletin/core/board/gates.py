@@ -94,6 +94,8 @@ class Gate:
 
     BOTS_FOLLOW_OWNERS: Final = 9
     """A bot is in a private channel only while its owner is a member or an administrator."""
+    BOT_LOGOUT_REVOKES: Final = 9
+    """A bot that logs out loses its webhooks and join links, like one that is revoked."""
     WEBHOOKS_EXEMPTED: Final = 9
     """A webhook's name can be exempted from the rate limit. Then only administrators add webhooks with it."""
 

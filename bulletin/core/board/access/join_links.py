@@ -56,6 +56,11 @@ def find_join_link(settings: SettingsStore, id_: str, time: float) -> JoinLink |
     return link if link.expires_at > time else None
 
 
+def revoke_join_links_of(settings: SettingsStore, creator: str) -> None:
+    for id_ in sorted(settings.spaces.links_by_creator.get(creator, ())):
+        settings.set(JOIN_LINK, settings.spaces.space_by_link[id_], id_, None)
+
+
 def revoke_unauthorized_links(settings: SettingsStore, creator: str) -> None:
     """Revoke a user's links to the spaces that they no longer moderate."""
     for id_ in sorted(settings.spaces.links_by_creator.get(creator, ())):

@@ -6,6 +6,7 @@ A revoked bot keeps its name, its owner and its roles, so adding it again replac
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.join_links import revoke_join_links_of
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -87,10 +88,11 @@ ADD_BOT: Final = CommandRule(
 
 
 def revoke_tokens(settings: SettingsStore, bot: str) -> None:
-    """Revoke a bot's token, and the webhooks that it has created."""
+    """Revoke a bot's token, and the webhooks and join links that it has created."""
     for token in sorted(settings.get_all(TOKEN, bot)):
         settings.set(TOKEN, bot, token, None)
     revoke_webhooks_of(settings, bot)
+    revoke_join_links_of(settings, bot)  # This needs no gate: earlier levels have no join links.
 
 
 def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:

@@ -25,6 +25,7 @@ from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
 from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bot_membership import check_bots_may_join
+from bulletin.core.board.handlers.bots import revoke_tokens
 from bulletin.core.board.handlers.posts import purge_posts
 from bulletin.core.board.handlers.read_positions import (
     Position,
@@ -79,6 +80,7 @@ from bulletin.core.board.settings import (
     STORE_CLAIM,
     THREADED,
     TITLE,
+    TOKEN,
     TOPIC,
     TOPIC_AUTHOR,
     VALUES_PER_SETTING_MAX,
@@ -331,6 +333,8 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     if change.setting == TOPIC and actor.revision >= Gate.TOPIC_AUTHOR_STORED and len(board.rows) > row_count:
         authorship = [actor.user, stored] if actor.user and stored else None
         board.settings.set(TOPIC_AUTHOR, change.subject, "", authorship)
+    if change.setting == TOKEN and actor.revision >= Gate.BOT_LOGOUT_REVOKES and previous is not None:
+        _finish_logout(board.settings, change.subject)
     _apply_consequences(board, change)
     if (
         is_audited
@@ -340,6 +344,12 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
         place = ("", change.subject) if rule.of_user else (change.subject, change.which)
         shown = stored if rule.audit is Audit.VALUE else stored is not None
         audit(board.settings, actor, change.setting, *place, shown, previous=previous)
+
+
+def _finish_logout(settings: SettingsStore, user: str) -> None:
+    """A bot without a token is listed as revoked, so its owner would not revoke what it has created."""
+    if settings.owner_of(user):
+        revoke_tokens(settings, user)
 
 
 def _apply_consequences(board: BoardState, change: SettingChange) -> None:
