@@ -46,11 +46,11 @@ class Spaces:
             return self._join(requester, command)
         if self.accounts.get("espaco", command.target) != command.target:
             return Code.NO_SUCH_CHANNEL
+        if command.kind == CommandKind.SET_ROLES:
+            return self._set_roles(requester, command)
         if not self.accounts.moderates(requester, command.target):
             return Code.FORBIDDEN
-        if command.kind == CommandKind.ADD_SPACE_CHANNEL:
-            return self._add_channel(requester, command)
-        change = self._set_roles if command.kind == CommandKind.SET_ROLES else self._change_link
+        change = self._add_channel if command.kind == CommandKind.ADD_SPACE_CHANNEL else self._change_link
         return change(requester, command)
 
     def channels_in(self, space: str) -> list[str]:
@@ -126,9 +126,12 @@ class Spaces:
     def _set_roles(self, requester: Requester, command: Command) -> Code | Accepted:
         space, roles = command.target, dict(RosterChange.unpack(command.payload).roles)
         changes = [SettingChange("papel", space, user, role) for user, role in roles.items()]
-        if not all(self.accounts.can_assign(requester, change) for change in changes):
+        only_leaves = requester.is_authenticated and roles == {requester.user: None}
+        if not (only_leaves or self.accounts.moderates(requester, space)):
             return Code.FORBIDDEN
-        refused = self._mute_refusal(requester, space, command.time)
+        if not all(self.accounts.can_set(requester, change) for change in changes):
+            return Code.FORBIDDEN
+        refused = None if only_leaves else self._mute_refusal(requester, space, command.time)
         roles = self._without_blockers(requester, space, roles)
         changes = [change for change in changes if change.which in roles]
         if refused := refused or self._roles_refusal(requester, space, roles):

@@ -218,18 +218,26 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
     check_room_for_roles(board, actor, space, roles, "membros")
 
 
+def _only_leaves(actor: Actor, change: RosterChange) -> bool:
+    return dict(change.roles) == {actor.user: None} and not change.adopts
+
+
 def _may_change_roster(settings: SettingsStore, actor: Actor, command: Command, change: RosterChange) -> bool:
     if change.adopts or change.resets:
         return has_admin_rights(settings, actor.user, actor.auth)
+    if _only_leaves(actor, change):
+        return actor.auth is not AuthMethod.UNAUTHENTICATED
     return is_moderator(settings, actor.user, actor.auth, command.target) and all(
-        may_assign_role(settings, actor, command.target, user, role) for user, role in change.roles
+        (user, role) == (actor.user, None) or may_assign_role(settings, actor, command.target, user, role)
+        for user, role in change.roles
     )
 
 
 def _change_roster(board: BoardState, actor: Actor, command: Command, change: RosterChange) -> Effect:
     """Change all roles or none. The effect's ``seq`` is the number of those that differed."""
     settings, space, roles = board.settings, command.target, dict(change.roles)
-    check_not_muted(settings, actor, space)
+    if not _only_leaves(actor, change):
+        check_not_muted(settings, actor, space)
     if change.resets and roles:  # their audit entries could replace each other
         raise Refusal(Code.INVALID_FIELD, "redefinir")
     roles = _without_blockers(settings, actor, space, roles)

@@ -320,6 +320,17 @@ class RosterTests(SpaceTestCase):
             )
         self.assertEqual([self.roles(self.caio, members=["eva"], remove=["dora"]) for _ in range(2)], [2, 0])
 
+    def test_everybody_may_leave_even_when_muted_but_takes_nobody_along(self):
+        self.roles(self.bia, members=["eva"])
+        self.link(self.bia)
+        self.refused("sem_permissao", "set_roles", **self.dora, space=SPACE, remove=["dora", "eva"])
+        self.change(self.bia, "silenciado", 3600, channel=SPACE, which="dora")
+        self.assertEqual(self.roles(self.dora, remove=["dora"]), 1)
+        self.assertEqual(self.roles(self.caio, remove=["caio", "eva"]), 2)
+        self.assertEqual(self.shown(SPACE)["papel"], {"bia": "dono"})
+        self.done("join_space", **self.dora, key=KEY)
+        self.refused("silenciado", "publish", **self.dora, channel=CHAT, message="oi")
+
     def test_a_batch_is_atomic_and_respects_blocks(self):
         self.change(self.eva, "bloqueado", True, which="bia")
         for user, code in (("ninguem", "usuario_inexistente"), ("eva", "sem_permissao")):
@@ -379,6 +390,27 @@ class LinkTests(SpaceTestCase):
             self.assertEqual(self.done("check_link", key=KEY)["which"], SPACE)
             end()
             self.refused("link_invalido", "join_space", **self.eva, key=KEY)
+
+    def test_a_link_ends_with_the_token_of_the_bot_that_created_it(self):
+        def reset_owner():
+            self.done("create_link", **self.ana, kind="reset", which="bia", key="r" * 22)
+            login = self.done("reset_password", user="bia", key="r" * 22, password="outro segredo")
+            self.bia["token"] = login["token"]
+
+        robo = {"user": "robo", "token": BOT_KEY}
+        self.link(self.bia, OTHER_KEY)
+        for end in (
+            lambda: self.done("revoke_bot", **self.bia, name="robo"),
+            lambda: self.change(robo, "ficha", None, which=token_id(BOT_KEY)),
+            reset_owner,
+            lambda: self.change(self.ana, "banido", True, which="robo"),
+        ):
+            self.done("add_bot", **self.bia, name="robo", key=BOT_KEY)
+            self.roles(self.bia, moderators=["robo"])
+            self.link(robo)
+            end()
+            self.refused("link_invalido", "join_space", **self.eva, key=KEY)
+        self.done("join_space", **self.eva, key=OTHER_KEY)
 
     def test_another_space_cannot_revive_a_revoked_link(self):
         self.link(self.bia)
