@@ -326,12 +326,13 @@ async def _log_out_device(host: CommandContext, device: str | None) -> None:
     :param device: the device's name or a prefix of the login's id, or None for this device.
     """
     done = host.show.language.translate(N_("Logged out."))
+    had_token = host.board.link.caller.token is not None  # The client drops a token that the board rejects.
     try:
         logins = await _fetch_logins(host)
     except Refused as refused:
-        if device or host.board.link.caller.token is None or refused.refusal.code is not Code.NOT_AUTHORIZED:
+        if device or not had_token or refused.refusal.code is not Code.NOT_AUTHORIZED:
             raise
-        host.show.result([done])  # the token has expired, or another device has revoked it
+        host.show.result([done])  # the token has expired, or was revoked: --everywhere revokes a terminal's
         host.forget_login()
         return
     if not logins:

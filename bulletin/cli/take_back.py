@@ -25,6 +25,15 @@ _DESCRIPTIONS: Final = {
     GrantKind.JOIN: N_("{id} link to join {channel}, valid until {time}"),
 }
 
+_UNLINK_ADVICE: Final = N_(
+    "An identity at {provider} can log in to your account since {time}. If it is not yours, use the "
+    "login command with --new-password --unlink, or ask for a reset link."
+)
+_RESET_ADVICE: Final = N_(
+    "An identity at {provider} can log in to your account since {time}. If it is not yours, ask an "
+    "administrator for a reset link."
+)
+
 
 async def list_grants(host: CommandContext) -> Sequence[Grant]:
     """Print the user's grants and linked identity as notices, and return the grants."""
@@ -36,10 +45,7 @@ async def list_grants(host: CommandContext) -> Sequence[Grant]:
             raise
         listing = GrantList(())  # An older board can still change a password.
     if listing.provider:
-        template = N_(
-            "An identity at {provider} can log in to your account since {time}. If it is not yours, use the "
-            "login command with --new-password --unlink, or ask for a reset link."
-        )
+        template = _UNLINK_ADVICE if listing.may_unlink else _RESET_ADVICE
         show.notice(template, provider=escape_controls(listing.provider), time=format_time(listing.linked_at))
     if listing.grants:
         show.notice(N_("These were created with your account, and work without your password:"))

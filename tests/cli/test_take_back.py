@@ -2,6 +2,8 @@
 
 from bulletin.cli import login
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.core.board.identity_provider import LinkedIdentity, Provider
+from bulletin.core.board.settings import LINKED_IDENTITY, PROVIDER
 from tests.support.command_test_case import CoreCommandTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
@@ -50,6 +52,22 @@ class TakeBackTests(CoreCommandTestCase):
     def test_end_of_input_only_logs_out(self):
         self.log_out_everywhere("")
         self.assertEqual(self.with_tokens(), ["meu", "intruso"])
+
+    def test_terminal_token_logs_out_everywhere_although_that_revokes_it_first(self):
+        for options, expected in ((), ["meu", "intruso"]), (["--revoke-all"], []):
+            key = self.environment["BULLETIN_TOKEN"] = "bib_" + "t" * 32
+            self.board.do("terminal_token", token=self.board.account("ana"), key=key)
+            self.assertEqual(self.run_command("logout", "--everywhere", *options), ["Logged out."])
+            self.assertEqual(self.with_tokens(), expected)
+
+    def test_unlinking_is_advised_only_if_the_password_can_do_it(self):
+        provider = Provider("https://sso.example.org", "board", "Escola", "openid", "", "", 7)
+        self.board.settings.set(LINKED_IDENTITY, "ana", "", list(LinkedIdentity("a", provider.issuer, 1.0)))
+        for required_since, advice in ((0.0, "--unlink"), (1.0, "ask an administrator")):
+            self.log_in()
+            self.board.configure(PROVIDER, list(provider._replace(required_since=required_since)))
+            self.run_command("logout", "--everywhere")
+            self.assertIn(advice, self.screen.stderr_lines[0])
 
     def test_option_without_its_action_is_refused(self):
         self.run_command("logout", "--revoke-all", status=1)
