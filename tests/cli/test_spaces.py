@@ -50,6 +50,22 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"space {action} 7A")
             self.run_as("caio", "publish 7A/conversa oi", status=status)
 
+    def test_member_and_moderator_leave(self):
+        self.run_as("ana", "space member 7A bia")
+        self.run_as("ana", "space moderator 7A caio")
+        for user in ("bia", "caio"):
+            self.run_as(user, "space remove 7A", user)
+        self.assertEqual(self.roster("7A"), {"ana": "owner"})
+
+    def test_link_mentions_the_provider_that_may_admit_new_people(self):
+        self.board.configure("politica", "convite")
+        self.run_as("ana", "space link 7A")
+        self.assertIn("ask an administrator", self.screen.stderr_lines[-1])
+        provider = Provider("https://sso.example.org", "board", "Escola", "openid", "hd=example.org", "", 7)
+        self.board.configure(PROVIDER, list(provider))
+        self.run_as("ana", "space link 7A")
+        self.assertIn("Escola", self.screen.stderr_lines[-1])
+
     def test_class_list_goes_past_somebody_who_has_blocked_the_teacher(self):
         self.run_as("ana", "create --private lab")
         self.run_as("bia", "block ana")
@@ -184,7 +200,8 @@ class SyncTests(SpaceCase):
         self.sync("7A,ana,owner 7A,bia,moderator 7A,caio,member 7A,robo,member")
         self.sync("7A,ana,")
         self.assertIn("caio", self.roster("7A"))
-        self.sync("7A,ana,", "--yes --remove-missing")
+        records = self.sync("7A,ana,", "--yes --remove-missing")
+        self.assertIn({"type": "skipped", "reason": "staff", "space": "7A", "users": ["bia"]}, records)
         self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "moderator", "robo": "member"})
 
     def test_member_stays_if_the_file_only_lost_their_leading_zeros_or_added_a_domain(self):

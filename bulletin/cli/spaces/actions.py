@@ -138,12 +138,20 @@ async def _link(client: CommandRunner, space: str, *, days: int | None, replace:
         if code := qr_code(link.address):
             show.line(code)
     checked = await client.board.check_link(link.key)
-    show.notice(
-        N_("Anybody who has this link can join until {time}.")
-        if checked.creates_accounts
-        else N_("People who have an account can join until {time}. For new accounts, ask an administrator."),
-        time=format_time(checked.expires),
-    )
+    time = format_time(checked.expires)
+    if checked.creates_accounts:
+        show.notice(N_("Anybody who has this link can join until {time}."), time=time)
+    elif provider := (await client.board.about()).sso:
+        message = N_(
+            "People who have an account, or whom the board admits through {provider}, can join until {time}. "
+            "For anybody else, ask an administrator."
+        )
+        show.notice(message, provider=escape_controls(provider), time=time)
+    else:
+        message = N_(
+            "People who have an account can join until {time}. For new accounts, ask an administrator."
+        )
+        show.notice(message, time=time)
 
 
 async def _links(client: CommandRunner, space: str) -> None:

@@ -78,6 +78,8 @@ class Sync:
         for plan in pending:
             _show_plan(show, plan)
         _show_skipped_users(show, plans)
+        if self.removes:
+            _show_omitted_staff(show, plans)
         for refusal in refusals:
             self._refuse(*refusal)
         _show_totals(show, plans, removes=self.removes)
@@ -251,6 +253,17 @@ def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan]) -> None:
     for reason, users in skipped.items():
         show.say(_SKIPPED_USERS[reason], number=len(users), users=_all_names(users))
         show.record(type="skipped", reason=reason, users=users)
+
+
+def _show_omitted_staff(show: Printer, plans: Sequence[SpacePlan]) -> None:
+    message = N_(
+        "{space}: these owners or moderators are not in the file, and stay: {users}. "
+        "To remove them, use the 'space remove' command."
+    )
+    for plan in plans:
+        if users := plan.omitted_staff:
+            show.say(message, space=plan.name, users=_all_names(users))
+            show.record(type="skipped", reason="staff", space=plan.name, users=users)
 
 
 def _show_totals(show: Printer, plans: Sequence[SpacePlan], *, removes: bool) -> None:

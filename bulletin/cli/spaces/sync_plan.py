@@ -192,6 +192,11 @@ class SpacePlan:
         return [user for user in staff if user in self.skipped or not self.listed.get(user)]
 
     @property
+    def omitted_staff(self) -> list[str]:
+        """The owners and moderators whom the file omits. A sync never removes them."""
+        return sorted(user for user in self.unconfirmed_staff if user not in self.listed)
+
+    @property
     def added(self) -> dict[str, str]:
         return {user: role for user, role in self.changes.items() if role and user not in self.current}
 
