@@ -8,6 +8,7 @@ import attrs
 
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
+from bulletin.cli.space_names import fetch_space_names
 from bulletin.client.connection import Refused
 from bulletin.client.downloads import save
 from bulletin.core.board.settings import MUTED
@@ -50,18 +51,22 @@ async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
             seconds, found = parse_duration(duration), await _find(host, typed)
             channel = found.channel if found.to_moderators else ""
             await board.set(MUTED, seconds, channel=channel, which=found.accused)
-            show.say(
-                N_("{user} is muted in {channel}. The report stays open.")
-                if channel
-                else N_("{user} is muted on the whole board. The report stays open."),
-                user=found.accused,
-                channel=channel,
-            )
+            await _confirm_mute(host, found.accused, channel)
             show.record(type="muted", user=found.accused, channel=channel, seconds=seconds)
         case ["download", typed]:
             await _download(host, await _find(host, typed))
         case _:
             raise UsageError(N_("use one of: list, dismiss ID, delete ID, mute ID TIME, download ID"))
+
+
+async def _confirm_mute(host: CommandContext, user: str, channel: str) -> None:
+    if channel and (in_space := (await fetch_space_names(host.board)).channels.get(channel)):
+        message = N_("{user} is muted in all channels of {space}. The report stays open.")
+        host.show.say(message, user=user, space=in_space.space_label)
+    elif channel:
+        host.show.say(N_("{user} is muted in {channel}. The report stays open."), user=user, channel=channel)
+    else:
+        host.show.say(N_("{user} is muted on the whole board. The report stays open."), user=user)
 
 
 async def _find(host: CommandContext, typed: str) -> Report:
@@ -73,14 +78,15 @@ async def _find(host: CommandContext, typed: str) -> Report:
 
 
 async def _list(host: CommandContext) -> None:
-    found = await host.board.reports()
+    found, names = await host.board.reports(), await fetch_space_names(host.board)
     for each in found:
-        host.show.result(_describe(host.show, each), type="report", **attrs.asdict(each))
+        lines = _describe(host.show, each, names.label(each.channel))
+        host.show.result(lines, type="report", **attrs.asdict(each))
     if not found:
         host.show.say(N_("You have no reports to review."))
 
 
-def _describe(show: Printer, found: Report) -> Iterator[str]:
+def _describe(show: Printer, found: Report, label: str) -> Iterator[str]:
     author = shown_name(found.author)
     conversation = N_("a group conversation") if found.in_group else N_("a private conversation")
     yield show.translate(
@@ -88,7 +94,7 @@ def _describe(show: Printer, found: Report) -> Iterator[str]:
         id=str(found.id),
         reporter=shown_name(found.reporter),
         author=show.translate(N_("the webhook {name}"), name=author) if found.by_webhook else author,
-        place=f"{shown_name(found.channel)} #{found.seq}" if found.channel else show.translate(conversation),
+        place=f"{shown_name(label)} #{found.seq}" if found.channel else show.translate(conversation),
         time=format_time(found.posted_at),
     )
     if found.accused != found.author:

@@ -55,6 +55,18 @@ class CommandTests(CommandTestCase):
         self.assertTrue(board.do("history", user="ana")["messages"][0]["deleted"])
         self.run_command("reports", "dismiss", id_, status=1)
 
+    def test_channel_of_a_space_is_shown_as_a_path_and_a_mute_names_the_space(self):
+        board = self.sockets.board = CoreBoard()
+        ana, caio, dora = ({"user": user, "token": board.account(user)} for user in ("ana", "caio", "dora"))
+        chat = board.do("create_space", **caio, space="7A", members=["ana", "dora"])["channels"][2]
+        board.do("publish", **dora, channel=chat, message="ofensa")
+        self.environment = {"BULLETIN_TOKEN": ana["token"]}
+        self.run_command("report", chat, "1")
+        self.environment = {"BULLETIN_USER": "caio", "BULLETIN_TOKEN": caio["token"]}
+        self.assertIn("7A/Conversa #1", self.run_command("reports")[0])
+        id_ = str(board.do("reports", **caio)["reports"][0]["id"])
+        self.assertIn("all channels of 7A.", self.run_command("reports", "mute", id_, "2h")[0])
+
     def test_mute_applies_to_the_owner_of_a_reported_bot(self):
         board, token = board_with_message()
         self.sockets.board = board
