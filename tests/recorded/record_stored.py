@@ -43,6 +43,7 @@ from tests.recorded.sample_data import (
     command,
     session_environment,
 )
+from tests.recorded.school_data import add_school_data
 
 EXCLUDED_FILES = ("control", "lock", "ballast", "logs")
 """Files left out of an archive: those recreated at each start, and large ones without content."""
@@ -78,6 +79,8 @@ class Recorder:
                 self.import_chat(board)
             if people.supports("bots"):
                 self.admin(board, "users", people.add_user_to_erase(), "erase", "--yes")
+            if people.supports("spaces"):
+                add_school_data(people, ADMINISTRATOR, board.data(board.servers[0]) / "control")
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()
