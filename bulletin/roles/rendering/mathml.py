@@ -15,7 +15,7 @@ EXPANSION_MAX: Final = 16
 """Elements and characters for each character of the source, so that a short post stays cheap to lay out."""
 
 _DECIMAL_COMMA: Final = "\ue000"
-r"""A private-use character stands for it during the conversion, since a command would break inside ``\text``."""
+r"""A private-use placeholder during the conversion. A command would break inside ``\text``."""
 
 _OUTSIDE_BRACKETS: Final = r"(?!\[|(?:(?!\\\{|\\langle)[^(\[])*(?:[)\]]|\\\}|\\rangle))"
 """Fails if the next bracket closes, as in a point, an interval or a set."""
