@@ -187,7 +187,7 @@ class SeenByTests(BrowserCase):
         write("create_space", **prof, space="7A", members=["bia"])
         for number in range(8):
             write("publish", **prof, channel="7A", message=f"@todos aviso {number}")
-        ana, teacher = (self.person(name, size=(390, 844)) for name in ("ana", "prof"))
+        ana, teacher = (self.person(name, size=(360, 740)) for name in ("ana", "prof"))
         ana.log_in_with_password("segredos", "/#geral")
         write("set_roles", **prof, space="7A", members=["ana"])
         write("publish", **prof, channel="7A", message="A prova é na sexta.")

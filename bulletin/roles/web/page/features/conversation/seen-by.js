@@ -19,8 +19,9 @@ const say = sentenceTable(
     counting: 'Counting…',
     seen: 'Seen by {seen} of {total}',
     noMembers: 'None of the members was here when this was posted.',
-    help: 'A member counts after reading this far, or marking the channel as read. Owners, moderators and ' +
-      'bots are left out.',
+    help: 'A member counts after reading this far, marking the channel as read, reacting to this post, or ' +
+      'seeing it as a mention. Otherwise, jumping here over unread posts does not count. Editing the ' +
+      'post does not reset the count. Owners, moderators and bots are left out.',
     unseen: 'Not seen yet ({count})',
     later: 'Joined or rejoined after this post, and not counted ({count})',
   },
@@ -28,8 +29,9 @@ const say = sentenceTable(
     counting: 'Contando…',
     seen: 'Vista por {seen} de {total}',
     noMembers: 'Nenhum dos membros estava aqui quando isto foi publicado.',
-    help: 'Um membro conta depois de ler até aqui, ou de marcar o canal como lido. Donos, moderadores e ' +
-      'bots ficam de fora.',
+    help: 'Um membro conta depois de ler até aqui, marcar o canal como lido, reagir a esta mensagem ou ' +
+      'vê-la como menção. Fora isso, pular para cá sem ler as anteriores não conta. Editar a mensagem ' +
+      'não zera a contagem. Donos, moderadores e bots ficam de fora.',
     unseen: 'Ainda não viram ({count})',
     later: 'Entraram ou voltaram depois desta mensagem e não contam ({count})',
   },
