@@ -9,12 +9,15 @@ def unread_model(ask, user, start_of):
     settings, channels = ask("settings")["settings"], ask("channels")
     posts = ask("history", limit=500)["messages"]
     for name, last in zip(channels["channels"], channels["seqs"], strict=True):
-        if last and name not in channels.get("arquivados", ()):
+        if last:
             posts += ask("history", channel=name, limit=500)["messages"]
     mentions = {post["id"] for post in ask("mentions", limit=500)["messages"]}
+    only_mentions = set(channels.get("arquivados", ())) - set(settings["anuncios"])
     counts = {}
     for post in posts:
         name, seq, is_mention = post.get("channel", post["user"]), post["seq"], post["id"] in mentions
+        if name in only_mentions and not is_mention:
+            continue
         roots = [seq, post.get("thread", seq), *([0] if name in settings["fios"] and not is_mention else [])]
         positions = [
             start_of(name),

@@ -61,6 +61,17 @@ test('archived spaces and channels are set apart, and displace no active ones', 
   assert.deepEqual([archived.spaces.map(({ key }) => key), archived.channels, left], [['1', '3'], ['7B-c'], 1]);
 });
 
+test('an archived channel keeps its unread mentions and announcements until they are read', () => {
+  for (const [kind, expected] of [[{ anuncios: true }, [3, 1]], [{}, [1, 1]]]) {
+    const store = newStore(3, { state: { mentions: [2], roots: [2] } });
+    describe(store, 'geral', { ...kind, arquivado: true });
+    const { count, calls } = store.unread.totals();
+    assert.deepEqual([count, calls], expected);
+    store.unread.see('#geral', 3);
+    assert.deepEqual(store.unread.totals(), { count: 0, calls: 0 });
+  }
+});
+
 test('the filter takes words of the space and the channel in any order', () => {
   const { active, count } = groupChannels(school(), 'fisica duv', undefined, 10);
   assert.deepEqual([active.spaces, count], [[{ key: '7B', channels: ['7B-d'] }], 1]);

@@ -134,7 +134,7 @@ def _unread_state(
             head.seq,
             positions.get(head.name, Position(0, 0) if head.position >= joined else None),
             max(settings.purged_seq(head.name), last_imported_seq(settings, head.name)),
-            newcomer_backlog(settings, head.name),
+            0 if settings.is_archived(head.name) else newcomer_backlog(settings, head.name),
             threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, head.name) else 0,
             settings.bulk_deleted(head.name),
             settings.is_for_announcements(head.name),

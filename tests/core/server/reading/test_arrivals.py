@@ -53,6 +53,16 @@ class UnreadTests(ClassCase):
         self.change("papel", "membro", "bia")
         self.assertEqual(self.unread(self.bia), (5, []))
 
+    def test_new_account_gets_no_backlog_of_archived_announcements(self):
+        self.change("privado", None)
+        self.change("anuncios", True)
+        self.post(2)
+        caio = {"user": "caio", "token": self.token("caio")}
+        for is_archived, count in ((None, 2), (True, 0)):
+            self.change("arquivado", is_archived)
+            (state,) = self.done("unread", **caio, final=True)["conversations"]
+            self.assertEqual(state.get("count", 0), count)
+
     def test_returning_member_starts_again_and_can_mark_older_posts(self):
         self.post(2)
         self.read(self.ana, 1, generation=3)
@@ -109,6 +119,16 @@ class SeenByTests(ClassCase):
         self.read(self.ana, 2)
         self.read(self.bia, 3)
         self.assertEqual((self.seen(2), self.seen(3)), ((1, [], ["bia"]), (1, ["ana"], [])))
+
+    def test_post_that_was_opened_or_reacted_to_counts_although_earlier_ones_were_skipped(self):
+        self.change("papel", "membro", "bia")
+        self.post(3)
+        self.done("mark_thread", **self.ana, **HERE, thread=4, seq=4)
+        self.assertEqual(self.seen(4), (1, ["bia"], []))
+        self.done("react", **self.bia, **HERE, seq=4, emoji="👍")
+        self.assertEqual(self.seen(4), (2, [], []))
+        for other in (3, 5):
+            self.assertEqual(self.seen(other), (0, ["ana", "bia"], []))
 
     def test_position_beyond_the_last_post_does_not_cover_later_ones(self):
         self.read(self.ana, 1000)

@@ -362,18 +362,19 @@ export class Unread {
 
   /** @param {string} name */
   #isCounted(name) {
-    const { channels, archived } = this.store;
     const channel = name.slice(1);
-    const isActive = name[0] === '@' || (channels.has(channel) && !archived.has(channel));
-    return isActive && !this.store.isMuted(channel);
+    return (name[0] === '@' || this.store.channels.has(channel)) && !this.store.isMuted(channel);
   }
 
   /** @type {(name: string) => UnreadPosts['mentions']} */
   mentions = (name) => (this.#isCounted(name) && this.posts.get(name)?.mentions) || new Map();
 
-  /** @type {(name: string) => number} */
-  count = (name) =>
-    this.mentions(name).size + sizeOf((this.#isCounted(name) && this.posts.get(name)?.others) || []);
+  /** @type {(name: string) => number} Archiving clears the chatter, but not mentions or announcements. */
+  count = (name) => {
+    const isCleared = this.store.isArchived(name) && !this.store.announcements.has(name.slice(1));
+    const others = this.#isCounted(name) && !isCleared && this.posts.get(name)?.others;
+    return this.mentions(name).size + sizeOf(others || []);
+  };
 
   /**
    * @param {string} name Whether posts notify there even if they are not meant for the user in particular.
