@@ -3,11 +3,11 @@
 
 import { insist, random, write } from '../../api/ask.js';
 import { address } from '../../basics/address.js';
-import { find } from '../../basics/dom.js';
+import { element, find } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { readable } from '../../model/names/readable.js';
 import { reason } from '../../widgets/question.js';
-import { answerOrNull, dropLink } from './links.js';
+import { answerOrNull, declineLink, dropLink } from './links.js';
 import { login } from './login.js';
 import { showScreen } from './screens.js';
 import { say as sayOfEntry } from './sentences.js';
@@ -20,6 +20,7 @@ const say = sentenceTable({
   onlyAccounts: 'You are invited to {space}. Log in with your account to join.',
   noAccount: 'The name or the password is wrong. This link creates no accounts: if you are new here, '
     + 'ask an administrator for an invitation.',
+  decline: 'Log in without joining',
   refused: 'You could not join {space}',
 }, {
   question: 'Participar de {space}?',
@@ -30,6 +31,7 @@ const say = sentenceTable({
   onlyAccounts: 'Você recebeu um convite para {space}. Entre com a sua conta para participar.',
   noAccount: 'O nome ou a senha não confere. Este link não cria contas: se é a sua primeira vez, '
     + 'peça um convite a quem administra o mural.',
+  decline: 'Entrar sem participar',
   refused: 'Não foi possível participar de {space}',
 });
 
@@ -56,6 +58,9 @@ export async function joinSpace(key, { which, title, creates_accounts: createsAc
   }
   if (!memberships) {
     /** @type {HTMLInputElement} */ (find('login-name')).value = user || refused;
+    // The tab keeps the link, and its next user may not be the one who opened it.
+    const decline = { type: 'button', id: 'decline-join', className: 'plain', onclick: declineLink };
+    find('login-form')?.append(element('button', decline, say('decline')));
     const ssoGreeting = say('onlyAccounts', { space });
     user = await login('', key, createsAccounts ? { ssoGreeting, greeting: say('anybody', { space }) }
       : { ssoGreeting, greeting: ssoGreeting, refusal: say('noAccount') });

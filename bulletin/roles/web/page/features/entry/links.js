@@ -42,6 +42,12 @@ export function takeLink() {
 
 export const dropLink = () => session.remove(PENDING);
 
+/** Starts the page again without the pending link. */
+export function declineLink() {
+  dropLink();
+  location.reload();
+}
+
 /**
  * Returns the board's answer to a query, or null if it refuses.
  * @param {string} operation

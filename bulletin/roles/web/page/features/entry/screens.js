@@ -13,7 +13,7 @@ import { offerProviderLogin } from '../sso/loader.js';
 import {
   boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice, sharedComputerChoice,
 } from './fields.js';
-import { dropLink } from './links.js';
+import { declineLink } from './links.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('./links.js').Link} Link */
@@ -30,11 +30,8 @@ export function showScreen({ id, title, help, fields = [], action, mayCancel = f
   const button = element('button', {}, action);
   const form = element('form', { id, className: 'entry' },
     element('img', { src: 'icon.svg', alt: '', width: 56, height: 56 }), element('h1', {}, title), element('p', { className: 'muted' }, help), ...fields, problem, button);
-  const cancel = () => {
-    dropLink();
-    location.reload();
-  };
-  if (mayCancel) form.append(element('button', { type: 'button', className: 'plain', onclick: cancel }, sayCommon('cancel')));
+  const cancel = { type: 'button', className: 'plain', onclick: declineLink };
+  if (mayCancel) form.append(element('button', cancel, sayCommon('cancel')));
   document.title = title;
   loginForm.hidden = true;
   main.hidden = false;
