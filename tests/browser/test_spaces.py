@@ -12,6 +12,10 @@ from tests.browser.test_running_a_class import StartedBoard, fill, wait_for_text
 PASSWORD = "chalk and talk"
 PHONE = (375, 667)
 TEXTS = "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)"
+IS_CUT = """
+    const overflows = (each) => each.scrollWidth > each.clientWidth || each.scrollHeight > each.clientHeight;
+    return [...document.querySelectorAll(arguments[0])].some(overflows);
+"""
 
 
 def wait_for_texts(person, selector, texts):
@@ -66,6 +70,63 @@ class TermTests(BrowserCase):
         self.end_term()
         for person in (self.teacher, self.pupil):
             self.assertEqual([error for error in person.console_errors() if "Error" in error], [])
+
+    def test_last_announcement_stays_unread_in_an_archived_space(self):
+        pupil = self.pupil
+        pupil.set_viewport(360, 740)
+        self.write("marta", "create_space", space="7A")
+        self.write("marta", "create_link", kind="join", space="7A", key="k" * 22)
+        self.register("bia", invite="k" * 22)
+        self.write("bia", "join_space", key="k" * 22)
+        for message in ("Notas finais", "@todos Recuperação dia 5"):
+            self.write("marta", "publish", channel="7A", message=message)
+        self.write("marta", "set", channel="7A", setting="arquivado", value=True, whole_space=True)
+        pupil.open("/#geral")
+        log_in(pupil)
+        click(pupil, "#menu:has(#elsewhere:not([hidden]))", "#archive-toggle.prominent")
+        click(pupil, "#archived-spaces .fold.prominent")
+        self.check_screen(pupil, "archived-unread")
+        click(pupil, "#archived-spaces a.unread")
+        pupil.wait_until_gone("#elsewhere")
+        pupil.wait_until(lambda: not pupil.find_all("#side a.unread"), "everything read")
+
+    def test_abandoned_join_link_can_be_declined(self):
+        teacher = self.teacher
+        teacher.set_viewport(360, 740)
+        self.write("root", "create_space", space="7A")
+        self.write("root", "create_link", kind="join", space="7A", key="k" * 22)
+        teacher.open("/#join=" + "k" * 22)
+        wait_for_text(teacher, "#login-form", "7A")
+        teacher.open()
+        teacher.find("#decline-join")
+        self.check_screen(teacher, "space-invited")
+        click(teacher, "#decline-join")
+        teacher.wait_until_gone("#decline-join")
+        log_in(teacher)
+        teacher.wait_for_channels()
+        self.assertNotIn("7A", self.write("marta", "settings", mine=True)["settings"]["canais"])
+
+    def test_long_names_are_shown_in_full(self):
+        teacher, title = self.teacher, "Língua Portuguesa 9º ano B - Manhã 2026"
+        teacher.set_viewport(360, 740)
+        self.write("root", "set", setting="politica", value="contas")
+        for user, name in (("bia", "Maria Eduarda Lima de Albuquerque"), ("duda", "Maria Eduarda Souza")):
+            self.register(user)
+            self.write(user, "set", setting="apelido", value=name)
+        self.write("marta", "create_space", space="9B")
+        self.write("marta", "set", channel="9B", setting="titulo_espaco", value=title)
+        for person, path in ((self.pupil, "/"), (teacher, "/#9B")):
+            person.open(path)
+            log_in(person)
+            person.wait_for_channels()
+        wait_for_texts(teacher, "#space-open", [title])
+        self.check_screen(teacher, "space-long-title")
+        is_title_cut = teacher.run(IS_CUT, "#space-open, #space-open *")
+        click(teacher, "#space-open")
+        fill(teacher, "#space-members .picker input", "maria")
+        wait_for_text(teacher, "[role=option][data-user=bia]", "aqui agora")
+        self.check_screen(teacher, "picker-long-names")
+        self.assertEqual((is_title_cut, teacher.run(IS_CUT, "[role=option] bdi")), (False, False))
 
     def create_classes(self):
         teacher = self.teacher

@@ -61,11 +61,7 @@ export const showSpaceButton = (board, channel) => {
   const space = board.spaceOf(`#${channel}`);
   const [button, title] = [/** @type {HTMLElement} */ (find('space-open')), board.spaceTitle(space)];
   Object.assign(button, { hidden: !space, onclick: () => openSpace(space) });
-  if (button.textContent === title) return;
-  // Parallel classes differ near the end of their titles, so a long one is cut in the middle.
-  const [end = ''] = title.match(/[ _.-].{1,10}$/u) ?? [];
-  const start = title.slice(0, title.length - end.length);
-  button.replaceChildren(element('span', {}, start), end);
+  if (button.textContent !== title) button.textContent = title;
 };
 
 /** @param {Store} board Returns the section of a channel's dialog that is about its space. */

@@ -71,7 +71,7 @@ export class PeoplePicker {
     this.#list.onmousedown = (/** @type {Event} */ event) => event.preventDefault(); // the input keeps the focus
     board.onChange(({ event }) => {
       if (['people', 'names', 'erased', 'post'].includes(event)) this.#index = null;
-      if (event === 'present' && board.crowd) this.#showNotes();
+      if (event === 'present') this.#showNotes();
     });
   }
 
