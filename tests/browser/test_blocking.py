@@ -4,6 +4,22 @@ from tests.browser.base import BrowserCase
 
 
 class BlockingTests(BrowserCase):
+    def test_thread_of_a_blocked_person_is_not_new(self):
+        write = self.page.write
+        ana, bia, caio = (
+            {"user": user, "token": write("login", user=user, password="segredos")["token"]}
+            for user in ("ana", "bia", "caio")
+        )
+        write("channel", **caio, channel="geral", threads=True)
+        write("set", **ana, setting="bloqueado", which="bia", value=True)
+        for author in (bia, caio):
+            write("publish", **author, channel="geral", message="pergunta")
+        reader = self.person("ana", size=(360, 740))
+        reader.log_in_with_password("segredos", "/#geral")
+        reader.find("[data-key='thread 2'] .news")
+        self.check_screen(reader, "blocked-thread")
+        self.assertEqual(reader.find_all("[data-key='thread 1'] .news"), [])
+
     def test_block_mute_and_quiet_hours(self):
         write = self.page.write
         logins = {

@@ -204,7 +204,8 @@ export class ThreadPane {
     const { board } = this;
     const { seq, user } = thread.post;
     const readTo = board.ready ? board.unread.readTo(`#${channel}`, seq) : Infinity;
-    const isNew = user !== board.user && seq > Math.max(readTo, this.#listedBefore ?? 0);
+    const isNew = user !== board.user && !board.isBlocked(thread.post)
+      && seq > Math.max(readTo, this.#listedBefore ?? 0);
     const href = postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
     const calls = forUser.filter((root) => root === seq).length;
     return { key: `thread ${seq}`, thread, href, calls, news: isNew ? 'newThread' : thread.last > readTo ? 'newReplies' : '' };
