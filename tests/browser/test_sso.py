@@ -79,6 +79,10 @@ class SsoTests(SsoCase):
     def test_joining_linking_and_renewing(self):
         self.assertEqual(self.admin("sso", "require", "--yes")[0], {"unlinked": "ana"})
         self.assertIs(probe_login(f"{self.page.address}/"), Reason.SSO_EXPIRED)
+        # This resolves to the loopback address, but is an unknown host name, like that of a container.
+        self.assertIs(
+            probe_login(f"http://127.1:{self.page.address.rpartition(':')[2]}/"), Reason.SSO_EXPIRED
+        )
         space = self.api.write("create_space", token=self.root, space="7A")["space"]
         self.api.write("create_link", token=self.root, kind="join", space=space, key=JOIN_KEY)
         joao = self.person("joão")

@@ -333,7 +333,9 @@ async def diagnose_provider(admin: Admin, reports: Sequence[HealthReport]) -> li
     if not provider.issuer:
         return []
     # The board's address may lead to another machine, which would hide a problem here until a failover.
-    local = [each.page_url for each in reports if each.page_url and each.problem is None]
+    # A web role's own certificate isn't valid for its local address, so only plain HTTP is tried.
+    urls = [each.page_url for each in reports if each.page_url and each.problem is None]
+    local = [url for url in urls if url.startswith("http:")]
     for address in dict.fromkeys([*local, provider.redirect_uri]):
         if web_problem := await _web_problem(admin, address):
             code, message = web_problem

@@ -14,14 +14,16 @@ def probe_login(page_url: str) -> Reason | None:
     import urllib3  # noqa: PLC0415 - no other admin command needs it
 
     timeout = urllib3.Timeout(connect=CONNECT_TIMEOUT_SECONDS, read=READ_TIMEOUT_SECONDS)
+    # Plain HTTP leads straight to a web role, which refuses unknown host names, such as its container's.
+    host = {"Host": "localhost"} if page_url.startswith("http:") else {}
     try:
         with urllib3.PoolManager(timeout=timeout, retries=False) as http:
-            reply = http.request("POST", f"{page_url}api/sso_start", json={})
+            reply = http.request("POST", f"{page_url}api/sso_start", json={}, headers=host)
             if reply.status == 200:
                 cookies = "; ".join(each.partition(";")[0] for each in reply.headers.getlist("set-cookie"))
                 fields = {"state": reply.json()["state"], "code": "probe"}
                 reply = http.request(
-                    "POST", f"{page_url}api/sso_exchange", json=fields, headers={"Cookie": cookies}
+                    "POST", f"{page_url}api/sso_exchange", json=fields, headers=host | {"Cookie": cookies}
                 )
         return {reason.word: reason for reason in Reason}[reply.json()["motivo"]]
     except (urllib3.exceptions.HTTPError, ValueError, LookupError, TypeError):
