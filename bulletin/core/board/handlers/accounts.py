@@ -292,6 +292,7 @@ def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
         if actor.revision >= Gate.BUSIEST_DEVICE_EVICTED:
             logins = Counter(tokens[id_].device for _, id_ in remaining)
             remaining.sort(key=lambda entry: -logins[tokens[entry[1]].device])
+        remaining.sort(key=lambda entry: tokens[entry[1]].expires_at > actor.time)  # expired ones go first
         revoked += [id_ for _, id_ in remaining[: max(0, len(remaining) - TOKENS_MAX + 1)]]
     for id_ in revoked:
         settings.set(TOKEN, user, id_, None)

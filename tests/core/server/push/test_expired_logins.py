@@ -2,6 +2,7 @@
 
 import json
 
+from bulletin.core.board.handlers import accounts
 from bulletin.core.server import retention
 from bulletin.core.server.push import expired_logins
 from bulletin.core.server.push.gateway import PushResponse
@@ -70,6 +71,13 @@ class NoticeTests(ExpiryCase):
         self.assertEqual(self.bodies(), [])
         self.skip_days(1)
         self.assertEqual(self.bodies(), [NOTICE])
+
+    def test_expired_login_is_evicted_before_a_valid_one(self):
+        self.patch(accounts, "TOKENS_MAX", 3)
+        self.pause_beyond_the_login()
+        tokens = [self.sso("1", device="laptop")["token"] for _ in range(3)]
+        for token in tokens:
+            self.done("settings", user="bia", token=token)
 
     def test_expired_login_gets_no_post_while_its_notice_is_pending(self):
         self.patch(retention, "CLOCK_STABLE_SECONDS", 3600.0)  # The date may be wrong for that long.
