@@ -25,7 +25,8 @@ It is about four times the message size limit, because a CRLF in UTF-16 shrinks 
 """
 
 _UNLIKELY: Final = re.compile(
-    "[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑÄÈËÏØäèëìîïòöøùûªº°§€«»´‘’“”–—…]"
+    # Letters such as è and ø are left out, because they are č and ř in Windows-1250.
+    "[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑÄËäëîöªº°§€«»´‘’“”–—…]"
     "|äe"  # "õe" in code page 850
     "|[À-ÿ]{3}"  # a word in another alphabet
 )
