@@ -17,7 +17,7 @@ _NAMES: Final = list_of(validation.name)
 
 @value
 class SeenBy(Reply):
-    """How many of a channel's ordinary members have read up to a post. Bots are not counted.
+    """How many of a channel's ordinary members have seen a post. Bots are not counted.
 
     :param unseen: those who haven't.
     :param joined_later: those who got access after the post. Their reading is not counted or revealed.
