@@ -146,10 +146,12 @@ async def restore(
     )
     if replaces_board and not allow_missing:
         await check_attachments(admin, path)
-    show.notice(_UNDOES_CHANGES)
     if old and not yes:
+        show.notice(_UNDOES_CHANGES)
         question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
         await admin.confirm(question, directory=data)
+    else:
+        show.say(_UNDOES_CHANGES)  # Scripts rely on an empty standard error after a success.
     if replaces_board:
         _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
         work = partial(_restore_in_place, path, data, directory, name, _bucket(files))

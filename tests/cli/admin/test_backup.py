@@ -54,10 +54,10 @@ class BackupCommandTests(TestCase):
         disk.stop()
         self.file = self.data / "board.backup"
 
-    def start(self, *words):
+    def start(self, *words, as_json=True):
         """Start a command, and return its job and a Deferred for the exit status."""
         options = Options({})
-        options.parseOptions(["--json", *map(str, words)])
+        options.parseOptions([*["--json"] * as_json, *map(str, words)])
         self.out, self.err = io.BytesIO(), TtyBuffer()
         show = Printer(Console(self.out, self.err), Language(), options["json"])
         admin = Admin(options, show)
@@ -172,9 +172,10 @@ class BackupCommandTests(TestCase):
     async def test_restore_warns_of_undone_removals_before_it_asks_and_on_a_new_machine(self):
         await self.run_command("--data", self.data, "backup", self.file)
         for data, expected in ((self.data, 1), (self.data / "new", 0)):  # nobody confirms the first
-            status, _ = await self.run_command("--data", data, "restore", self.file)
-            self.assertEqual(status, expected)
-            self.assertIn(b"removals, erasures, password changes", self.err.getvalue())
+            self.assertEqual(
+                await self.start("--data", data, "restore", self.file, as_json=False)[1], expected
+            )
+            self.assertIn(b"removals, erasures, password changes", self.out.getvalue() + self.err.getvalue())
 
     async def test_restore_replaces_a_stopped_board_once_that_is_confirmed(self):
         await self.run_command("--data", self.data, "backup", self.file)
