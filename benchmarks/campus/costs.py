@@ -1,5 +1,6 @@
 """Compares the CPU time of a person's actions, in all roles, on a small and a large board."""
 
+import asyncio
 import itertools
 import statistics
 import time
@@ -10,7 +11,7 @@ from benchmarks.campus.pages import CampusPage
 from benchmarks.campus.population import ADMINISTRATOR, COURSE_SIZE, STUDENT, display_name
 from benchmarks.warm_up import wait_until_idle
 
-ROUNDS = 3
+ROUNDS = 7
 
 
 class Actions:
@@ -60,7 +61,8 @@ ACTIONS = (
 
 
 async def compare_costs(small, large):
-    boards = [(each, Actions(each), await wait_until_idle(each.cpu), []) for each in (small, large)]
+    idle_rates = await asyncio.gather(wait_until_idle(small.cpu), wait_until_idle(large.cpu))
+    boards = [(each, Actions(each), rate, []) for each, rate in zip((small, large), idle_rates, strict=True)]
     print(f"CPU time in all roles, with {small.population.people:,} and {large.population.people:,} people")
     for label, act, repeats in ACTIONS:
         for deployment, actions, idle_rate, samples in boards * ROUNDS:
