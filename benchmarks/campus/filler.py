@@ -110,7 +110,8 @@ class CampusFiller(DatabaseFiller):
         self._send(SetSetting("", settings.BOARD_NAME, "", "", "Campus"))
         # Even a small board needs room for the registrar's file.
         total = max(self._population.people, 20_000) * self._population.semesters
-        limits = {settings.CHANNEL_LIMIT: total, settings.GROUP_LIMIT: total, settings.ITEM_LIMIT: 60 * total}
+        items = 100 * total  # a person adds about 45, and doctor warns at 70 % of the limit
+        limits = {settings.CHANNEL_LIMIT: total, settings.GROUP_LIMIT: total, settings.ITEM_LIMIT: items}
         for limit, needed in limits.items():
             self._send(SetSetting("", limit, "", "", needed))
         for channel in PUBLIC_CHANNELS:
