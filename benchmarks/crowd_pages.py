@@ -45,7 +45,7 @@ class Page:
     :ivar arrivals: when each post of the channel arrived, by its number.
     """
 
-    def __init__(self, port, user, requests: Counter, token=""):
+    def __init__(self, port, user, requests: Counter, token="", connections=CONNECTIONS_MAX):
         self.port, self.user, self.requests, self.token = port, user, requests, token
         self.cursor = ""
         self.arrivals = {}
@@ -53,7 +53,7 @@ class Page:
         self.voters = self.renderings = 0
         self.replies = set()
         self.is_current = asyncio.Event()
-        self._idle, self._slots = [], asyncio.Semaphore(CONNECTIONS_MAX)
+        self._idle, self._slots = [], asyncio.Semaphore(connections)
 
     def _head(self, method, path):
         authorization = f"Authorization: Bearer {self.token}\r\n" if self.token else ""

@@ -6,6 +6,7 @@ import time
 from collections import Counter, defaultdict
 
 from benchmarks.campus.pages import CampusPage
+from benchmarks.crowd_pages import CONNECTIONS_MAX
 from benchmarks.warm_up import wait_until_idle
 
 OPENING_AT_ONCE = 16
@@ -13,7 +14,7 @@ DELIVERY_SECONDS_MAX = 120
 
 
 class Crowd:
-    def __init__(self, deployment, size, rate, seconds):
+    def __init__(self, deployment, size, rate, seconds, connections=CONNECTIONS_MAX):
         self._deployment, self._rate, self._seconds = deployment, rate, seconds
         self._requests, self._courses = Counter(), defaultdict(list)
         population, ports = deployment.population, deployment.ports
@@ -23,7 +24,12 @@ class Crowd:
                 self._courses[user].append(course)
         pages = {
             user: CampusPage(
-                ports[number % len(ports)], population, user, self._courses[user][0], self._requests
+                ports[number % len(ports)],
+                population,
+                user,
+                self._courses[user][0],
+                self._requests,
+                connections,
             )
             for number, user in enumerate(population.enrolled(population.semesters)[:size])
         }

@@ -20,7 +20,8 @@ _PAGES_PER_WEB_ROLE = 1500
 
 class FailoverCrowd(Crowd):
     def __init__(self, project, population, size, rate, seconds):
-        super().__init__(Deployment(population, [project.port()]), size, rate, seconds)
+        # On loopback, Docker's proxy takes six descriptors for each connection, and exits when it has none.
+        super().__init__(Deployment(population, [project.port()]), size, rate, seconds, connections=1)
         self._project, self._numbers, self._killed = project, itertools.count(), []
         self._acknowledged, self._attachments = defaultdict(dict), []
         self._latencies, self._pauses = [], []

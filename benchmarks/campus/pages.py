@@ -4,7 +4,7 @@ import asyncio
 import random
 import time
 
-from benchmarks.crowd_pages import Page, index_of, parse_events
+from benchmarks.crowd_pages import CONNECTIONS_MAX, Page, index_of, parse_events
 
 PERIOD_SECONDS = 30
 """A visible page polls for presence, and saves its read position, this often."""
@@ -13,8 +13,8 @@ PERIOD_SECONDS = 30
 class CampusPage(Page):
     """:ivar arrivals: when the page learned of each post, by channel and ``seq``."""
 
-    def __init__(self, port, population, user, channel, requests):
-        super().__init__(port, user, requests, population.token(user))
+    def __init__(self, port, population, user, channel, requests, connections=CONNECTIONS_MAX):
+        super().__init__(port, user, requests, population.token(user), connections)
         self.channel, self.loads = channel, 0
         self._heads, self._people = {}, []
 
