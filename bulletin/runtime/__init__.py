@@ -12,7 +12,7 @@
     short_codes                           emoji short codes
     private_files, linux_only             writing tokens and keys; what servers say on other systems
     clock, version                        the system's clocks; the installed version
-    allocator, media_types                tuning malloc for files; guessing an attachment's type
+    allocator, media_types                tuning malloc; guessing an attachment's type
     garbage_collector                     short collection pauses in a server
     http_proxy                            the environment's proxy for outgoing requests
     log_context                           a patch that makes Twisted dispatch socket events faster

@@ -1,4 +1,4 @@
-"""Tunes the C library's memory allocator for the large, short-lived buffers in which files travel."""
+"""Tunes how much freed memory the C library's allocator keeps."""
 
 import ctypes
 from typing import Final
@@ -19,3 +19,10 @@ def reuse_large_buffers() -> None:
     if mallopt is not None:
         mallopt(_M_MMAP_THRESHOLD, 4 * MIB)
         mallopt(_M_TRIM_THRESHOLD, 12 * MIB)
+
+
+def release_freed_memory() -> None:
+    """Return the heap's free pages to the kernel; see malloc_trim(3)."""
+    malloc_trim = getattr(ctypes.CDLL(None), "malloc_trim", None)  # musl has none
+    if malloc_trim is not None:
+        malloc_trim(0)

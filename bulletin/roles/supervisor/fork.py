@@ -22,6 +22,7 @@ from bulletin.core.board.text.confusables import load_prototypes
 from bulletin.roles.supervisor import logs
 from bulletin.roles.web.service import PAGE_DIRECTORY
 from bulletin.roles.web.static_files import load_page
+from bulletin.runtime.allocator import release_freed_memory
 
 PRELOADED_MODULES: Final = (
     "bulletin.roles.broker",
@@ -38,12 +39,15 @@ PRELOADED_MODULES: Final = (
 
 def import_all(*, uses_etcd: bool = False, has_laboratory: bool = False) -> None:
     """Load the modules of all roles, and the page, before forking."""
+    # These two free megabytes of temporary objects. The imports fill the gaps, which otherwise each child
+    # would fill, copying the shared pages.
+    load_prototypes()  # so that the servers share the table
+    load_page(PAGE_DIRECTORY, laboratory=has_laboratory)
     for module in PRELOADED_MODULES:
         import_module(module)
     if uses_etcd:
         import_module("bulletin.roles.server.etcd_admin")
-    load_page(PAGE_DIRECTORY, laboratory=has_laboratory)
-    load_prototypes()  # so that the servers share the table
+    release_freed_memory()
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 
 
