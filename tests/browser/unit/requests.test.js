@@ -63,17 +63,23 @@ test('one request brings the counts of all unread channels', async (t) => {
   assert.deepEqual(channels.slice(0, 4).map((channel) => store.unread.count(`#${channel}`)), [0, 0, 1, 3]);
 });
 
-for (const [delay, reads] of [[100, 1], [2000, 3]]) {
-  test(`a visit whose cursor takes ${delay} ms makes ${reads} reads of the history`, async (t) => {
+for (const [size, delay, earlyPosts, reads] of [
+  ['large', 100, 0, 1],
+  ['large', 2000, 1, 3],
+  ['small', 100, 1, 3],
+]) {
+  test(`a visit to a ${size} board with a cursor after ${delay} ms reads ${reads} histories`, async (t) => {
     const asked = mockBoard(t, {
       settings: () => ({ settings: { canais: {} } }),
       channels: () => ({ channels: ['geral'], seqs: [1] }),
-      find_people: () => ({ people: [] }),
+      find_people: () => ({ people: [], more: size === 'large' }),
       unread: () => ({ conversations: [{ name: 'geral', read: 1, ranges: [] }] }),
       history: ({ since }) => ({ messages: since > 0 ? [] : [post(1)] }),
       reply_counts: () => ({ replies: {} }),
     });
     const { board, conversation } = open(t);
+    const previousVisit = new Loader(new Store(board.user), assert.fail);
+    await previousVisit.follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
     board.unread.positions.merge([['#geral', [0, 1, true]]]); // from the previous visit
     const loader = new Loader(board, assert.fail);
     loader.deferReads();
@@ -81,6 +87,7 @@ for (const [delay, reads] of [[100, 1], [2000, 3]]) {
     await settled();
     t.mock.timers.tick(delay);
     await settled();
+    assert.equal(conversation.posts.items.length, earlyPosts);
     await loader.follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
     await settled();
     assert.equal(conversation.posts.items.length, 1);

@@ -8,7 +8,7 @@ import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
 import { erasedAmong } from '../model/names/erased.js';
 import { hasGroupName } from '../model/names/group-title.js';
 import { Follower } from './follower.js';
-import { knownBoard, setKnownBoard } from './known-users.js';
+import { knownBoard, setKnownBoard, setLargeBoard, wasLargeBoard } from './known-users.js';
 import { NameLookup, loadNearPeople } from './people-requests.js';
 import { fetchUnread } from './unread/requests.js';
 
@@ -66,8 +66,12 @@ export class Loader {
       .catch(ignoreRefusal);
   }
 
-  /** Makes reads wait briefly for the first cursor, since whatever is read before it must be read again. */
+  /**
+   * On a large board, makes reads wait briefly for the first cursor, since whatever is read before it must be
+   * read again. A small board can afford that, and shows its posts one round trip sooner.
+   */
   deferReads() {
+    if (!wasLargeBoard(this.store.user)) return;
     this.#releaseReads = holdReads();
     setTimeout(() => this.#allowReads(), FIRST_CURSOR_WAIT_MS);
   }
@@ -93,6 +97,7 @@ export class Loader {
     if (this.#releaseReads) this.#allowReads();
     else this.store.signal({ event: 'loading' }); // what the views have read so far may lack changes
     await Promise.all([this.#loadLists(), loadNearPeople(this.store)]);
+    setLargeBoard(this.store.user, !this.store.directory.isComplete);
     this.store.recent.invalidate(); // their events are lost
     this.store.isLoaded = true;
     this.store.signal({ event: 'loaded' });
