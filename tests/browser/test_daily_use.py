@@ -177,6 +177,7 @@ class DailyUseTests(BrowserCase):
         self.check_screen(marta, "notifications")
         marta.find("#notification-offer .plain").click()
         marta.driver.refresh()
+        marta.wait_for_channels()
         marta.find(".option").click()
         marta.press(" Friday works", Keys.ENTER)
         marta.wait_for_posts(["Friday works"])

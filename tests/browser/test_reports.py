@@ -36,6 +36,7 @@ class ReportTests(BrowserCase):
         self.check_screen(head, "reports")
         head.find("#reports header button").click()
         head.set_viewport(360, 740)
+        head.driver.get("about:blank")
         head.open("/#/reports")  # as a push does
         head.find("#reports [data-action=mute]").click()
         head.confirm()

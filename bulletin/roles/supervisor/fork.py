@@ -39,8 +39,8 @@ PRELOADED_MODULES: Final = (
 
 def import_all(*, uses_etcd: bool = False, has_laboratory: bool = False) -> None:
     """Load the modules of all roles, and the page, before forking."""
-    # These two free megabytes of temporary objects. The imports fill the gaps, which otherwise each child
-    # would fill, copying the shared pages.
+    # Load these first: they leave megabytes of gaps in the heap, which the imports then fill. Otherwise each
+    # child would fill them, and so copy the shared pages.
     load_prototypes()  # so that the servers share the table
     load_page(PAGE_DIRECTORY, laboratory=has_laboratory)
     for module in PRELOADED_MODULES:

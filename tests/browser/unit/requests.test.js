@@ -68,7 +68,7 @@ for (const [size, delay, earlyPosts, reads] of [
   ['large', 2000, 1, 3],
   ['small', 100, 1, 3],
 ]) {
-  test(`a visit to a ${size} board with a cursor after ${delay} ms reads ${reads} histories`, async (t) => {
+  test(`history reads on a ${size} board whose cursor takes ${delay} ms: ${reads}`, async (t) => {
     const asked = mockBoard(t, {
       settings: () => ({ settings: { canais: {} } }),
       channels: () => ({ channels: ['geral'], seqs: [1] }),
@@ -82,7 +82,7 @@ for (const [size, delay, earlyPosts, reads] of [
     await previousVisit.follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
     board.unread.positions.merge([['#geral', [0, 1, true]]]); // from the previous visit
     const loader = new Loader(board, assert.fail);
-    loader.deferReads();
+    loader.deferReadsIfLarge();
     conversation.start();
     await settled();
     t.mock.timers.tick(delay);

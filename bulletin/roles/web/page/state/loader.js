@@ -8,8 +8,9 @@ import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
 import { erasedAmong } from '../model/names/erased.js';
 import { hasGroupName } from '../model/names/group-title.js';
 import { Follower } from './follower.js';
-import { knownBoard, setKnownBoard, setLargeBoard, wasLargeBoard } from './known-users.js';
+import { knownBoard, setKnownBoard } from './known-users.js';
 import { NameLookup, loadNearPeople } from './people-requests.js';
+import { hadBlocks, wasLargeBoard } from './previous-visit.js';
 import { fetchUnread } from './unread/requests.js';
 
 const FIRST_CURSOR_WAIT_MS = 1000;
@@ -68,10 +69,10 @@ export class Loader {
 
   /**
    * On a large board, makes reads wait briefly for the first cursor, since whatever is read before it must be
-   * read again. A small board can afford that, and shows its posts one round trip sooner.
+   * read again. A small board can afford the second read, and shows its posts one round trip sooner.
    */
-  deferReads() {
-    if (!wasLargeBoard(this.store.user)) return;
+  deferReadsIfLarge() {
+    if (!wasLargeBoard.get(this.store.user)) return;
     this.#releaseReads = holdReads();
     setTimeout(() => this.#allowReads(), FIRST_CURSOR_WAIT_MS);
   }
@@ -97,7 +98,7 @@ export class Loader {
     if (this.#releaseReads) this.#allowReads();
     else this.store.signal({ event: 'loading' }); // what the views have read so far may lack changes
     await Promise.all([this.#loadLists(), loadNearPeople(this.store)]);
-    setLargeBoard(this.store.user, !this.store.directory.isComplete);
+    wasLargeBoard.set(this.store.user, !this.store.directory.isComplete);
     this.store.recent.invalidate(); // their events are lost
     this.store.isLoaded = true;
     this.store.signal({ event: 'loaded' });
@@ -137,7 +138,9 @@ export class Loader {
 
   /** @param {Change} change */
   #follow(change) {
-    if (change.event === 'account') this.reloadSettings();
+    const { user, settings } = this.store;
+    if (change.event === 'settings') hadBlocks.set(user, Boolean(settings.autores_bloqueados?.length));
+    else if (change.event === 'account') this.reloadSettings();
     // No event removes the name from deleted posts, reactions and votes.
     else if (change.event === 'erased' && erasedAmong(shownUsers, change).length) this.reloadSoon();
     else if (change.event === 'recount' && !change.isShared) this.recount();

@@ -23,6 +23,8 @@ export class ReportNotice {
   #badge = newCount('calls');
   /** @type {import('./review.js').ReviewDialog | undefined} */
   #dialog;
+  /** Whether the address has asked for the dialog, which needs the board's names and the user's blocks. */
+  #isRequested = false;
   count = 0;
 
   /** @param {import('../../state/store.js').Store} board */
@@ -36,6 +38,7 @@ export class ReportNotice {
     // This listener precedes the router's, which would look for a channel of that name.
     addEventListener('hashchange', this.#followAddress);
     this.#followAddress();
+    board.onChange(this.#openIfRequested);
   }
 
   /** Call this whenever the user's settings have been read. */
@@ -56,6 +59,13 @@ export class ReportNotice {
   #followAddress = () => {
     if (location.hash !== HASH) return;
     history.replaceState(history.state, '', '#');
+    this.#isRequested = true;
+    this.#openIfRequested();
+  };
+
+  #openIfRequested = () => {
+    if (!this.#isRequested || !this.board.ready) return;
+    this.#isRequested = false;
     this.#open();
   };
 
