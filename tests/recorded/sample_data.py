@@ -298,6 +298,8 @@ class SampleUsers:
             }
             for viewer in viewers
         }
+        for view in seen["views"].values():
+            view["settings"].get("ajustes", {}).pop("em_sossego", None)  # depends on the time of day
         if "attachments" in self.notes:
             seen["attachments"] = {file: self.attachment_hash(file) for file in self.notes["attachments"]}
         if "group" in self.notes:
