@@ -28,19 +28,18 @@ from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
 from tests.recorded.recorded_board import NOTES, RecordedBoard
 from tests.recorded.sample_data import (
-    ACCOUNTS,
     ADMINISTRATOR,
     CHAT,
     GENERAL,
     LATEST,
     LATEST_POSTS,
     READER,
-    RUN_SHORT,
     TIMEOUT_SECONDS,
     UNSENT,
     SampleUsers,
     checkout_environment,
     command,
+    log_reader_in,
     session_environment,
 )
 from tests.recorded.school_data import add_school_data
@@ -129,11 +128,8 @@ class Recorder:
 
     def record_sessions(self, board, people):
         """Join a channel in a chat session, kill the board after more posts, then queue unsent messages."""
-        environment = session_environment(board, self.checkout)
-        password = f"{ACCOUNTS[READER]}\n"
-        words = ("login", READER, "--password")
-        command(*words, program=RUN_SHORT, input=password, checkout=self.checkout, environment=environment)
-        terminals = Terminals(environment)
+        log_reader_in(board, self.checkout)
+        terminals = Terminals(session_environment(board, self.checkout))
         try:
             pane = terminals.open(READER)
             pane.enter(CHAT)

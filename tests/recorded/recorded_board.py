@@ -3,7 +3,9 @@
 import hashlib
 import json
 import tarfile
+import time
 
+from bulletin.core.limits import TOKEN_DAYS_DEFAULT
 from bulletin.torture import forked
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
@@ -18,6 +20,7 @@ from tests.recorded.sample_data import (
     SampleUsers,
     checkout_environment,
     command,
+    log_reader_in,
     session_environment,
 )
 
@@ -76,6 +79,9 @@ class RecordedBoard:
         for path in [path for path in state.rglob("*-*") if path.is_file()]:
             kind, _, *session = path.stem.split("-")
             path.rename(path.with_name("-".join([kind, key, *session]) + path.suffix))
+        age_days = (time.time() - self.people.history("ana", channel=GENERAL)[0]["recebido"]) / 86400
+        if age_days > TOKEN_DAYS_DEFAULT - 1:  # the recorded login has expired, or is about to
+            log_reader_in(self.board, self.checkout)
         streams = {"channel": GENERAL}, {"user": "ana"}
         before = [
             self.people.call("ana", "history", limite=1, **stream)["messages"][0]["seq"] for stream in streams

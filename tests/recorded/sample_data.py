@@ -369,6 +369,17 @@ def session_environment(board, checkout):
     } | checkout_environment(checkout)
 
 
+def log_reader_in(board, checkout):
+    """Save a login of `READER` for the chat session."""
+    command(
+        *("login", READER, "--password"),
+        program=RUN_SHORT,
+        input=f"{ACCOUNTS[READER]}\n",
+        checkout=checkout,
+        environment=session_environment(board, checkout),
+    )
+
+
 def _stable_fields(reply):
     """Return a reply without volatile fields, human-readable messages and field aliases."""
     left_out = ("id", "clock", "timestamp", "msg", "settings", "lista", "more", "existente")
