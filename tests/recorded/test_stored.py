@@ -26,6 +26,7 @@ VERSIONS = (
     "format-17",
     "format-18",
     "format-19",
+    "format-20",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
@@ -59,6 +60,7 @@ for _version in VERSIONS:
     # unsent.
     _add_test("board", _version, TMUX)
     _add_test("backup", _version)
-for _version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17", "format-18", "format-19"):
+for _version in ("2834dba", "deec4b4c", *VERSIONS[VERSIONS.index("format-15") :]):
     _add_test("etcd", _version, ETCD)
-_add_test("incremental", "format-11")
+for _version in ("format-11", "format-20"):
+    _add_test("incremental", _version)
