@@ -82,7 +82,7 @@ for (const [size, delay, earlyPosts, reads] of [
     await previousVisit.follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
     board.unread.positions.merge([['#geral', [0, 1, true]]]); // from the previous visit
     const loader = new Loader(board, assert.fail);
-    loader.deferReadsIfLarge();
+    loader.start();
     conversation.start();
     await settled();
     t.mock.timers.tick(delay);

@@ -91,6 +91,15 @@ export function holdReads() {
   };
 }
 
+let postsHeld = null;
+
+/** Delays the replies that contain posts until the returned function is called. Requests are still sent. */
+export function holdPosts() {
+  let release = () => {};
+  postsHeld = new Promise((resolve) => (release = resolve));
+  return release;
+}
+
 let expectedBoard = '';
 
 /** From now on, writes take effect only on the board with this id. */
@@ -114,6 +123,7 @@ async function ask(name, request, id) {
   if (kind === 'login') throw new ProxyLoginNeeded();
   if (kind === 'none') throw new Unavailable(Math.max(1, pauseSeconds()), undefined, mayHaveArrived);
   if (response.ok) {
+    if (WITH_POSTS.includes(name.split('?')[0])) await postsHeld;
     await prepare(answer);
     return answer;
   }
@@ -146,6 +156,7 @@ async function withLocalFallback(name, send) {
 
 const POSTED_READS = ['find_people', 'search', 'settings', 'unread'];
 const WITH_SUMMARIES = ['files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads'];
+const WITH_POSTS = [...WITH_SUMMARIES, 'reports'];
 const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, summary_for: me };
 
 /** A large poll lists only the user's own vote, and a popular post only a few of those who reacted, unless `allNames` is set. */

@@ -42,7 +42,6 @@ import { resolveAddress } from '../state/address.js';
 import { Loader } from '../state/loader.js';
 import { OfflineCopy } from '../state/offline/copy.js';
 import { keepPresenceCurrent } from '../state/presence.js';
-import { hadBlocks } from '../state/previous-visit.js';
 import { Store } from '../state/store.js';
 import { keepPositionsSaved } from '../state/unread/requests.js';
 import { speak } from '../widgets/attention.js';
@@ -76,7 +75,7 @@ export class Chat {
     this.outbox = this.sender.outbox;
     this.outbox.uploads.listeners.push(() => this.outbox.posts().length && this.conversation?.show());
     this.loader = new Loader(this.board, () => this.#startAnew());
-    this.loader.deferReadsIfLarge();
+    this.loader.start();
     this.copy = new OfflineCopy(this.board, this.loader.follower);
     this.account = new Account(this.board, () => {
       this.stream.open();
@@ -384,9 +383,9 @@ export class Chat {
     const last = `last/${this.user}`;
     const exists = (name) => Boolean(name) && (!board.ready || board.mayExist(name));
     const addressed = resolveAddress(location.hash, board);
-    if (!board.ready && (!local.get(last) || hadBlocks.get(this.user))) {
+    if (!board.ready && !local.get(last)) {
       find('composer').hidden = true;
-      return; // only the board knows where the unread posts begin, and whose posts to fold
+      return; // only the board knows where the unread posts begin
     }
     if (addressed?.post && !(addressed.name[0] === '#' ? board.ready : board.people.size > 0)) return; // a conversation may be called 'geral/12'
     let name = addressed?.name;

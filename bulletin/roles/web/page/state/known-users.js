@@ -15,6 +15,13 @@ export const markKnown = (user) => isKnown(user) || local.set(`read/${user}`, 'n
 export const knownBoard = (user) =>
   session.get(`board-of-read/${user}`) ?? local.get(`board-of-read/${user}`) ?? '';
 
+/** @param {string} user Whether their last load found too many people to cache them all. */
+export const wasLargeBoard = (user) => local.get(`large-board/${user}`) !== null;
+
+/** @type {(user: string, isLarge: boolean) => unknown} */
+export const setLargeBoard = (user, isLarge) =>
+  isLarge ? local.set(`large-board/${user}`, '') : local.remove(`large-board/${user}`);
+
 /** @type {(user: string, id: string) => void} */
 export const setKnownBoard = (user, id) => {
   for (const storage of [local, session]) storage.set(`board-of-read/${user}`, id);

@@ -1,16 +1,17 @@
 // @ts-check
 // The requests that fill the store: all of them at the start, and later only those that an event calls for.
 
-import { beforeReply, expectBoard, holdReads, ignoreRefusal, insist, onEtcdFull, read } from '../api/ask.js';
+import {
+  beforeReply, expectBoard, holdPosts, holdReads, ignoreRefusal, insist, onEtcdFull, read,
+} from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
 import { spread } from '../basics/spread.js';
 import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
 import { erasedAmong } from '../model/names/erased.js';
 import { hasGroupName } from '../model/names/group-title.js';
 import { Follower } from './follower.js';
-import { knownBoard, setKnownBoard } from './known-users.js';
+import { knownBoard, setKnownBoard, setLargeBoard, wasLargeBoard } from './known-users.js';
 import { NameLookup, loadNearPeople } from './people-requests.js';
-import { hadBlocks, wasLargeBoard } from './previous-visit.js';
 import { fetchUnread } from './unread/requests.js';
 
 const FIRST_CURSOR_WAIT_MS = 1000;
@@ -29,6 +30,8 @@ export class Loader {
   #hasOwnGap = false;
   /** @type {(() => void) | undefined} Set while reads wait for the first cursor. */
   #releaseReads;
+  /** Lets through the replies with posts, which wait for the user's blocks. */
+  #releasePosts = () => {};
   #hasTriedLocalLoad = false;
 
   /**
@@ -68,13 +71,20 @@ export class Loader {
   }
 
   /**
-   * On a large board, makes reads wait briefly for the first cursor, since whatever is read before it must be
-   * read again. A small board can afford the second read, and shows its posts one round trip sooner.
+   * Call this before any view reads. Whatever is read before the first cursor must be read again, so a large
+   * board waits briefly for it. A small one can afford that, and shows its posts one round trip sooner.
    */
-  deferReadsIfLarge() {
-    if (!wasLargeBoard.get(this.store.user)) return;
-    this.#releaseReads = holdReads();
-    setTimeout(() => this.#allowReads(), FIRST_CURSOR_WAIT_MS);
+  start() {
+    this.#releasePosts = holdPosts();
+    if (wasLargeBoard(this.store.user)) {
+      this.#releaseReads = holdReads();
+      setTimeout(() => this.#releaseReads && this.#readWithoutCursor(), FIRST_CURSOR_WAIT_MS);
+    } else if (this.boardId) this.#readWithoutCursor(); // a first visit shows nothing before the load
+  }
+
+  #readWithoutCursor() {
+    this.#allowReads();
+    this.reloadSettings();
   }
 
   #allowReads() {
@@ -98,7 +108,7 @@ export class Loader {
     if (this.#releaseReads) this.#allowReads();
     else this.store.signal({ event: 'loading' }); // what the views have read so far may lack changes
     await Promise.all([this.#loadLists(), loadNearPeople(this.store)]);
-    wasLargeBoard.set(this.store.user, !this.store.directory.isComplete);
+    setLargeBoard(this.store.user, !this.store.directory.isComplete);
     this.store.recent.invalidate(); // their events are lost
     this.store.isLoaded = true;
     this.store.signal({ event: 'loaded' });
@@ -107,6 +117,7 @@ export class Loader {
   async #loadSettings() {
     const { store } = this;
     store.setSettings((await ask('settings')).settings);
+    this.#releasePosts();
     // No event names a group that the user has left, and an older post or list may have brought its channel back.
     if (store.namedChannels().some(hasGroupName)) await this.#loadLists();
   }
@@ -114,6 +125,7 @@ export class Loader {
   async #loadLists() {
     const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
     this.store.setSettings(settings);
+    this.#releasePosts();
     const isNewBrowser = !this.store.proven && !this.store.unread.positions.all.size;
     // Not in parallel: if the settings were newer than the count, the events in between would seem to change
     // nothing.
@@ -138,9 +150,7 @@ export class Loader {
 
   /** @param {Change} change */
   #follow(change) {
-    const { user, settings } = this.store;
-    if (change.event === 'settings') hadBlocks.set(user, Boolean(settings.autores_bloqueados?.length));
-    else if (change.event === 'account') this.reloadSettings();
+    if (change.event === 'account') this.reloadSettings();
     // No event removes the name from deleted posts, reactions and votes.
     else if (change.event === 'erased' && erasedAmong(shownUsers, change).length) this.reloadSoon();
     else if (change.event === 'recount' && !change.isShared) this.recount();

@@ -67,10 +67,11 @@ export class Composer {
   /** Another conversation or reply chain, with its own draft. `chain`: the number of any post of the chain. */
   open(name, chain) {
     if (this.name && name !== this.name) this.#dropUndoHistory();
-    // On a slow connection, the user may be in the sidebar by the time the first conversation opens.
-    const isInSidebar = !this.name && (!find('my-menu').hidden || find('filter').value !== '');
+    // On a slow connection, the user may be busy elsewhere by the time the first conversation opens.
+    const isBusy = find('search').open || !find('my-menu').hidden || find('filter').value !== '';
+    const takesFocus = Boolean(this.name) || !isBusy;
     Object.assign(this, { name, chain, draft: draftOf(name, chain) });
-    this.#showDraft(!isInSidebar);
+    this.#showDraft(takesFocus);
   }
 
   /** The open reply chain has been loaded. What was written meanwhile joins the draft of its first post. */

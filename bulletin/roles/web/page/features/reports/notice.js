@@ -23,7 +23,7 @@ export class ReportNotice {
   #badge = newCount('calls');
   /** @type {import('./review.js').ReviewDialog | undefined} */
   #dialog;
-  /** Whether the address has asked for the dialog, which needs the board's names and the user's blocks. */
+  /** Whether the address has asked for the dialog, which needs the channels' titles. */
   #isRequested = false;
   count = 0;
 

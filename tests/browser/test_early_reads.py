@@ -1,0 +1,97 @@
+"""What a user sees before the page has loaded the board."""
+
+from tests.browser.base import BrowserCase
+from tests.browser.relay import Relay
+from tests.browser.test_offline import STORED
+
+WATCH_FOR_INSULT = """
+    new MutationObserver(() => {
+        window.sawInsult ||= document.body?.innerText.includes('ofensa');
+    }).observe(document, { childList: true, subtree: true });
+    const realFetch = fetch;
+    window.fetch = async (url, options) => {
+        if (String(url).includes('api/settings')) await new Promise((resolve) => setTimeout(resolve, 300));
+        return realFetch(url, options);
+    };
+"""
+"""Notes whether the text was ever shown, and lets the history overtake the settings."""
+HOLD = """
+    const [send, released] = [fetch, new Promise((resolve) => (window.release = resolve))];
+    window.fetch = async (url, options) => {
+        if (String(url).includes('api/%s')) await released;
+        return send(url, options);
+    };
+"""
+"""Delays an operation until the test calls ``release()``."""
+PLAIN_HTTP = "Object.defineProperty(window, 'isSecureContext', { value: false });"
+"""Turns off the offline copy, as on a board without HTTPS."""
+
+
+class EarlyReadTests(BrowserCase):
+    def setUp(self):
+        super().setUp()
+        self.tokens = {
+            user: self.page.write("login", user=user, password="segredos")["token"]
+            for user in ("ana", "bia", "caio")
+        }
+        self.write("ana", "channel", channel="geral")
+        self.write("bia", "publish", channel="geral", message="ofensa")
+        self.write("caio", "publish", channel="geral", message="bom dia")
+        self.ana = self.person("ana")
+
+    def write(self, user, operation, **fields):
+        return self.page.write(operation, user=user, token=self.tokens[user], **fields)
+
+    def block(self):
+        self.write("ana", "set", setting="bloqueado", which="bia", value=True)
+
+    def visit(self):
+        ana = self.ana
+        ana.log_in_with_password("segredos", "/#geral")
+        ana.wait_until(lambda: "bom dia" in ana.page_text(), "the posts")
+        wanted = ("bom dia", f'"{ana.page.address}/"')
+        ana.wait_until(lambda: all(text in ana.run(STORED) for text in wanted), "the offline copy")
+        ana.driver.get("about:blank")
+
+    def come_back(self, script="", path="/#geral"):
+        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": script})
+        self.ana.open(path)
+
+    def test_block_from_another_device_folds_posts_at_once(self):
+        self.visit()
+        self.block()
+        self.come_back(PLAIN_HTTP + WATCH_FOR_INSULT + HOLD % "unread")  # posts don't need the counts
+        self.ana.find(".folded-post")
+        self.assertIs(self.ana.run("return window.sawInsult"), False)
+
+    def test_report_is_folded_although_the_offline_copy_predates_the_block(self):
+        self.visit()
+        self.block()
+        self.write("bia", "report", channel="geral", seq=2, reason="ofensa")
+        self.come_back(HOLD % "settings", "/#/reports")
+        has_reply = "return performance.getEntries().some(({ name }) => name.includes('api/reports'))"
+        self.ana.wait_until(lambda: self.ana.run(has_reply), "the reports")
+        self.ana.run("release()")
+        self.ana.find("#reports summary")
+
+    def test_offline_start_folds_posts_at_once(self):
+        self.ana.page = relay = Relay(self.page)
+        self.addCleanup(relay.stop)
+        self.block()
+        self.visit()
+        relay.cut()
+        self.come_back(WATCH_FOR_INSULT)
+        self.ana.find(".folded-post")
+        self.assertIs(self.ana.run("return window.sawInsult"), False)
+
+    def test_slow_first_load_leaves_the_focus_in_the_search(self):
+        ana = self.ana
+        self.come_back(HOLD % "unread")
+        ana.log_in_with_password("segredos", "/#geral")
+        ana.find("#search-open").click()
+        ana.press("bom")
+        ana.run("release()")
+        ana.find("#text")
+        ana.press(" dia")
+        typed = [ana.find(field).get_property("value") for field in ("#search-text", "#text")]
+        self.assertEqual(typed, ["bom dia", ""])
