@@ -8,8 +8,8 @@ import './navigator.js';
 
 Object.assign(globalThis, { window: {}, isSecureContext: false, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
 const page = '../../../bulletin/roles/web/page/';
-const [{ Store }, { Loader }, { Conversation }] = await Promise.all(
-  ['state/store.js', 'state/loader.js', 'features/conversation/conversation.js'].map(
+const [{ Store }, { Loader }, { Conversation }, { beforeReply }] = await Promise.all(
+  ['state/store.js', 'state/loader.js', 'features/conversation/conversation.js', 'api/ask.js'].map(
     (name) => import(page + name),
   ),
 );
@@ -19,13 +19,15 @@ const post = (seq, thread) => ({ type: 'channel', channel: 'geral', user: 'bia',
 /** Mocks a board, and returns the names of the operations that it was asked. */
 function mockBoard(t, answers) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.after(() => beforeReply(() => {})); // a loader's name lookup would outlive its test
   const asked = [];
   t.mock.method(globalThis, 'fetch', async (url) => {
     const { pathname, searchParams } = new URL(url, 'http://board/');
     const operation = pathname.replace('/api/', '');
     asked.push(operation);
     const fields = Object.fromEntries(searchParams);
-    return { ok: true, json: async () => ({ status: 'OK', ...(await answers[operation](fields)) }) };
+    const reply = { status: 'OK', ...(await answers[operation](fields)) };
+    return { ok: reply.status === 'OK', json: async () => reply };
   });
   return asked;
 }
@@ -92,6 +94,37 @@ for (const [size, delay, earlyPosts, reads] of [
     await settled();
     assert.equal(conversation.posts.items.length, 1);
     assert.equal(asked.filter((name) => name === 'history').length, reads);
+  });
+}
+
+const stall = () => new Promise(() => {});
+const refuse = () => ({ status: 'erro', erro: 'sem_permissao', description: 'refused' });
+for (const [fault, operation, answer, isLarge, isLoaded] of [
+  ['the first request for the settings stalls', 'settings', stall, false, true],
+  ['the list of channels stalls', 'channels', stall, true, false],
+  ['the settings are refused', 'settings', refuse, true, false],
+]) {
+  test(`a repeated visit shows posts although ${fault}`, async (t) => {
+    const answers = {
+      settings: () => ({ settings: { canais: {} } }),
+      channels: () => ({ channels: ['geral'], seqs: [1] }),
+      find_people: () => ({ people: [], more: isLarge }),
+      unread: () => ({ conversations: [] }),
+      history: ({ since }) => ({ messages: since > 0 ? [] : [post(1)] }),
+      reply_counts: () => ({ replies: {} }),
+    };
+    mockBoard(t, answers);
+    const { board, conversation } = open(t);
+    const batch = { since: 'a:1', cursor: 'a:1', events: [] };
+    await new Loader(new Store(board.user), assert.fail).follower.receive(batch);
+    t.mock.method(answers, operation, answer, { times: 1 });
+    const loader = new Loader(board, assert.fail);
+    loader.start();
+    conversation.start();
+    await settled();
+    loader.follower.receive(batch);
+    await settled();
+    assert.deepEqual([conversation.posts.items.length, board.isLoaded], [1, isLoaded]);
   });
 }
 

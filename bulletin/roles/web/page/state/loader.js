@@ -84,7 +84,7 @@ export class Loader {
 
   #readWithoutCursor() {
     this.#allowReads();
-    this.reloadSettings();
+    this.#readSettings().catch(ignoreRefusal); // not in turn, or a stalled request would delay the load
   }
 
   #allowReads() {
@@ -114,18 +114,27 @@ export class Loader {
     this.store.signal({ event: 'loaded' });
   }
 
+  /** Returns the user's settings. The first reply also takes effect at once, since posts wait for it. */
+  async #readSettings() {
+    try {
+      const { settings } = await ask('settings');
+      if (!this.store.hasSettings) this.store.setSettings(settings);
+      return settings;
+    } finally {
+      this.#releasePosts(); // after a refusal, unfolded posts are better than none
+    }
+  }
+
   async #loadSettings() {
     const { store } = this;
-    store.setSettings((await ask('settings')).settings);
-    this.#releasePosts();
+    store.setSettings(await this.#readSettings());
     // No event names a group that the user has left, and an older post or list may have brought its channel back.
     if (store.namedChannels().some(hasGroupName)) await this.#loadLists();
   }
 
   async #loadLists() {
-    const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
+    const [settings, list] = await Promise.all([this.#readSettings(), this.#channels()]);
     this.store.setSettings(settings);
-    this.#releasePosts();
     const isNewBrowser = !this.store.proven && !this.store.unread.positions.all.size;
     // Not in parallel: if the settings were newer than the count, the events in between would seem to change
     // nothing.

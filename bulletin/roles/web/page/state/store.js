@@ -76,7 +76,7 @@ export class Store {
    */
   #sinceCount = null;
   #isCounted = false;
-  #hasSettings = false;
+  hasSettings = false;
   /** Whether `latest` has missed events since the last count. */
   #isLatestStale = false;
   /** @type {((change: Change) => void)[]} */
@@ -119,7 +119,7 @@ export class Store {
       .map((each) => `${each.autores_bloqueados} ${each.ganchos_bloqueados}`);
     const blocksDiffer = before !== after;
     this.settings = settings;
-    this.#hasSettings = true;
+    this.hasSettings = true;
     this.secret = new Set([...this.secret, ...(settings.privados ?? [])]); // the reply omits lost ones
     this.announcements = new Set(settings.anuncios);
     this.threaded = new Set(settings.fios);
@@ -205,7 +205,7 @@ export class Store {
     if (!this.people.size) this.directory.put(people);
     if (this.#isCounted) this.latest = latest;
     else this.unread.restore(unread);
-    if (this.#hasSettings) this.setSettings(settings); // also hides the channels that the user has lost since
+    if (this.hasSettings) this.setSettings(settings); // also hides the channels that the user has lost since
     this.ready = true;
     for (const event of /** @type {const} */ (['settings', 'channels'])) this.signal({ event });
   }
