@@ -147,7 +147,7 @@ class TerminalTests(SynchronousTestCase):
             await self.until(lambda: self.text() == "gente")
             await self.type_keys(ENTER, "gente")
             self.keys.send_text("ge" + TAB)
-            await self.until(lambda: self.screen._prompt.default_buffer.complete_state)
+            await self.until(lambda: "geral" in self.output.written)  # the menu
             self.keys.send_text(TAB)
             await self.until(lambda: self.text() in ("gente", "geral"))
             chosen = self.text()
