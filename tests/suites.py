@@ -36,6 +36,7 @@ SLOW = (
     "roles.server.test_process",
     "system.test_other_systems",
     "test_invocation",
+    "test_packaging",
     # Campaigns: many seeds, faults or combinations
     "simulation.test_board_tier",
     "simulation.test_campaign",

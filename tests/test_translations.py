@@ -55,7 +55,10 @@ class CatalogueTests(SynchronousTestCase):
     def test_no_translatable_message_is_inside_an_f_string(self):
         """Before Python 3.12 the extractor does not look inside f-strings, so it would stay untranslated."""
         for path in translations.PACKAGE.rglob("*.py"):
-            nodes = ast.walk(ast.parse(path.read_text()))
+            source = path.read_text()
+            if "N_(" not in source:
+                continue
+            nodes = ast.walk(ast.parse(source))
             texts = [ast.unparse(node) for node in nodes if isinstance(node, ast.JoinedStr)]
             self.assertEqual([text for text in texts if "N_(" in text], [], path)
 

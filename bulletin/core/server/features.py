@@ -5,7 +5,7 @@ A write without a handler proposes its ``draft``, and a query without one goes t
 """
 
 from collections.abc import Awaitable, Callable
-from inspect import getmembers_static, isfunction
+from inspect import getmembers, isfunction, ismodule
 from typing import Any, Final, TypeVar
 
 import attrs
@@ -101,7 +101,8 @@ class Features:
 
     def register(self, feature: object) -> None:
         """Add the declared functions of a module, or the declared methods of an object."""
-        for name, function in getmembers_static(feature, lambda it: isfunction(it) and it in _DECLARED):
+        namespace = feature if ismodule(feature) else type(feature)  # an object would run its properties
+        for name, function in getmembers(namespace, lambda it: isfunction(it) and it in _DECLARED):
             keys, declared = _DECLARED[function]
             table: dict[object, Any] = self.handlers if isinstance(declared, Handler) else self._inspectors
             if not table.keys().isdisjoint(keys):
