@@ -2,7 +2,7 @@
 
 import subprocess
 import sys
-from types import SimpleNamespace
+from types import ModuleType
 from typing import Annotated
 from unittest.mock import patch
 
@@ -93,7 +93,9 @@ class NewFeatureTests(AccountsTestCase):
         return self.done("settings", **asker)["settings"].get(FLAGGED)
 
     def register(self, function):
-        self.cluster.leader.core.requests.register(SimpleNamespace(function=function))
+        module = ModuleType("feature")
+        module.function = function
+        self.cluster.leader.core.requests.register(module)
 
     def test_inspector_replaces_the_default_of_its_target(self):
         @inspects(self.rule)
