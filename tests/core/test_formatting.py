@@ -4,7 +4,8 @@ import json
 import subprocess
 from pathlib import Path
 from random import Random
-from time import process_time
+from time import thread_time
+from timeit import timeit
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -110,9 +111,8 @@ class FormattingTests(SynchronousTestCase):
 
     def test_time_grows_linearly_with_the_text(self):
         def seconds(piece, length):
-            start = process_time()
-            parsed(piece * (length // len(piece)))
-            return process_time() - start
+            # timeit disables the garbage collector, whose pauses depend on the worker's earlier tests.
+            return timeit(lambda: parsed(piece * (length // len(piece))), timer=thread_time, number=1)
 
         for piece in (
             "*a* ",
