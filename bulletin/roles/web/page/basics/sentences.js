@@ -203,7 +203,7 @@ const ENGLISH = {
   editing: 'Editing a post',
   makeBlock: 'Send as a code block',
   write: 'Write to {name}',
-  writeShort: 'Write a message',
+  writeShort: 'Message',
   writeReply: 'Write a reply',
   send: 'Send',
   suggestions: 'Suggestions',
