@@ -1,4 +1,4 @@
-"""Runs the page's JavaScript unit tests, which need no browser, with Node's test runner."""
+"""Runs the page's JavaScript unit tests, which need no browser, with Node."""
 
 import subprocess
 from pathlib import Path
@@ -12,7 +12,11 @@ class ScriptTests(SynchronousTestCase):
     def test_javascript_unit_tests_pass(self):
         files = sorted((Path(__file__).parent / "unit").glob("*.test.js"))
         self.assertNotEqual(files, [])
-        result = subprocess.run(
-            [NODE.path, "--test", *files], capture_output=True, text=True, timeout=120, check=False
-        )
-        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+        # One timeout per file: it names the file that hangs, and does not tighten as files are added.
+        results = [
+            subprocess.run([NODE.path, file], capture_output=True, text=True, timeout=120, check=False)
+            for file in files
+        ]
+        failures = [f"{each.args[1]}\n{each.stdout}{each.stderr}" for each in results if each.returncode]
+        if failures:
+            self.fail("\n".join(failures))

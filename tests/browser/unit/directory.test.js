@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import test from 'node:test';
+import test, { mock } from 'node:test';
 
 import { load, newStore, post } from './page.js';
 
@@ -9,6 +9,9 @@ const { NameLookup, PeopleSearch, displayName, loadNames, lookUpNamesWith, readC
   );
 
 const { excerpt, withChannelEvent } = await load('model/formatting/plain', 'model/channel-settings');
+
+// Debouncing takes no time. No timeout starts, since Node would wait for it before exiting.
+mock.method(globalThis, 'setTimeout', (resume, duration = 0) => duration < 500 && setImmediate(resume));
 
 const OLD_SERVER = { erro: 'operacao_desconhecida' };
 const person = (name, shown = name.toUpperCase()) => ({ name, display_name: shown });

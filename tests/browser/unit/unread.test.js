@@ -288,6 +288,7 @@ test('the list marks first posts as read unless they are for the user, and a thr
 });
 
 test('a question that is marked as unread lowers only the positions that cover it', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const { mock } = t.mock.method(globalThis, 'fetch', async () => Response.json({ status: 'OK' }));
   const settings = { fios: ['geral'], lido_fios: { 'geral 0': 5, 'geral 2': 4, 'geral 3': 5 } };
   const store = newStore(5, { settings });
