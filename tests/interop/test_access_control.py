@@ -4,6 +4,7 @@ import secrets
 import time
 
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_name
 
@@ -41,7 +42,13 @@ class AccessControlTests(BoardTestCase):
         self.as_ana("set", channel=self.private, setting="espaco", value=self.private)
 
     def call(self, service, **data):
-        return self.json_client.call(service, data).inner
+        """Return the reply. Retry while the board is overloaded, as it is when a password hash is slow."""
+
+        def attempt():
+            reply = self.json_client.call(service, data).inner
+            return reply.get("erro") != "sobrecarregado" and reply
+
+        return until(attempt, f"the board to admit {service}", every=1)
 
     def call_ok(self, service, **data):
         reply = self.call(service, **data)
