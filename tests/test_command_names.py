@@ -8,18 +8,19 @@ from twisted.trial.unittest import SynchronousTestCase
 
 import bulletin.cli.chat.service  # noqa: F401 - registers the slash commands
 from bulletin.cli.admin import Options as AdminOptions
+from bulletin.cli.catalogue import START
 from bulletin.cli.chat.line_parser import commands_by_name
-from bulletin.cli.commands import Options as ClientOptions
-from bulletin.cli.main import START, Options as MainOptions
+from bulletin.cli.client_options import Options as ClientOptions
+from bulletin.cli.program import Options as MainOptions
 from tests.test_docs import DEPLOYMENT_FILES, DOCUMENTS, ROOT, command_lines, twistd_commands
 from tools.translations import catalogue_paths, read_catalogue
 
-ADMIN = {command.name for command in AdminOptions.commands}
-MAIN = {name for command in MainOptions.commands for name in (command.name, command.short)}
+ADMIN = {command.name for command in AdminOptions.load_commands()}
+MAIN = {name for command in MainOptions.load_commands() for name in (command.name, command.short)}
 COMMANDS_BY_PROGRAM = {
-    "bulletin": {START, *MAIN, *ADMIN, *(command.short for command in AdminOptions.commands)},
+    "bulletin": {START.name, *MAIN, *ADMIN, *(command.short for command in AdminOptions.load_commands())},
     "bulletin-admin": ADMIN,
-    "bulletin-client": {command.name for command in ClientOptions.commands},
+    "bulletin-client": {command.name for command in ClientOptions.load_commands()},
 }
 FLAGS = {"help", "version", *(option.name for option in MainOptions.table if option.kind.flag)}
 INVOCATION = re.compile(

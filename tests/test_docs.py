@@ -10,7 +10,8 @@ from twisted.plugin import getPlugins
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.main import START, parser_for, split_at_command
+from bulletin.cli.catalogue import START
+from bulletin.cli.program import parser_for, split_at_command
 from bulletin.roles.supervisor.options import Options as SupervisorOptions
 
 ROOT = Path(__file__).parent.parent
@@ -80,7 +81,7 @@ def twistd_commands():
 
 def option_names(options):
     """Return the long options of a command and its subcommands."""
-    commands = getattr(options, "commands", ())
+    commands = getattr(options, "load_commands", list)()
     own = (option for command in commands for option in command.options)
     return {"help", "version", *(option.name for option in (*options.table, *own))}
 
@@ -160,7 +161,7 @@ class DocumentTests(SynchronousTestCase):
                 short = BULLETIN_COMMAND.match(line)
                 if short is not None:
                     _, typed, _ = split_at_command(shlex.split(short[1]))
-                    own = option_names((SupervisorOptions if typed == START else parser_for(typed))())
+                    own = option_names((SupervisorOptions if typed == START.name else parser_for(typed))())
                     options = OPTION.findall(line)
                 elif found is not None:
                     own = known[found.group()] | twistd

@@ -12,7 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 import bulletin
 from bulletin import invocation
 from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.main import START, Options
+from bulletin.cli.catalogue import START
+from bulletin.cli.program import Options
 from bulletin.invocation import ADMIN, BOARD, CLIENT, command, program_path
 
 ROOT = Path(bulletin.__file__).parent
@@ -84,8 +85,8 @@ class CommandTests(SynchronousTestCase):
 class MessageTests(SynchronousTestCase):
     def test_no_message_hard_codes_a_command_line(self):
         """Messages must build command lines with the ``invocation`` module."""
-        known = (*Options.commands, *AdminOptions.commands)
-        commands = {START, *(name for command in known for name in (command.name, command.short))}
+        known = (*Options.load_commands(), *AdminOptions.load_commands())
+        commands = {START.name, *(name for command in known for name in (command.name, command.short))}
         files = (
             path
             for path in sorted(ROOT.rglob("*.py"))

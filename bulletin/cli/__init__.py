@@ -3,9 +3,11 @@
 ::
 
     main, service                     the entry points of ``bulletin`` and ``bulletin-client``
-    parser, arguments, commands       how commands are declared; their shared arguments; their table
+    program, client_options           the global options of those two
+    catalogue, overview               the list of all commands; ``bulletin --help``
+    parser, arguments                 how commands are declared and loaded; their shared arguments
     command_runner, foreground_job    run one command, and set the exit status
-    connect_address, login            the transport for ``connect``; passwords and devices
+    connect, connect_address, login   saving a board; choosing its transport; passwords and devices
     take_back                         revoking bots, webhooks and links after a new password
     posting, reading, polls           write posts; show and follow them; vote
     finding, threads, unread          search, pins and mentions; threads; unread posts
@@ -25,10 +27,11 @@ import gc
 _USUAL_THRESHOLDS = gc.get_threshold()
 
 # A command mostly imports modules and exits, and collecting their objects would take a fifth of its time.
-gc.set_threshold(20_000, 50, 100)
+gc.set_threshold(300_000, 50, 100)
 atexit.register(gc.freeze)
 
 
 def resume_garbage_collection() -> None:
     """Collect at the usual rate after startup: closed connections keep their buffers in reference cycles."""
+    gc.freeze()  # otherwise the next collection would scan all that was imported
     gc.set_threshold(*_USUAL_THRESHOLDS)

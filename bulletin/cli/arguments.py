@@ -5,9 +5,6 @@ from typing import Final
 
 import attrs
 
-from bulletin.cli import (
-    profile,
-)
 from bulletin.cli.parser import Argument
 from bulletin.client.options import TEXT
 from bulletin.core.errors import N_
@@ -76,9 +73,8 @@ OLDER: Final = attrs.evolve(
 )
 
 
-LEVEL: Final = Argument(N_("LEVEL"), "level", profile.LEVEL, optional=True)
+CHOICES: Final = Argument(N_("OPTION"), "choices", many=True)
 
-
-DISPLAY_NAME: Final = Argument(N_("NAME"), "words", optional=True, many=True)
+NAME_WORDS: Final = Argument(N_("NAME"), "words", optional=True, many=True)
 
 WHEN: Final = Argument(N_("WHEN"), "words", optional=True, many=True)

@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from bulletin.cli.parser import Argument, command
 from bulletin.core.board.settings import BOTS_RESERVED
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
@@ -16,6 +17,17 @@ SNIPPET_FILE: Final = Path(__file__).with_name("bot_program.txt")
 """The page shows the same program (``features/bots/snippet.js``)."""
 
 
+@command(
+    "bot",
+    N_(
+        "'add NAME' creates a bot account, and prints a program with its token. 'list' shows your bots, and "
+        "'revoke NAME' ends a token. Administrators can 'reserve' adding bots to themselves, and 'allow' it "
+        "again."
+    ),
+    Argument(N_("ACTION"), "action", optional=True),
+    Argument(N_("NAME"), "name", optional=True),
+    needs_user=True,
+)
 async def bot(client: "CommandRunner", action: str | None, name: str | None) -> None:
     board, show = client.board, client.show
     name = name if name is None or client.options["exact"] else normalize_name(name)

@@ -6,8 +6,10 @@ from bulletin.cli import (
     members,
     moderation,
 )
+from bulletin.cli.arguments import CHANNEL, LOCAL
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.members import read_list_from_stdin
+from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.post_warnings import warn_if_archived
 from bulletin.cli.posting import _shows_warnings
 from bulletin.client.connection import Refused
@@ -15,13 +17,21 @@ from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, THREADED
 from bulletin.core.errors import N_, Code
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import FLAG, Option
 
 
+@command(
+    "users",
+    "",
+    options=(LOCAL,),
+    too_many_arguments=N_("this command only lists the users. To manage them, use: {admin}"),
+)
 async def users(client: CommandRunner, *, local: bool) -> None:
     for user in await client.board.users(local=local):
         client.show.result([escape_controls(user)], user=user)
 
 
+@command("channels", "", options=(LOCAL,), lists_channels=True)
 async def channels(client: CommandRunner, *, local: bool) -> None:
     # Scripts read each line as a channel's name, and get others' private channels too.
     is_terminal = client.show.console.out.isatty()
@@ -37,6 +47,18 @@ async def channels(client: CommandRunner, *, local: bool) -> None:
         client.show.result([line], channel=channel, **details)
 
 
+@command(
+    "create",
+    "",
+    CHANNEL,
+    options=(
+        Option("private", FLAG, N_("only members can read and write")),
+        Option(
+            "announcements", FLAG, N_("only owners, moderators and webhooks can post; everybody can react")
+        ),
+        Option("threads", FLAG, N_("show only the first post of each thread, for questions or incidents")),
+    ),
+)
 async def create(client: CommandRunner, channel: str, **kind: bool) -> None:
     is_new = await client.board.create(channel, **kind)
     if not is_new and any(kind.values()):
@@ -59,6 +81,16 @@ async def _require_kind(client: CommandRunner, channel: str, kind: Mapping[str, 
         )
 
 
+@command(
+    "channel",
+    N_(
+        "Shows a channel's topic, members and permissions. With one of these commands, applies that change first."
+    ),
+    CHANNEL,
+    Argument(N_("COMMAND"), "words", optional=True, many=True),
+    options=(YES, moderation.DELETE_RECENT),
+    subcommands=moderation.subcommand_help,
+)
 async def channel(
     client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool, delete_recent: bool
 ) -> None:

@@ -5,12 +5,13 @@ from collections.abc import Iterable
 from datetime import tzinfo
 from typing import Any, Final
 
+import attrs
 import wcwidth
 from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutError
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import Printer, format_time
-from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK
+from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, command
 from bulletin.client.cluster_status import ReferenceConnection
 from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import N_
@@ -19,6 +20,8 @@ from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
 from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.key_options import KEYS
+from bulletin.runtime.option_types import FLAG, Option, endpoint
 from bulletin.transport.endpoints import REFERENCE_PORT_OFFSET, endpoint_at_offset
 
 REFRESH_SECONDS: Final = 1.0
@@ -60,6 +63,24 @@ def _default_reference(client: CommandRunner) -> str:
     return endpoint_at_offset(broker, REFERENCE_PORT_OFFSET, "--reference")
 
 
+@command(
+    "clocks",
+    N_(
+        "Shows each server's clock offset from the board's time. In a terminal, the table refreshes "
+        "every second. Press Ctrl-C to stop."
+    ),
+    options=(
+        Option(
+            "reference",
+            endpoint(listen=False),
+            N_("the address of the reference service; by default that of --broker, with 5 added to the port"),
+            port=5560,
+        ),
+        attrs.evolve(KEYS, doc=N_("the board's key file, if it uses encryption")),
+        Option("once", FLAG, N_("print the table once, even in a terminal")),
+        Option("watch", FLAG, N_("refresh every second, even without a terminal")),
+    ),
+)
 async def clocks(client: CommandRunner, reference: str | None, *, once: bool, watch: bool, **_: Any) -> int:
     """Show the accuracy of the servers' clocks, once or every second."""
     if once and watch:

@@ -12,10 +12,11 @@ import attrs
 from twisted.internet.defer import CancelledError
 
 from bulletin import invocation
+from bulletin.cli.client_options import Options
 from bulletin.cli.foreground_job import Job
 from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
-from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser
+from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser, load_command
 from bulletin.cli.progress import Progress
 from bulletin.cli.space_names import fetch_space_names
 from bulletin.cli.start_advice import board_advice, explain_no_answer
@@ -63,7 +64,7 @@ class CommandRunner(Job):
 
     def __init__(
         self,
-        options: CommandParser,
+        options: Options,
         show: Printer,
         *,
         random_bytes: Callable[[int], bytes] = os.urandom,
@@ -213,16 +214,16 @@ class CommandRunner(Job):
         before = argv[: -len(self.options.words) - 1]  # keeps the options that select the board
         commands = {}
         for placeholder in re.findall(r"\{(\w+)\}", template):
-            command = self.options.find(placeholder)
+            entry = self.options.find(placeholder)
             arguments = (
                 SYSTEM.quote(escape_controls(name))
                 if (name := names.get(argument.key))
                 else argument.placeholder(language)
-                for argument in command.arguments
+                for argument in load_command(entry).arguments
                 if not argument.optional
             )
             commands[placeholder] = " ".join(
-                (SYSTEM.command_line(before), self.options.name_of(command), *arguments)
+                (SYSTEM.command_line(before), self.options.name_of(entry), *arguments)
             )
         self.show.notice(template, **commands)
 

@@ -2,13 +2,20 @@
 
 from typing import Any, Final
 
+import attrs
+
+from bulletin.cli.arguments import CHANNEL, LOCAL, NUMBER, OLDER, limit_option
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import CommandContext, Printer
+from bulletin.cli.parser import Argument, command
+from bulletin.client.options import TEXT
 from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.replies import PublishedPage
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import FLAG, Option
 
 _FILTER_PROBLEMS: Final[dict[str, str]] = {
     FilterProblem.NO_NAME: N_("{filter} needs a name after the colon."),
@@ -30,6 +37,22 @@ _FILTER_PROBLEMS: Final[dict[str, str]] = {
         "{filter} replaces the channel that you chose. Remove it to search there."
     ),
 }
+
+
+@command(
+    "pin",
+    N_(
+        "Pins a post to the top of its channel. In a channel with an owner, only moderators can. Without "
+        "NUMBER, lists the pinned posts."
+    ),
+    CHANNEL,
+    attrs.evolve(NUMBER, optional=True),
+    options=(Option("remove", FLAG, N_("unpin the post")),),
+)
+async def pin_command(client: CommandRunner, channel: str, seq: int | None, *, remove: bool) -> None:
+    if seq is not None:
+        client.options.require_user()
+    await pin(client, channel, seq, remove=remove)
 
 
 async def pin(host: CommandContext, channel: str, seq: int | None, *, remove: bool = False) -> None:
@@ -61,6 +84,14 @@ async def thread(host: CommandContext, channel: str, seq: int) -> None:
         since = page.posts[-1].seq
 
 
+@command(
+    "mentions",
+    N_("Shows the posts that mention you, reply to you or are in a thread that you follow, newest first."),
+    options=(OLDER, limit_option(20)),
+    needs_user=True,
+    portuguese="mencoes",
+    lists_channels=True,
+)
 async def mentions(host: CommandContext, **options: Any) -> None:
     """Print the posts that mention the user or reply to the user's posts, newest first."""
     page = await host.board.mentions(**options)
@@ -69,6 +100,15 @@ async def mentions(host: CommandContext, **options: Any) -> None:
     _end_results(host, page, N_("Nobody has mentioned you or replied to you yet."))
 
 
+@command(
+    "left-posts",
+    N_(
+        "Shows your posts in private channels and group conversations that you can no longer read, newest "
+        "first. You can still delete them, with: delete CHANNEL NUMBER"
+    ),
+    options=(OLDER, limit_option(20)),
+    needs_user=True,
+)
 async def left_posts(host: CommandContext, **options: Any) -> None:
     """Print the user's posts in conversations that the user has left, newest first."""
     page = await host.board.left_posts(**options)
@@ -77,6 +117,18 @@ async def left_posts(host: CommandContext, **options: Any) -> None:
     _end_results(host, page, N_("You have no posts in conversations that you have left."))
 
 
+@command(
+    "search",
+    N_(
+        "Finds posts that contain all these words, newest last. These filters narrow the search: from:USER, "
+        "from:me, in:CHANNEL, in:@USER, has:link, has:file, before:2026-03-31 and after:yesterday. "
+        "If you are logged in with a password, your private messages are searched too."
+    ),
+    Argument(N_("WORD"), "words", many=True),
+    options=(Option("channel", TEXT, N_("search only this channel")), OLDER, limit_option(20), LOCAL),
+    portuguese="buscar",
+    lists_channels=True,
+)
 async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -> None:
     """Print the posts that contain all the words, newest last."""
     page = await host.board.search(" ".join(words), **options)

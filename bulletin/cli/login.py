@@ -5,17 +5,21 @@ import unicodedata
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast
 
+from bulletin.cli.arguments import USER
 from bulletin.cli.output import CommandContext, describe_refusal, format_time
+from bulletin.cli.parser import Argument, command
 from bulletin.cli.take_back import review_grants
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
+from bulletin.client.options import TEXT
 from bulletin.core.board.settings import INVITE_ONLY, TOKEN
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.i18n import UserError
 from bulletin.runtime import text_input
+from bulletin.runtime.environment import read_variable
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.options import read_variable
+from bulletin.runtime.option_types import FLAG, Option, OptionType
 from bulletin.runtime.text_input import can_prompt, read_standard_input
 from bulletin.system import SYSTEM
 
@@ -232,6 +236,36 @@ class TerminalPrompter:
         show.console.print_error(describe_refusal(refused.refusal, refused.sentence, show.language))
 
 
+_PASSWORD_FLAG: Final = OptionType(bool, flag=True)
+"""The type of the ``--password`` flag, which any non-empty value turns on.
+
+The value is not parsed as a boolean, because the flag's environment variable contains the password itself.
+"""
+
+
+_REVOKE_ALL: Final = Option(
+    "revoke-all", FLAG, N_("also revoke your bots, webhooks and links, without asking")
+)
+
+
+@command(
+    "login",
+    N_(
+        "Registers a user, or logs in. --password prompts for the password. Scripts can pass it on "
+        "standard input or in BULLETIN_PASSWORD."
+    ),
+    USER,
+    options=(
+        Option("password", _PASSWORD_FLAG, N_("prompt for your password, or set one if you have none")),
+        Option("new-password", FLAG, N_("change your password; other devices are logged out")),
+        _REVOKE_ALL,
+        Option("unlink", FLAG, N_("with --new-password: also unlink your single sign-on identity")),
+        Option("invite", TEXT, N_("the invitation link or code, if the board requires one")),
+    ),
+    too_many_arguments=N_(
+        "too many arguments for {wanted}. Type the password at the prompt, not on the command line"
+    ),
+)
 async def login(
     client: "CommandRunner",
     user: str,
@@ -288,6 +322,12 @@ async def _fetch_logins(host: CommandContext) -> dict[str, dict[str, Any]]:
     return logins
 
 
+@command(
+    "devices",
+    N_("Lists the devices on which you are logged in with your password. Use logout to end a session."),
+    needs_user=True,
+    portuguese="aparelhos",
+)
 async def devices(host: CommandContext) -> None:
     """List the devices on which the user is logged in with a password, oldest first."""
     logins = await _fetch_logins(host)
@@ -307,6 +347,17 @@ async def devices(host: CommandContext) -> None:
         host.show.result([line], id=id_, **device)
 
 
+@command(
+    "logout",
+    N_("Logs you out here, or on DEVICE, which is a name or number listed by the devices command."),
+    Argument(N_("DEVICE"), "device", optional=True),
+    needs_user=True,
+    options=(
+        Option("everywhere", FLAG, N_("log out on all devices, and list your bots, webhooks and links")),
+        _REVOKE_ALL,
+    ),
+    portuguese="desconectar",
+)
 async def logout(
     host: CommandContext, device: str | None, *, everywhere: bool = False, revoke_all: bool = False
 ) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from bulletin.cli.output import CommandContext, name_list, shown_name
+from bulletin.cli.parser import Argument, command
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
@@ -19,6 +20,7 @@ from bulletin.core.wire.directory_requests import CLASS_LIST_BYTES_MAX, ClassLis
 from bulletin.core.wire.people_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FLAG, Option
 from bulletin.runtime.text_input import decode, stdin_closed_error
 
 PROBLEMS_SHOWN_MAX: Final = 20
@@ -163,6 +165,16 @@ async def open_group(board: Board, words: Sequence[str]) -> str:
     return await board.group(*(person.name for person in await resolve_people(board, words)))
 
 
+@command(
+    "group",
+    N_(
+        "Prints the channel of your conversation with these people, for post and read. The same people get the "
+        "same channel again. Everybody needs a password. Without USER, lists your group conversations."
+    ),
+    Argument(N_("USER"), "words", optional=True, many=True),
+    options=(Option("leave", FLAG, N_("leave the conversation for good; USER may also be its channel")),),
+    needs_user=True,
+)
 async def group(host: CommandContext, words: tuple[str, ...], *, leave: bool) -> None:
     """Print the channel of a group conversation, or leave it. Without names, list the user's groups."""
     if leave:

@@ -10,7 +10,6 @@ from typing import IO, Any, Final, Protocol
 import attrs
 
 from bulletin import invocation
-from bulletin.cli.pasted_tables import align_pasted_tables
 from bulletin.cli.space_names import SpaceNames
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
@@ -265,7 +264,10 @@ class Printer:
     def post_text(self, post: Published) -> str:
         """Return the text of a post with its attachments, marked if it was imported, edited or deleted."""
         text = text_with_attachments(post.poll.question if post.poll else post.message or "", post.files)
-        text = align_pasted_tables(text)
+        if "\t" in text:
+            from bulletin.cli.pasted_tables import align_pasted_tables  # noqa: PLC0415 - slow, and rare
+
+            text = align_pasted_tables(text)
         deleted, edited = self.language.translate(N_("(deleted)")), self.language.translate(N_("(edited)"))
         imported = self.language.translate(N_("(imported)"))
         if post.deleted:

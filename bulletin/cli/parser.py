@@ -1,24 +1,27 @@
 """Declares commands, and parses a command line against a table of them.
 
-A command is a coroutine decorated with `command`. The chat session's slash commands and the programs
-``bulletin``, ``twistd bulletin-client`` and ``twistd bulletin-admin`` are all declared this way.
+A command is a coroutine that `bulletin.cli.catalogue` lists, decorated with `command`. The programs
+``bulletin``, ``twistd bulletin-client`` and ``twistd bulletin-admin`` import it when it is chosen.
 """
 
 import os
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from typing import Any, ClassVar, Final
+from importlib import import_module
+from typing import Any, ClassVar, Final, TypeVar
 
 import attrs
 
 from bulletin import invocation
+from bulletin.cli.catalogue import ENTRIES, Entry, format_groups
 from bulletin.client.options import TEXT, decode_argument
 from bulletin.client.suggestions import closest_match
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
+from bulletin.runtime.environment import requested_language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.help_text import format_columns, format_options, wrap_paragraph
 from bulletin.runtime.option_types import FLAG, Option, OptionType
-from bulletin.runtime.options import ProgramOptions, requested_language
+from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.text_input import text_from_argument
 from bulletin.transport.endpoints import EndpointError, quote_input
 
@@ -67,8 +70,7 @@ class Command:
     :param summary: a short description for the list of commands.
     :param description: a longer description for the command's own help. If it is empty, the short one is used.
     :param short: its name as a subcommand of ``bulletin``, if that differs.
-    :param portuguese: its Portuguese name in the chat session, without accents. If it is empty, the session
-        doesn't offer the command.
+    :param portuguese: its Portuguese name in the chat session, without accents.
     :param aliases: its aliases in the chat session.
     :param listed: whether the session's help gives it a line of its own, instead of only naming it.
     :param echoed: whether the session echoes the typed line. Commands that post show the post instead.
@@ -114,11 +116,6 @@ class Command:
             value = None if option.default is None else option.parse(option.default)
             values[option.name.replace("-", "_")] = value
         return values
-
-    def summary_line(self, language: Language) -> str:
-        """Return the text that follows the command's name in the list of commands."""
-        phrase, usage = language.translate(self.summary), self.usage(language)
-        return f"{usage}: {phrase}" if usage else phrase[:1].upper() + phrase[1:]
 
     def help(self, language: Language) -> str:
         phrase = language.translate(self.summary)
@@ -168,19 +165,31 @@ class Command:
         return values
 
 
-CommandFunction = Callable[..., Awaitable[int | None]]
+CommandFunction = TypeVar("CommandFunction", bound=Callable[..., Awaitable[int | None]])
+
+_DECLARED: Final[dict[str, Command]] = {}
 
 
 def command(
-    table: list[Command], name: str, summary: str, description: str, *arguments: Argument, **fields: Any
+    name: str, description: str, *arguments: Argument, **fields: Any
 ) -> Callable[[CommandFunction], CommandFunction]:
-    """Return a decorator that adds a coroutine to a table of commands; see `Command` for the parameters."""
+    """Return a decorator that declares the catalogue's command of this name. `Command` has the parameters."""
+    entry = ENTRIES[name]
 
-    def register(run: CommandFunction) -> CommandFunction:
-        table.append(Command(run, name, summary, description, arguments, **fields))
+    def declare(run: CommandFunction) -> CommandFunction:
+        twistd_name = entry.twistd_name or name
+        _DECLARED[name] = Command(
+            run, twistd_name, entry.summary, description, arguments, short=name, **fields
+        )
         return run
 
-    return register
+    return declare
+
+
+def load_command(entry: Entry) -> Command:
+    """Import a command's module, and return its declaration."""
+    import_module(f"bulletin.cli.{entry.module}")
+    return _DECLARED[entry.name]
 
 
 class CommandParser(ProgramOptions):
@@ -190,11 +199,13 @@ class CommandParser(ProgramOptions):
     """
 
     exit_status: ClassVar[int] = EXIT_USAGE
-    commands: ClassVar[Sequence[Command]]
-    """The program's commands, in the order in which the help lists them."""
+    entries: ClassVar[Sequence[Entry]]
+    """The program's commands."""
     epilog: ClassVar[str]
     """The text that the program's help shows below the options."""
     command: Command | None = None
+    command_name = ""
+    """The chosen command's name in this program."""
     acts_as_token_holder = False
     """Whether the command authenticates as the owner of ``--token``, because no ``--user`` was given."""
 
@@ -214,10 +225,10 @@ class CommandParser(ProgramOptions):
         self.language = requested_language(words, self.environment)
         before, rest = self.split(words, self.table)
         if not rest:
-            names = ", ".join(map(self.name_of, self.commands))
-            message = N_("a command is missing: {names}. {help} explains them")
-            raise UsageError(message, names=names, help=self.help_command)
-        self.command = command = self.find(rest[0])
+            raise UsageError(N_("a command is missing. {help} lists the commands"), help=self.help_command)
+        entry = self.find(rest[0])
+        self.command = command = load_command(entry)
+        self.command_name = self.name_of(entry)
         table, self.words = (*self.table, *command.options), rest[1:]
         after, self.arguments = self.split(self.words, table, anywhere=not command.takes_text)
         # The text is optional if a file is attached.
@@ -226,8 +237,8 @@ class CommandParser(ProgramOptions):
         self.store_values({**before, **after}, table)
 
     def _explain_getopt_error(self, name: str, words: Sequence[str], table: Sequence[Option]) -> UsageError:
-        options = (option.name for command in self.commands for option in command.options)
-        if self.command is None and name in options:
+        commands = self.load_commands() if self.command is None else []
+        if any(option.name == name for command in commands for option in command.options):
             return UsageError(N_("type --{option} after the command, not before it"), option=name)
         return super()._explain_getopt_error(name, words, table)
 
@@ -260,23 +271,25 @@ class CommandParser(ProgramOptions):
         try:
             return await self.command.run(host, **self.parameters) or EXIT_OK
         except (UsageError, EndpointError) as error:
-            host.show.console.print_error(f"{self.name_of(self.command)}: {self._error_message(error)}")
+            host.show.console.print_error(f"{self.command_name}: {self._error_message(error)}")
             return EXIT_USAGE
 
-    def find(self, name: str) -> Command:
+    def find(self, name: str) -> Entry:
         """Return the command with this name.
 
         :raises UsageError: there is no such command. The message suggests a similar one.
         """
         wanted = name.strip().lower()
-        for command in self.commands:
-            if wanted in {self.name_of(command), command.name}:
-                return command
-        raise self.unknown_command_error(name, map(self.name_of, self.commands))
+        for entry in self.entries:
+            if wanted in {self.name_of(entry), entry.twistd_name or entry.name}:
+                return entry
+        known = ENTRIES if self.uses_short_names else map(self.name_of, self.entries)
+        raise self.unknown_command_error(name, known)
 
     @classmethod
-    def has_command(cls, name: str) -> bool:
-        return any(name in {command.name, command.short} for command in cls.commands)
+    def load_commands(cls) -> list[Command]:
+        """Import and return all of the program's commands, which is slow."""
+        return [load_command(entry) for entry in cls.entries]
 
     def unknown_command_error(self, name: str, names: Iterable[str]) -> UsageError:
         """Return the error for an unknown command, with a suggestion if one is similar.
@@ -302,25 +315,25 @@ class CommandParser(ProgramOptions):
         if self.parent is not None:
             stay_in_foreground(self.parent)
 
-    def name_of(self, command: Command) -> str:
-        return command.short if self.uses_short_names else command.name
+    def name_of(self, entry: Entry) -> str:
+        """Return a command's name in this program."""
+        return entry.name if self.uses_short_names else entry.twistd_name or entry.name
 
     @property
     def command_line(self) -> str:
-        name = "" if self.command is None else self.name_of(self.command)
-        return f"{super().command_line} {name}".strip()
+        return f"{super().command_line} {self.command_name}".strip()
 
     def help(self) -> str:
         say, command = self.language.translate, self.command
         if command is None:
             words, about = say(N_("[options] COMMAND [options] [argument…]")), say(self.epilog)
-            rows = [(self.name_of(each), each.summary_line(self.language)) for each in self.commands]
+            commands = format_groups(self.entries, self.name_of, self.language)
         else:
             words = " ".join((say(N_("[options]")), command.usage(self.language)))
             about = command.help(self.language)
             rows = list(command.subcommands(self.language))
+            commands = ["", say(N_("Commands:")), *format_columns(rows)] if rows else []
         usage = say(N_("Usage: {words}"), words=f"{self.command_line} {words}".strip())
-        commands = ["", say(N_("Commands:")), *format_columns(rows)] if rows else []
         options = format_options((*(command.options if command else ()), *self.table), self.language)
         return "\n".join((usage, *options, "", *wrap_paragraph(about), *commands))
 

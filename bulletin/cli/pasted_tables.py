@@ -2,6 +2,8 @@
 
 from typing import Final
 
+import wcwidth
+
 from bulletin.core.board.text.indentation import LINE_BREAK
 from bulletin.core.formatting.blocks import FENCE
 from bulletin.core.formatting.tables import Table, split_tables
@@ -13,8 +15,6 @@ _PADDED_WIDTH_MAX: Final = 40
 
 def align_pasted_tables(text: str) -> str:
     """Return a text with its pasted tables in columns. Markdown tables and code stay as typed."""
-    if "\t" not in text:
-        return text
     sections = LINE_BREAK.sub("\n", text).split(FENCE)
     sections[::2] = (_aligned_prose(prose) for prose in sections[::2])
     return FENCE.join(sections)
@@ -32,8 +32,6 @@ def _aligned_prose(prose: str) -> str:
 
 
 def _columns(table: Table) -> str:
-    import wcwidth  # noqa: PLC0415 - slow to import, and most commands print no table
-
     rows = [[escape_controls(" ".join(cell.split())) for cell in row] for row in table.rows]
     widths = [min(_PADDED_WIDTH_MAX, max(map(wcwidth.width, column))) for column in zip(*rows, strict=True)]
     return "\n".join(" | ".join(map(wcwidth.ljust, row, widths)).rstrip() for row in rows)

@@ -2,15 +2,31 @@
 
 from collections.abc import Sequence
 
+import attrs
+
+from bulletin.cli.arguments import CHANNEL, CHOICES, NUMBER
 from bulletin.cli.output import CommandContext
+from bulletin.cli.parser import command
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import Poll, StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FLAG, Option
 
 
+@command(
+    "vote",
+    N_(
+        "Votes in poll NUMBER, and shows its counts. OPTION is an option's number or text. A new vote replaces your earlier one."
+    ),
+    CHANNEL,
+    NUMBER,
+    attrs.evolve(CHOICES, optional=True),
+    options=(Option("remove", FLAG, N_("take your vote back")),),
+    needs_user=True,
+)
 async def vote(host: CommandContext, channel: str, seq: int, choices: Sequence[str], *, remove: bool) -> None:
     """Vote for options, given by number or text, or take the vote back. Then print the poll with its counts."""
     if bool(choices) == remove:

@@ -6,14 +6,18 @@ from pathlib import Path
 from typing import Any
 
 from bulletin import invocation
+from bulletin.cli.arguments import CHANNEL, CHOICES, EMOJI, FILE, ID, NUMBER, POST_TEXT, RECEIPT, REPLY, USER
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.parser import Argument, command
 from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy
 from bulletin.core.errors import N_
 from bulletin.core.wire.replies import Posted
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import FLAG, Option
 from bulletin.system import SYSTEM
 
 
+@command("post", "", CHANNEL, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), needs_user=True)
 async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
     await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
@@ -21,12 +25,22 @@ async def publish(client: CommandRunner, channel: str, text: str, reply: int | N
         await warn_about_mentions(client.board, client.show, channel, text)
 
 
+@command("send", "", USER, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), needs_user=True)
 async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.send, user, text, reply=reply or 0)
     await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
     await _warn_about_privacy(client, user)
 
 
+@command(
+    "poll",
+    N_("Posts a question with 2 to 12 options. Everybody sees who voted for what."),
+    CHANNEL,
+    Argument(N_("QUESTION"), "question"),
+    CHOICES,
+    options=(Option("multiple", FLAG, N_("let each voter choose several options")), REPLY, ID, RECEIPT),
+    needs_user=True,
+)
 async def poll(
     client: CommandRunner, channel: str, question: str, choices: tuple[str, ...], **options: Any
 ) -> None:
@@ -63,11 +77,32 @@ async def _post(
     client.show.posted(message, client.board.spelled(stream), posted, receipt=receipt)
 
 
+@command(
+    "edit",
+    N_(
+        "Edits the text of a post. For a private message, replace CHANNEL with the name of the user you "
+        "sent it to."
+    ),
+    CHANNEL,
+    NUMBER,
+    POST_TEXT,
+    needs_user=True,
+)
 async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None:
     await client.board.edit(channel, seq, text)
     _confirm_change(client, N_("Edited #{seq} in {stream}."), channel, seq)
 
 
+@command(
+    "delete",
+    N_(
+        "Deletes one of your posts, or anybody's if you are a moderator. For a private message, replace "
+        "CHANNEL with the name of the user you sent it to."
+    ),
+    CHANNEL,
+    NUMBER,
+    needs_user=True,
+)
 async def delete(client: CommandRunner, channel: str, seq: int) -> None:
     await client.board.delete(channel, seq)
     _confirm_change(client, N_("Deleted #{seq} in {stream}."), channel, seq)
@@ -78,6 +113,15 @@ def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int)
     client.show.record(seq=seq)
 
 
+@command(
+    "react",
+    N_("Reacts to a post. For a private message that you received, use your own name as CHANNEL."),
+    CHANNEL,
+    NUMBER,
+    EMOJI,
+    options=(Option("remove", FLAG, N_("remove the reaction")),),
+    needs_user=True,
+)
 async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
     await client.board.react(channel, seq, emoji, remove=remove)
     _confirm_change(

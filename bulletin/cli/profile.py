@@ -3,7 +3,9 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
+from bulletin.cli.arguments import CHANNEL, NAME_WORDS
 from bulletin.cli.output import CommandContext
+from bulletin.cli.parser import Argument, command
 from bulletin.client.conversations import GROUPS
 from bulletin.core.board.attention import NEW_THREADS
 from bulletin.core.board.settings import (
@@ -42,7 +44,7 @@ def _parse_level(text: str) -> str:
     raise UsageError(N_("{given} is not a level. Choose all, mentions or none"), given=quote_input(text))
 
 
-LEVEL: Final = OptionType(_parse_level)
+LEVEL: Final = Argument(N_("LEVEL"), "level", OptionType(_parse_level), optional=True)
 
 
 def notification_levels(settings: Mapping[str, Any]) -> dict[str, str]:
@@ -61,6 +63,19 @@ def with_display_name(user: str, display_name: str) -> str:
     return delimited(user) if display_name in {"", user} else f"{delimited(display_name)} ({delimited(user)})"
 
 
+@command(
+    "notify",
+    N_(
+        "Shows or sets your notification level for a channel, on all your devices. all: every post. mentions: "
+        "mentions and replies to you. none: the channel is muted. The default is mentions, or all in an "
+        "announcement channel and a group conversation. By default, the owners and moderators of a threaded "
+        "channel are also notified of new threads. With @USER for CHANNEL, none mutes that private "
+        "conversation, and all unmutes it."
+    ),
+    CHANNEL,
+    LEVEL,
+    needs_user=True,
+)
 async def notify(host: CommandContext, channel: str, level: str | None) -> None:
     """Set the user's notification level for a channel if one is given, and print the current one."""
     if channel.startswith("@") and channel not in await host.board.channels(mine=True):
@@ -90,6 +105,15 @@ async def notify_of_messages(host: CommandContext, user: str, level: str | None)
     host.show.record(user=host.board.spelled(user), level=LEVEL_NAMES[level])
 
 
+@command(
+    "name",
+    N_(
+        "Shows or changes the name under which others see you. You keep your user name, password and posts. "
+        "- removes the display name."
+    ),
+    NAME_WORDS,
+    needs_user=True,
+)
 async def name(host: CommandContext, words: tuple[str, ...]) -> None:
     """Set the user's display name if one is given, and print the current one. ``-`` or a blank removes it."""
     board = host.board
@@ -102,6 +126,11 @@ async def name(host: CommandContext, words: tuple[str, ...]) -> None:
     host.show.record(user=board.user, display_name=shown or None)
 
 
+@command(
+    "people",
+    N_("With NAME, lists up to 500 people in whose names a word begins like that."),
+    Argument(N_("NAME"), "text", optional=True),
+)
 async def people(host: CommandContext, text: str | None = None) -> None:
     """Print all users, or those who match a text, with their display names and status."""
     for person in await (host.board.find_people(text, limit=FOUND_MAX) if text else host.board.people()):

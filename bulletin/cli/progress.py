@@ -7,8 +7,6 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final, Self
 
-import wcwidth
-
 from bulletin.cli.output import Console
 from bulletin.client.attachments import format_size
 from bulletin.runtime.escape import escape_controls
@@ -40,6 +38,8 @@ class Progress:
         """Show a text. On a narrow terminal, the label is shortened first."""
         now = self._monotonic()
         if self._is_terminal and now - self._shown_at >= INTERVAL_SECONDS:
+            import wcwidth  # noqa: PLC0415 - slow to import, and most posts show no progress
+
             self._shown_at = now
             columns = self._columns() - 1  # A full line would wrap.
             label = wcwidth.clip(escape_controls(label), 0, max(0, columns - len(suffix)))

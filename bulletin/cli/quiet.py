@@ -1,12 +1,24 @@
 """The ``quiet`` command, for quiet hours and pauses of notifications."""
 
+from bulletin.cli.arguments import WHEN
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, format_time
+from bulletin.cli.parser import command
 from bulletin.core.board.settings import PAUSE, QUIET_HOURS
 from bulletin.core.errors import N_
 from bulletin.system.time_zone import local_zone
 
 
+@command(
+    "quiet",
+    N_(
+        "Stops notifications and sounds on all your devices. WHEN is a daily interval such as 22:00-07:00, "
+        "followed by a time zone unless it is this machine's; off; pause, for an hour or a time such as 30m; "
+        "or resume."
+    ),
+    WHEN,
+    needs_user=True,
+)
 async def quiet(host: CommandContext, words: tuple[str, ...]) -> None:
     """Change the quiet hours or the pause if there are words, and print both."""
     board, show = host.board, host.show

@@ -5,32 +5,62 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from bulletin.cli.arguments import BEFORE, CHANNEL, COUNT_MAX, LOCAL, NUMBER, SINCE, limit_option
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
+from bulletin.cli.parser import Argument, command
 from bulletin.cli.posting import (
     _warn_about_privacy,
 )
 from bulletin.cli.progress import Progress
 from bulletin.client.connection import NoAnswer, Refused, as_definite
+from bulletin.client.options import TEXT
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_
+from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.core.wire.replies import PublishedPage
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import DIRECTORY, Option, integer
 
 TAIL_CHANNELS_MAX: Final = 900
 """Maximum channels that ``tail`` follows. A proxy allows 1000 topics per subscriber."""
 
 
+@command(
+    "read",
+    N_("Shows the posts in a channel. Without --since or --before, shows the latest ones."),
+    CHANNEL,
+    options=(SINCE, BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
+)
 async def history(client: CommandRunner, channel: str, **page: Any) -> None:
     await _show_page(client, partial(client.board.history, channel), **page)
 
 
+@command(
+    "inbox",
+    N_("Shows the private messages you received. Without --since or --before, shows the latest ones."),
+    options=(
+        Option(
+            "with",
+            TEXT,
+            N_(
+                "show your conversation with this user; --since and --before then take Lamport clock "
+                "values instead of post numbers"
+            ),
+        ),
+        SINCE,
+        BEFORE,
+        limit_option(PAGE_POSTS_DEFAULT),
+        LOCAL,
+    ),
+    needs_user=True,
+)
 async def inbox(client: CommandRunner, **page: Any) -> None:
     partner = page.pop("with")
     await _show_page(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
@@ -62,6 +92,18 @@ async def _show_page(
         client.show.next_page_hint(option, edge.clock if mixed else edge.seq)
 
 
+@command(
+    "tail",
+    N_("Shows the latest posts in one or more channels, then follows new ones. Press Ctrl-C to stop."),
+    Argument(N_("CHANNEL"), "channels", many=True),
+    options=(
+        SINCE,
+        Option("limit", integer(0, PAGE_POSTS_MAX), N_("how many earlier posts to show first"), "10"),
+        Option("count", integer(1, COUNT_MAX), N_("stop after this many posts")),
+    ),
+    needs_proxy=True,
+    lists_channels=True,
+)
 async def tail(
     client: CommandRunner, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None
 ) -> None:
@@ -129,6 +171,17 @@ def _show_event(show: Printer, event: Event, *, several: bool) -> None:
                 show.notice(BOARD_RESET_NOTICE)
 
 
+@command(
+    "download",
+    N_(
+        "Downloads the attachments of a post. For a private message, replace CHANNEL with the name of the "
+        "user who received it (your own, if it was sent to you). A file is renamed if its name is unsafe "
+        "or already taken."
+    ),
+    CHANNEL,
+    NUMBER,
+    options=(Option("to", DIRECTORY, N_("where to save the files; by default the current directory")),),
+)
 async def download(host: CommandContext, channel: str, seq: int, to: Path | None) -> None:
     with Progress(host.show.console) as progress:
         await save_attachments(host, channel, seq, to, progress.transfer)

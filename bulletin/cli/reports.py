@@ -6,8 +6,10 @@ from typing import Final
 
 import attrs
 
+from bulletin.cli.arguments import CHANNEL, NUMBER
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
+from bulletin.cli.parser import Argument, command
 from bulletin.cli.space_names import fetch_space_names
 from bulletin.client.connection import Refused
 from bulletin.client.downloads import save
@@ -19,11 +21,25 @@ from bulletin.core.wire.report_requests import Report
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.option_types import integer
+from bulletin.runtime.option_types import FLAG, Option, integer
 
 _ID: Final = integer(1, CLOCK_MAX)
 
 
+@command(
+    "report",
+    N_(
+        "Sends a copy of a post, with your name and reason, to the channel's moderators. From a private or "
+        "group conversation, a channel without moderators, or about a moderator, it goes to the "
+        "administrators. The author is not told, but may guess. For a private message that you received, "
+        "use your own name as CHANNEL."
+    ),
+    CHANNEL,
+    NUMBER,
+    Argument(N_("REASON"), "words", optional=True, many=True),
+    options=(Option("to-admins", FLAG, N_("send it to the administrators instead of the moderators")),),
+    needs_user=True,
+)
 async def report(
     host: CommandContext, channel: str, seq: int, words: Sequence[str] | None, *, to_admins: bool = False
 ) -> None:
@@ -37,6 +53,16 @@ async def report(
     host.show.record(type="reported", seq=seq, to_moderators=result.to_moderators)
 
 
+@command(
+    "reports",
+    N_(
+        "Lists the open reports that you review. 'dismiss ID' closes one, and 'delete ID' also deletes its "
+        "post. Before that, 'download ID' saves its attachments, and 'mute ID TIME' mutes its author."
+    ),
+    Argument(N_("ACTION"), "words", optional=True, many=True),
+    needs_user=True,
+    portuguese="denuncias",
+)
 async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
     board, show = host.board, host.show
     match " ".join(words or ()).lower().split():

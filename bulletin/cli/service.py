@@ -1,18 +1,17 @@
 """The twistd plugin ``bulletin-client``, which runs one command per process.
 
-The commands are defined in `bulletin.cli.commands`. Unlike a role, the client stays in the foreground without
+The commands are listed in `bulletin.cli.catalogue`. Unlike a role, the client stays in the foreground without
 ``-n``, and writes no pid file and no log.
 """
 
-import attrs
-
+from bulletin.cli.client_options import Options
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.commands import INTERACTIVE, Options
 from bulletin.cli.foreground_job import ForegroundService, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_USAGE
 from bulletin.client.reactor import install_asyncio_reactor
 from bulletin.runtime import shutdown
+from bulletin.runtime.text_input import at_terminal
 
 __all__ = ["Options", "makeService"]
 
@@ -20,13 +19,9 @@ __all__ = ["Options", "makeService"]
 def makeService(options: Options) -> ForegroundService:
     """Create the service that runs the chosen command."""
     console = standard_console()
-    if options.command is INTERACTIVE:
-        from bulletin.cli.chat import service  # noqa: PLC0415 - lazy, for a faster start
-
-        error = install_asyncio_reactor() if service.at_terminal() else None
-        if error is not None:
-            shutdown.print_error(options.language.translate(error))
-            raise SystemExit(EXIT_USAGE)
-        options.command = attrs.evolve(INTERACTIVE, run=service.run_session)
+    assert options.command is not None, "the command line has been parsed"
+    if options.command.short == "chat" and at_terminal() and (error := install_asyncio_reactor()):
+        shutdown.print_error(options.language.translate(error))
+        raise SystemExit(EXIT_USAGE)
     client = CommandRunner(options, Printer(console, options.language, options["json"]))
     return ForegroundService(client, client.done)

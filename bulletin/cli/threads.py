@@ -2,18 +2,43 @@
 
 from typing import Any
 
+import attrs
+
 from bulletin.cli import finding
+from bulletin.cli.arguments import BEFORE, CHANNEL, NUMBER, limit_option
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import DETAIL_INDENT, CommandContext, Printer, name_list
+from bulletin.cli.parser import command
 from bulletin.core.errors import N_
+from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.wire.fields import to_fields
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.thread_requests import ThreadSummary
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FLAG, Option
 
 
-async def thread(host: CommandContext, channel: str, seq: int | None, **options: Any) -> None:
+@command(
+    "thread",
+    N_(
+        "Shows a thread: a post with all its replies. NUMBER may be any post of it. Without NUMBER, lists the "
+        "first post of each thread, newest last."
+    ),
+    CHANNEL,
+    attrs.evolve(NUMBER, optional=True),
+    options=(
+        Option("unresolved", FLAG, N_("list only the threads that are not resolved")),
+        attrs.evolve(BEFORE, doc=N_("list the last threads that begin before this number")),
+        attrs.evolve(limit_option(PAGE_POSTS_DEFAULT), doc=N_("the maximum number of threads in the list")),
+        Option("follow", FLAG, N_("be notified of later replies in the thread")),
+        Option("unfollow", FLAG, N_("stop being notified of replies in the thread")),
+    ),
+)
+async def thread(host: CommandRunner, channel: str, seq: int | None, **options: Any) -> None:
     """Print, follow or unfollow the thread of a post. Without a number, list the channel's threads."""
     follows, unfollows, only_open = (options.pop(name) for name in ("follow", "unfollow", "unresolved"))
+    if follows or unfollows:
+        host.options.require_user()
     if follows and unfollows:
         raise UsageError(N_("use either --follow or --unfollow, not both"))
     if seq is None:
@@ -67,6 +92,14 @@ async def follow(host: CommandContext, channel: str, seq: int, *, remove: bool =
     host.show.record(seq=root)
 
 
+@command(
+    "resolve",
+    N_("Marks a thread as resolved. Its author and moderators can. NUMBER may be any post of it."),
+    CHANNEL,
+    NUMBER,
+    options=(Option("remove", FLAG, N_("reopen the thread")),),
+    needs_user=True,
+)
 async def resolve(host: CommandContext, channel: str, seq: int, *, remove: bool = False) -> None:
     root = await host.board.resolve(channel, seq, remove=remove)
     message = (

@@ -1,14 +1,33 @@
 """The ``unread`` command, which counts unread posts, and marks posts as read or unread; and ``seen``."""
 
+import attrs
+
+from bulletin.cli.arguments import CHANNEL, NUMBER
 from bulletin.cli.members import channel_label
 from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import CommandContext, name_list
+from bulletin.cli.parser import command
 from bulletin.core.errors import N_
 from bulletin.core.wire.channel_replies import ConversationState
 from bulletin.core.wire.fields import to_fields
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FLAG, Option
 
 
+@command(
+    "unread",
+    N_(
+        "Shows how many posts you have not read in each channel. With NUMBER, marks that post and the later ones "
+        "as unread; for a private message that you received, use your own name as CHANNEL. Marking needs a password."
+    ),
+    attrs.evolve(CHANNEL, optional=True),
+    attrs.evolve(NUMBER, optional=True),
+    options=(
+        Option("clear", FLAG, N_("mark CHANNEL as read; without one, all channels and private messages")),
+    ),
+    needs_user=True,
+    lists_channels=True,
+)
 async def unread(host: CommandContext, channel: str | None, seq: int | None, *, clear: bool) -> None:
     """Mark a post as unread, or with ``clear`` everything as read. Otherwise print the unread counts."""
     if clear and seq is not None:
@@ -38,6 +57,13 @@ async def mark_unread(host: CommandContext, channel: str, seq: int) -> None:
     host.show.record(seq=seq)
 
 
+@command(
+    "seen",
+    N_("Shows the moderators of a private announcement channel which members have not read up to a post."),
+    CHANNEL,
+    NUMBER,
+    needs_user=True,
+)
 async def seen(host: CommandContext, channel: str, seq: int) -> None:
     show, receipts = host.show, await host.board.seen_by(channel, seq)
     show.say(

@@ -3,19 +3,38 @@
 from typing import TYPE_CHECKING, Any
 
 from bulletin import invocation
+from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.output import format_time
+from bulletin.cli.parser import YES, command
 from bulletin.client.connection import Refused
+from bulletin.client.options import TEXT
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_, Code
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import FLAG, Option
 from bulletin.system import SYSTEM
 
 if TYPE_CHECKING:
     from bulletin.cli.command_runner import CommandRunner
 
 
+@command(
+    "webhook",
+    N_(
+        "Creates an incoming webhook and prints its URL. It accepts messages in Slack's format, as sent "
+        "by Alertmanager, Grafana and Jenkins, and can only post to this channel."
+    ),
+    CHANNEL,
+    options=(
+        Option("name", TEXT, N_("the name that the webhook posts as"), "webhook"),
+        Option("list", FLAG, N_("show the webhooks of the channel")),
+        Option("revoke", TEXT, N_("revoke the webhook with this id (see --list)")),
+        Option("invite", TEXT, N_("ignored: a webhook needs no invitation code")),
+        YES,
+    ),
+)
 async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, **options: Any) -> None:
     """Create a webhook, or list or revoke webhooks if an option says so."""
     if options["list"] and revoke:

@@ -17,8 +17,8 @@ from typing import Any, Final
 from bulletin import invocation
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
+from bulletin.runtime.environment import read_variable
 from bulletin.runtime.option_types import Option
-from bulletin.runtime.options import read_variable
 from bulletin.runtime.private_files import replace_private
 from bulletin.system import SYSTEM
 

@@ -10,10 +10,11 @@ from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
 from bulletin.i18n import LANGUAGES
 from bulletin.runtime import text_input
+from bulletin.runtime.environment import read_variable, requested_language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import BOARD_KEY
 from bulletin.runtime.option_types import FLAG, Option, OptionType, choice, endpoints, real
-from bulletin.runtime.options import ProgramOptions, read_variable, requested_language
+from bulletin.runtime.options import ProgramOptions
 from bulletin.transport.endpoints import default_proxy_endpoints
 
 

@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from attrs import frozen as value
 else:
+    from operator import attrgetter
+
     from attrs import define, fields
 
     def _repr(self: object) -> str:
@@ -19,8 +21,22 @@ else:
     def value(cls: type) -> type:
         """Turn ``cls`` into a hashable attrs class with slots."""
         repr_method = cls.__dict__.get("__repr__", _repr)
-        cls = define(cls, unsafe_hash=True, repr=False)
-        # Letting attrs compile a __repr__ for each class would take a third of the class's import time.
+        # attrs would compile __eq__, __hash__ and __repr__ for each class, which doubles its import time.
+        cls = define(cls, eq=False, repr=False)
+        compared = [field for field in fields(cls) if field.eq]
+        # Both keys begin with the class's name, so that a class without fields has one too.
+        equality_key = attrgetter("__class__.__name__", *(field.name for field in compared))
+        hash_key = attrgetter(
+            "__class__.__name__", *(field.name for field in compared if field.hash is not False)
+        )
+
+        def equals(self: object, other: object) -> bool:
+            if type(other) is not type(self):
+                return NotImplemented
+            return equality_key(self) == equality_key(other)
+
+        cls.__eq__ = equals
+        cls.__hash__ = lambda self: hash(hash_key(self))
         cls.__repr__ = repr_method
         return cls
 

@@ -11,7 +11,8 @@
     text_input, escape                    decoding users' text; escaping control characters
     short_codes                           emoji short codes
     private_files, linux_only             writing tokens and keys; what servers say on other systems
-    clock, version                        the system's clocks; the installed version
+    clock, environment                    the system's clocks; variables and the user's language
+    version, version_order                the installed version; comparing versions
     allocator, media_types                tuning malloc; guessing an attachment's type
     garbage_collector                     short collection pauses in a server
     http_proxy                            the environment's proxy for outgoing requests

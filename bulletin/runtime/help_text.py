@@ -1,18 +1,22 @@
-"""Lays out ``--help`` text for the terminal's width."""
+"""Lays out ``--help`` text for the terminal's width, and prints it."""
 
 import shutil
+import sys
 import textwrap
 from collections.abc import Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final, NoReturn
 
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
-from bulletin.runtime.option_types import Option
+from bulletin.system import SYSTEM
+
+if TYPE_CHECKING:  # it would load Twisted and ZeroMQ for ``bulletin --help``
+    from bulletin.runtime.option_types import Option
 
 WIDTH_MIN: Final = 50
 
 
-def format_options(table: Sequence[Option], language: Language) -> list[str]:
+def format_options(table: Sequence["Option"], language: Language) -> list[str]:
     """Return the lines of the options section of ``--help``."""
     rows = [
         (f"--{option.name}" + ("" if option.kind.flag else "="), option.help(language)) for option in table
@@ -36,3 +40,15 @@ def format_columns(rows: Sequence[tuple[str, str]]) -> list[str]:
         first = f"  {name:{left - 2}}"
         lines += textwrap.wrap(text, width, initial_indent=first, subsequent_indent=left * " ")
     return lines
+
+
+def print_and_exit(text: str) -> NoReturn:
+    """Print a text to stdout and exit with status 0."""
+    encoding = sys.stdout.encoding or "utf-8"
+    try:
+        print(text.encode(encoding, "backslashreplace").decode(encoding), flush=True)  # noqa: T201 - this is the program's output
+    except OSError as error:
+        if not SYSTEM.is_broken_pipe(error):  # ``--help | head`` is not an error
+            raise
+        sys.stdout = None
+    sys.exit(0)

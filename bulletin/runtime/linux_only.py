@@ -5,7 +5,7 @@ import sys
 from typing import Final
 
 from bulletin.core.errors import N_
-from bulletin.runtime.options import requested_language
+from bulletin.runtime.environment import requested_language
 from bulletin.system import SYSTEM
 
 LINUX_ONLY: Final = N_(

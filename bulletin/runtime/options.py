@@ -13,18 +13,18 @@ import os
 import re
 import signal
 import sys
-from collections.abc import Iterable, Mapping, Sequence
-from importlib import metadata
-from typing import Any, ClassVar, Final, NoReturn
+from collections.abc import Mapping, Sequence
+from typing import Any, ClassVar, Final
 
 from bulletin import invocation
 from bulletin.core.errors import ENGLISH, N_
-from bulletin.i18n import LANGUAGES, Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.daemon import Daemon, prepare_daemon
+from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence
-from bulletin.runtime.help_text import format_options
+from bulletin.runtime.help_text import format_options, print_and_exit
 from bulletin.runtime.option_types import HOST_PORT, Option, endpoints
-from bulletin.runtime.version import version
+from bulletin.runtime.version import describe_versions
 from bulletin.system import SYSTEM
 from bulletin.transport.endpoints import TCP, quote_input
 
@@ -182,7 +182,7 @@ class ProgramOptions(dict[str, Any]):
         if "help" in values:
             print_and_exit(self.help())
         if "version" in values:
-            print_and_exit(f"BulletInBoard {version()}, Twisted {metadata.version('twisted')}")
+            print_and_exit(describe_versions())
         return {name: "yes" if name in flags else text for name, text in values.items()}, rest
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
@@ -233,33 +233,3 @@ class ProgramOptions(dict[str, Any]):
             N_("--{option} takes no value") if candidates[0] in flags else N_("--{option} needs a value")
         )
         return UsageError(template, option=candidates[0])
-
-
-def read_variable(environment: Mapping[str, str], name: str) -> str | None:
-    """Return an environment variable without surrounding quotes, or None if it is unset or empty."""
-    text = environment.get(name, "")
-    if len(text) >= 2 and text[0] == text[-1] and text[0] in "\"'":
-        text = text[1:-1]  # some programs that read env files keep the quotes
-    return text or None
-
-
-def requested_language(words: Iterable[str], environment: Mapping[str, str]) -> Language:
-    """Find the user's language before the options are parsed, so that errors in them can be translated.
-
-    :param words: the command line.
-    """
-    codes = re.findall("^--lang[=\n](.*)$", "\n".join(words), re.MULTILINE)
-    code = codes[-1] if codes else read_variable(environment, "BULLETIN_LANG")
-    return Language(code) if code in LANGUAGES else Language.from_environment(environment)
-
-
-def print_and_exit(text: str) -> NoReturn:
-    """Print a text to stdout and exit with status 0."""
-    encoding = sys.stdout.encoding or "utf-8"
-    try:
-        print(text.encode(encoding, "backslashreplace").decode(encoding), flush=True)  # noqa: T201 - this is the program's output
-    except OSError as error:
-        if not SYSTEM.is_broken_pipe(error):  # ``--help | head`` is not an error
-            raise
-        sys.stdout = None
-    sys.exit(0)

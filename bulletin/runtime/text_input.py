@@ -142,3 +142,8 @@ def read_standard_input() -> str:
 def stdin_closed_error() -> UsageError:
     """Return the error to raise when standard input is closed."""
     return UsageError(N_("standard input is closed, so there is no text to read"))
+
+
+def at_terminal() -> bool:
+    """Return whether both standard input and standard output are a terminal."""
+    return is_terminal(sys.__stdin__) and is_terminal(sys.__stdout__)

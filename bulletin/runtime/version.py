@@ -1,16 +1,7 @@
 """The version that this process runs, and the one that is installed. An upgrade changes only the latter."""
 
-import re
-from collections.abc import Iterable
 from functools import cache
 from importlib import metadata
-from typing import Final, Self
-
-import attrs
-from packaging.version import Version
-
-_OLDEST_COMPARABLE_VERSION: Final = Version("0.1.1")
-"""Below this, the number depended on how the source was obtained, so it does not order builds."""
 
 
 def installed_version() -> str:
@@ -27,44 +18,6 @@ def version() -> str:
     return installed_version()
 
 
-def version_order(text: str) -> Version:
-    """Return the sort key of a version. An invalid one counts as the oldest.
-
-    The order is total, and so arbitrary between builds that `BuildVersion` can't compare.
-    """
-    try:
-        return Version(text)
-    except ValueError:
-        return Version("0.dev0")
-
-
-@attrs.frozen
-class BuildVersion:
-    """A version of the form ``RELEASE`` or ``RELEASE+COUNT.gHASH``. Builds are only partially ordered.
-
-    :param count: the number of commits, or 0 if it is unknown, as in a shallow clone.
-    :param commit: the start of the commit's hash, or empty for a build without git.
-    """
-
-    release: Version
-    count: int
-    commit: str
-
-    @classmethod
-    def parse(cls, text: str) -> Self:
-        parsed = version_order(text)
-        release = Version(parsed.public if parsed >= _OLDEST_COMPARABLE_VERSION else "0.1")
-        suffix = re.match(r"(?:(\d+)\.)?g([0-9a-f]{7})", parsed.local or "")
-        return cls(release, int(suffix[1] or 0), suffix[2]) if suffix else cls(release, 0, "")
-
-    def is_older_than(self, other: Self) -> bool:
-        """Return whether this build is known to precede the other."""
-        if self.release != other.release:
-            return self.release < other.release
-        return 0 < self.count < other.count
-
-
-def are_different_builds(versions: Iterable[str]) -> bool:
-    """Return whether the versions are known to come from more than one release or commit."""
-    builds = [BuildVersion.parse(text) for text in versions]
-    return len({build.release for build in builds}) > 1 or len({build.commit for build in builds} - {""}) > 1
+def describe_versions() -> str:
+    """Return the text of ``--version``."""
+    return f"BulletInBoard {version()}, Twisted {metadata.version('twisted')}"

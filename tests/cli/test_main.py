@@ -3,11 +3,13 @@
 import json
 import shlex
 import signal
+import subprocess
+import sys
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.main import START, Options, split_at_command
+from bulletin.cli.catalogue import GROUPS
+from bulletin.cli.program import split_at_command
 from tests.support.command_process import CommandProcessTestCase
 
 UNSET_BROKER = "import os; os.environ.pop('BULLETIN_BROKER'); "
@@ -15,10 +17,7 @@ UNSET_BROKER = "import os; os.environ.pop('BULLETIN_BROKER'); "
 
 class DispatchTests(SynchronousTestCase):
     def test_command_names_are_unique_across_programs(self):
-        names = [
-            START,
-            *(command.short for program in (Options, AdminOptions) for command in program.commands),
-        ]
+        names = [entry.name for group in GROUPS.values() for entry in group]
         self.assertEqual(len(set(names)), len(names))
 
     def test_command_name_is_found_among_the_options(self):
@@ -31,6 +30,28 @@ class DispatchTests(SynchronousTestCase):
             ("--help", (["--help"], "", [])),
         ):
             self.assertEqual(split_at_command(shlex.split(typed)), expected, typed)
+
+
+class LoadingTests(SynchronousTestCase):
+    def modules_loaded_by(self, *words):
+        program = (
+            "import atexit, sys; atexit.register(lambda: print(*sys.modules, file=sys.stderr));"
+            "from bulletin.cli.main import main; main()"
+        )
+        ended = subprocess.run(
+            [sys.executable, "-c", program, *words], capture_output=True, text=True, check=True
+        )
+        return set(ended.stderr.split())
+
+    def test_help_and_version_load_neither_the_client_nor_twisted(self):
+        for option in ("--help", "--version"):
+            loaded = self.modules_loaded_by(option)
+            self.assertEqual(loaded & {"bulletin.cli", "bulletin.client", "twisted", "zmq"}, {"bulletin.cli"})
+
+    def test_command_loads_only_its_own_module(self):
+        modules = {f"bulletin.cli.{name}" for name in ("posting", "login", "admin.links", "admin.backup")}
+        self.assertEqual(self.modules_loaded_by("post", "--help") & modules, {"bulletin.cli.posting"})
+        self.assertEqual(self.modules_loaded_by("invite", "--help") & modules, {"bulletin.cli.admin.links"})
 
 
 class ScriptProcessTests(CommandProcessTestCase):

@@ -8,7 +8,7 @@ from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.main import Options, broker_address
+from bulletin.cli.program import Options, broker_address
 from bulletin.client.web.address import parse_board_addresses
 from bulletin.i18n import UserError
 
@@ -123,12 +123,12 @@ class AddressTests(SynchronousTestCase):
 
 
 class HelpTests(SynchronousTestCase):
-    def test_help_names_every_command_and_fits_one_screen(self):
+    def test_help_describes_every_command_within_80_columns(self):
         self.patch(sys, "argv", ["/usr/bin/bulletin"])
         for language in ("en", "pt_BR"):
             options = Options({"LANG": language})
             lines = options.help().splitlines()
-            self.assertLess(len(lines), 24)
             self.assertLessEqual(max(map(len, lines)), 80)
-            for command in (*options.commands, *AdminOptions.commands):
-                self.assertIn(command.short, " ".join(lines))
+            for command in (*options.load_commands(), *AdminOptions.load_commands()):
+                summary = options.language.translate(command.summary)
+                self.assertIn(f" {command.short} {summary}", " ".join(options.help().split()))

@@ -5,7 +5,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat import conversation_commands, slash_commands  # noqa: F401 - registers the commands
-from bulletin.cli.commands import Options
+from bulletin.cli.client_options import Options
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS
 from bulletin.client.api import Board
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
@@ -107,7 +107,7 @@ class TableTests(SynchronousTestCase):
             {OPERATIONS_BY_NAME[name] for name in ENTRY_POINTS}, set(OPERATIONS_BY_NAME.values())
         )
         session = {name for command in slash_commands.COMMANDS for name in (command.name, *command.aliases)}
-        offered = (set(dir(Board)), {command.name for command in Options.commands}, session)
+        offered = (set(dir(Board)), {command.name for command in Options.load_commands()}, session)
         for column, names in zip(zip(*ENTRY_POINTS.values(), strict=True), offered, strict=True):
             self.assertEqual(set(column) - {None} - names, set())
         self.assertEqual({"delete-channel", "threaded", *CHANNEL_SUBCOMMANDS} - session, set())

@@ -10,8 +10,8 @@ import sys
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.client_options import Options
 from bulletin.cli.command_runner import command_with_id
-from bulletin.cli.commands import COMMANDS, Options
 from bulletin.cli.output import unknown_outcome_advice
 from bulletin.cli.parser import stay_in_foreground
 from bulletin.i18n import Language
@@ -63,7 +63,7 @@ class ParserTests(SynchronousTestCase):
         self.assertIn("--help", self.usage_error("--user", "ana", "publish", "geral", "--help"))
 
     def test_every_command_parses_with_its_required_arguments(self):
-        for command in COMMANDS:
+        for command in Options.load_commands():
             needed = [each for each in command.arguments if not each.optional]
             words = ["👍" if each.key == "emoji" else str(number) for number, each in enumerate(needed, 1)]
             options = self.parse("--user", "ana", command.name, *words)
@@ -218,24 +218,24 @@ class ParserTests(SynchronousTestCase):
 
     def test_help_lists_the_client_commands_but_no_twistd_plugins(self):
         shown = Options({}).help()
-        for command in COMMANDS:
+        for command in Options.load_commands():
             self.assertIn(command.name, shown)
         self.assertNotIn("mktap", shown)
 
     def test_help_of_each_command_includes_its_description(self):
-        for command in COMMANDS:
+        for command in Options.load_commands():
             self.assertIn(command.description[:40], self.help(command.name, "--help"))
 
     def test_portuguese_help_has_no_english_left(self):
         (translated,) = (translations.read_catalogue(path) for path in translations.catalogue_paths())
         english = {message.id for message in translated if message.id and message.id != message.string}
         shown = self.help("--lang", "pt", "--help")
-        for command in COMMANDS:
+        for command in Options.load_commands():
             self.assertNotIn(command.summary, shown)
             command_help = " ".join(self.help(command.name, "--help", LANG="pt_BR").split())
             for message in english & {command.description, *(option.doc for option in command.options)}:
                 self.assertNotIn(message, command_help)
-        for words in ("Uso:", "Opções:", "Comandos:", "mostra esta ajuda"):
+        for words in ("Uso:", "Opções:", "Leitura:", "mostra esta ajuda"):
             self.assertIn(words, shown)
 
     def test_help_works_on_narrow_and_ascii_terminals(self):

@@ -6,8 +6,8 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 from twisted.web.test.requesthelper import DummyRequest
 
+from bulletin.cli.client_options import Options
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.commands import Options
 from bulletin.cli.output import Printer
 from bulletin.client.broker_pool import HEAD_START_SECONDS, REFRESH_INTERVAL_SECONDS, SWITCH_DELAY_SECONDS
 from bulletin.client.connection import BoardConnection, ConnectionSettings

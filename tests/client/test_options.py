@@ -6,7 +6,7 @@ from pathlib import Path
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.main import Options as CommandOptions
+from bulletin.cli.program import Options as CommandOptions
 from bulletin.client.options import LibraryOptions
 
 KEY = "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD"

@@ -6,7 +6,7 @@ from pathlib import Path
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.commands import Options as ClientOptions
+from bulletin.cli.client_options import Options as ClientOptions
 from bulletin.roles import broker, proxy
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import create_key_file, read_key_file

@@ -6,8 +6,8 @@ import sys
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.client_options import Options
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.commands import Options
 from bulletin.cli.output import Printer
 from bulletin.core.clocks import Instant
 from tests.support.core_backed_board import CoreBoard

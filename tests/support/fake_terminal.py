@@ -4,15 +4,14 @@ import re
 import tempfile
 from pathlib import Path
 
-import attrs
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat import service, terminal
 from bulletin.cli.chat.renderer import Renderer, Style, plain
+from bulletin.cli.client_options import Options
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.commands import Options
 from bulletin.cli.output import CONTINUATION_PREFIX, Printer
 from bulletin.core.board.settings import PASSWORD, TOPIC
 from bulletin.core.clocks import Instant
@@ -136,7 +135,6 @@ class SessionTestCase(SynchronousTestCase):
             ["--broker", BROKER, "--proxy", PROXY, "--lang", language, "--user", user or "x", "interactive"]
         )
         options["user"] = user
-        options.command = attrs.evolve(options.command, run=service.run_session)
         self.client = CommandRunner(
             options,
             Printer(self.output.console, options.language),

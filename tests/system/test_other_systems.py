@@ -4,10 +4,6 @@ import os
 import pty
 from pathlib import Path
 
-from twisted.trial.unittest import SynchronousTestCase
-
-from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.main import LINUX_COMMANDS, START
 from tests.support.command_process import TWISTD, CommandProcessTestCase, read_available
 
 BULLETIN = "import sys; from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"
@@ -94,9 +90,3 @@ class WindowsTests(ClientTests, CommandProcessTestCase):
             status, lines, errors = await self.end(self.start(word))
             self.assertEqual(status, expected_status)
             self.assertRegex(" ".join(lines + errors), "administração.*Linux.*Docker.*WSL")
-
-
-class LinuxCommandTests(SynchronousTestCase):
-    def test_every_administration_command_is_known_to_need_linux(self):
-        """If this fails, add the new command to ``LINUX_COMMANDS``."""
-        self.assertEqual(set(LINUX_COMMANDS), {START, *(each.short for each in AdminOptions.commands)})

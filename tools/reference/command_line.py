@@ -7,8 +7,8 @@ from twisted.application.service import ServiceMaker
 
 from bulletin import invocation
 from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.main import Options as ClientOptions
 from bulletin.cli.parser import CommandParser
+from bulletin.cli.program import Options as ClientOptions
 from bulletin.i18n import Language
 from bulletin.runtime.option_types import Option
 from tools.reference.markdown import code, escape, page, table
@@ -29,8 +29,7 @@ def option_table(options: Iterable[Option]) -> str:
 
 
 def command_sections(parser: type[CommandParser], plugin: str) -> Iterator[str]:
-    # The declaration order depends on the order of imports.
-    commands = sorted(parser.commands, key=lambda command: command.short)
+    commands = sorted(parser.load_commands(), key=lambda command: command.short)
     summaries = (
         (f"[`{each.short}`](#bulletin-{each.short})", escape(ENGLISH.translate(each.summary)))
         for each in commands

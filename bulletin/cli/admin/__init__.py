@@ -24,13 +24,6 @@ What they build on::
     votes                             asks the leader to change the membership
 """
 
-# Importing a module registers its commands, so this order is the order of the help.
-# isort: off
-from bulletin.cli.admin import backup, recovery, keys, doctor, upgrade, servers, machines  # noqa: F401
-from bulletin.cli.admin import settings, sso  # noqa: F401
-from bulletin.cli.admin import webhooks, links, users, policy, channel_policy, audit_log, imports  # noqa: F401
-
-# isort: on
 from bulletin.cli.admin.command_runner import Options, makeService
 
 __all__ = ["Options", "makeService"]

@@ -3,12 +3,13 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings
 from bulletin.cli.admin.policy import POLICY_NAMES
 from bulletin.cli.admin.users import DEVICE_NAME
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
+from bulletin.cli.parser import command
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.handlers.logins import GRANTS_REVOKED
@@ -154,7 +155,6 @@ the entry has a value. ``tests/support/audit_cases.json`` keeps this table and t
 
 @command(
     "log",
-    N_("show the audit log"),
     N_(
         "Shows the last 1,000 actions of administrators and moderators, oldest first: changes to "
         "settings, passwords and roles, and edits or deletions of other users' messages. Changes made "

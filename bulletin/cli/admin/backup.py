@@ -8,11 +8,11 @@ from typing import Any
 
 from bulletin.cli.admin.backup_status import INTERVAL_SECONDS, read_status, update_status
 from bulletin.cli.admin.cluster_view import explain_outage, host_name
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import has_current_tables
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.output import format_time
-from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument
+from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument, command
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster
@@ -43,7 +43,6 @@ from bulletin.storage.sql.migrations import read_member_of_any_version
 
 @command(
     "backup",
-    N_("back up the board to a new file, or incrementally"),
     N_(
         "Writes a full backup to FILE and verifies it. With --to, adds a backup to a directory instead, and "
         "copies only new attachments. The board stays online. --data is the data directory of any server, or "

@@ -2,9 +2,9 @@
 
 from typing import Final
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.parser import Argument
+from bulletin.cli.parser import Argument, command
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
 from bulletin.core.wire.setting_requests import SetSetting
@@ -28,7 +28,6 @@ _DESCRIPTIONS: Final = {
 
 @command(
     "channel-policy",
-    N_("show or set which public channels members may create"),
     N_(
         "Shows or sets which public channels members may create: any, no-announcements (any but announcement "
         "channels) or none. Members can always create private channels. Existing channels stay as they are."

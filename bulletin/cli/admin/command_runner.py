@@ -2,21 +2,20 @@
 
 import shlex
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import partial
 from pathlib import Path
 from threading import Event
-from typing import Any, ClassVar, Final, TypeVar
+from typing import Any, ClassVar, TypeVar
 
 import wcwidth
 from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
 from bulletin import invocation
-from bulletin.cli import parser
 from bulletin.cli.admin.default_board import find_default_boards
+from bulletin.cli.catalogue import ADMIN_ENTRIES
 from bulletin.cli.foreground_job import ForegroundService, Job, standard_console
 from bulletin.cli.output import Printer
-from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, Command, CommandParser
+from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, CommandParser
 from bulletin.cli.progress import Progress
 from bulletin.client.options import LANG
 from bulletin.core.errors import N_
@@ -27,22 +26,13 @@ from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
 from bulletin.storage.offline.offline_copy import ProgressCallback
 
-COMMANDS: Final[list[Command]] = []
-"""The registered commands, in the order of the help.
-
-A command's coroutine receives the `Admin` that runs it, and is cancelled on an interrupt. It may raise
-`UserError` or `StoreError` (exit status 1), or `UnavailableError` (exit status 3).
-"""
-
-command = partial(parser.command, COMMANDS)
-
 T = TypeVar("T")
 
 
 class Options(CommandParser):
     """The options of ``bulletin-admin``."""
 
-    commands = COMMANDS
+    entries = ADMIN_ENTRIES
     table: ClassVar = (
         Option("data", DIRECTORY, N_("the data directory of a server or of a whole board"), DEFAULT_DATA),
         Option("timeout", real(0.1, 3600), N_("request timeout, in seconds"), "5"),
@@ -73,6 +63,9 @@ class UnavailableError(UserError):
 class Admin(Job):
     """Runs one admin command.
 
+    The command's coroutine receives this object, and is cancelled on an interrupt. It may raise `UserError`
+    or `StoreError` (exit status 1), or `UnavailableError` (exit status 3).
+
     :param options: the parsed command line.
     """
 
@@ -85,9 +78,7 @@ class Admin(Job):
 
     async def run(self) -> int:
         # "restore" has no default: the backup selects the board.
-        if len(boards := self.options.boards) > 1 and self.options.command is not self.options.find(
-            "restore"
-        ):
+        if len(boards := self.options.boards) > 1 and self.options.command_name != "restore":
             template = N_(
                 "There are several boards here. The default is the one in {directory}; --data selects another."
             )

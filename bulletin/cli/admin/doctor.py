@@ -10,7 +10,7 @@ from bulletin.cli.admin import leftovers
 from bulletin.cli.admin.backup_status import read_status, say_last_backup
 from bulletin.cli.admin.busiest import say_busiest, suggest_cleanup
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster, translate_problem
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
@@ -19,7 +19,7 @@ from bulletin.cli.admin.sso import diagnose_provider
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
 from bulletin.cli.output import format_time
-from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
+from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, command
 from bulletin.core.errors import N_
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.monitoring.checks.backups import check_backups
@@ -41,7 +41,6 @@ _HTTP_ADDRESSES: Final = OptionType(
 
 @command(
     "doctor",
-    N_("diagnose problems and suggest fixes"),
     N_(
         "Checks the servers (including disks, clocks and versions), the brokers, the proxies, the "
         "reference service and scheduled backups. Lists the problems and their fixes, most severe first. The exit status is 0 if "

@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 import apsw
 import attrs
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer import slack, whatsapp
 from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.conflicts import show_conflicts
@@ -24,7 +24,7 @@ from bulletin.cli.admin.importer.reset_links import write_links
 from bulletin.cli.admin.importer.target import Target, check_member_limit, fetch_target, with_progress
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
-from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument
+from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument, command
 from bulletin.cli.progress import Progress
 from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL, VALUES_PER_SETTING_MAX
@@ -72,7 +72,6 @@ def _parse_zone(text: str) -> tzinfo:
 
 @command(
     "import",
-    N_("import the history of Slack or WhatsApp"),
     N_(
         "Imports an export from Slack or a chat from WhatsApp into new channels. EXPORT is a ZIP, a folder or "
         "a text file. The command first shows what it will import, and asks. Posts keep their authors and "

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from bulletin.cli.admin.command_runner import Admin, command
-from bulletin.cli.parser import Argument
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.parser import Argument, command
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import give_to_owner
@@ -14,7 +14,6 @@ from bulletin.system.paths import exists
 
 @command(
     "keys",
-    N_("create the encryption keys, or show the public key"),
     N_(
         "Creates the board's key file and prints the public key, which clients need. If the file "
         "exists, only prints the key. FILE defaults to the key file in --data, which bulletin-board "

@@ -2,9 +2,10 @@
 
 from typing import Final
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.output import format_time
+from bulletin.cli.parser import command
 from bulletin.client.links import link_url, new_link_key
 from bulletin.client.options import TEXT
 from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
@@ -56,7 +57,6 @@ def warn_of_default_url(admin: Admin) -> None:
 
 @command(
     "setup",
-    N_("print a link that sets up the board in a browser"),
     N_(
         "Prints a link with which you name the board, choose who may join, and become its administrator. "
         "The link works once, expires after a day, and replaces any earlier setup link."
@@ -73,7 +73,6 @@ async def setup(admin: Admin) -> None:
 
 @command(
     "invite",
-    N_("print an invitation link, or list and revoke links"),
     N_(
         "Prints a link with which any number of people can create an account, even if the access policy "
         "is invite. At a terminal, it is also shown as a QR code."

@@ -16,7 +16,7 @@ from bulletin.cli.admin.cluster_view import (
     inspect_cluster,
     not_ready_error,
 )
-from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
+from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import NoServerError, ServerState, fetch_local_states
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.votes import (
@@ -26,7 +26,7 @@ from bulletin.cli.admin.votes import (
     reserve_server_number,
 )
 from bulletin.cli.admin.waiting import Wait
-from bulletin.cli.parser import Argument
+from bulletin.cli.parser import Argument, command
 from bulletin.core.errors import N_
 from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
 from bulletin.i18n import Language, UserError
@@ -58,7 +58,6 @@ RESTART_TIMEOUT_SECONDS: Final = 300.0
 
 @command(
     "add-machine",
-    N_("let another machine join the board"),
     N_(
         "Prints the command that joins another machine to this board, with a secret that works once. Run it "
         "on any machine of the board. The first time, the board restarts its services to switch on encryption."
@@ -225,7 +224,6 @@ async def _wait_until_ready(admin: Admin, host: str | None = None, *, restarts: 
 
 @command(
     "remove-machine",
-    N_("retire a machine, running or lost"),
     N_(
         "Takes away the votes of the machine at ADDRESS, and stops it if it is running. A machine without a "
         "vote takes its place, if there is one. Run this on any machine of the board."

@@ -3,9 +3,9 @@
 from secrets import token_bytes
 from typing import Final
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.parser import Argument
+from bulletin.cli.parser import Argument, command
 from bulletin.core.board import settings
 from bulletin.core.board.text.invitation_codes import new_invitation_code
 from bulletin.core.errors import N_
@@ -27,7 +27,6 @@ _DESCRIPTIONS: Final = {
 
 @command(
     "policy",
-    N_("show or set the access policy: open, accounts or invite"),
     N_(
         "Shows or sets the access policy. open: everybody can read and write. accounts: writing "
         "requires a password. invite: reading also requires a password, and new accounts need the "

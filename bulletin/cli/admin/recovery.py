@@ -16,7 +16,7 @@ from bulletin.cli.admin.backup import (
     report_missing_files,
     skip_template,
 )
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.recovery_steps import print_next_steps
 from bulletin.cli.admin.restore_checks import (
     check_attachments,
@@ -24,7 +24,7 @@ from bulletin.cli.admin.restore_checks import (
     choose_board,
     warn_of_other_board,
 )
-from bulletin.cli.parser import YES, Argument
+from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.i18n import UserError
@@ -101,7 +101,6 @@ _FILES: Final = Option(
 
 @command(
     "restore",
-    N_("create a new board from a backup"),
     N_(
         "Creates a board in --data from the backup FILE, and prints how to start it. If FILE is a directory "
         "of incremental backups, the one that supersedes all others is used. If --data holds a board, "
@@ -228,7 +227,6 @@ def _bucket(files: S3Address | None) -> Bucket | None:
 
 @command(
     "rescue",
-    N_("recover a board that has lost most of its servers"),
     N_(
         "Use this if most servers are permanently lost. Stop the whole board first. The command "
         "compares the server data in --data and in each DIRECTORY (such as the disk of a failed "

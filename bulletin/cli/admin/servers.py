@@ -16,11 +16,11 @@ from bulletin.cli.admin.cluster_view import (
     inspect_cluster,
     translate_problem,
 )
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import request_probe
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.votes import change_vote, forget_server
-from bulletin.cli.parser import Argument
+from bulletin.cli.parser import Argument, command
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.transport.endpoints import TCP
@@ -28,7 +28,6 @@ from bulletin.transport.endpoints import TCP
 
 @command(
     "servers",
-    N_("list the servers of the board"),
     N_(
         "Lists each server's address, whether it is a voter or the leader, and its replication lag. Any "
         "problems are shown below the table."
@@ -87,7 +86,6 @@ _SERVER: Final = Argument(N_("SERVER"), "server")
 
 @command(
     "add",
-    N_("give a new server a vote, for fault tolerance"),
     N_(
         "Promotes a server to voter, so that the board tolerates more server failures. Start the new "
         "server first: it joins automatically as a learner."
@@ -103,7 +101,6 @@ async def add(admin: Admin, server: str) -> None:
 
 @command(
     "remove",
-    N_("retire a server, so that you can shut it down"),
     N_(
         "Takes away the server's vote, so that it no longer counts towards the quorum. It keeps running as "
         "a learner until you shut it down. It disappears from the server list a minute after it stops."
@@ -144,7 +141,6 @@ async def _remove_from_etcd(admin: Admin, cluster: ClusterView, name: str) -> No
 
 @command(
     "replace",
-    N_("replace a lost or old server with a new one"),
     N_(
         "Replaces the voter OLD with the server NEW. Start the new server first: it joins "
         "automatically, and may reuse the old name. NEW can be omitted if there is only one learner."

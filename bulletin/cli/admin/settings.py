@@ -4,9 +4,9 @@ import re
 from typing import Final
 from urllib.parse import urlsplit
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.parser import Argument
+from bulletin.cli.parser import Argument, command
 from bulletin.client.options import TEXT
 from bulletin.core.board.settings import (
     BOARD_NAME,
@@ -35,7 +35,6 @@ from bulletin.transport.endpoints import quote_input
 
 @command(
     "rename",
-    N_("change the board's name"),
     N_("Changes the name that the web UI and exports show for the board."),
     Argument(N_("NAME"), "name"),
 )
@@ -59,7 +58,6 @@ def _parse_url(text: str) -> str:
 
 @command(
     "page",
-    N_("show or set the URL of the web UI"),
     N_(
         "Links to attachments and webhooks begin with this URL. bulletin-board sets it automatically at "
         "each start, unless you set one with a host name, such as https://board.example.org."
@@ -109,7 +107,6 @@ _LIMITS: Final = _SIZES | _SHARES | _CAPACITY
 
 @command(
     "limits",
-    N_("show or set the limits of attachments, accounts and the board"),
     N_(
         "Shows the size limits for attachments, the board's limits and each account's share of them, or "
         "sets the ones you specify, such as --file-max 500M. What exists is kept."

@@ -7,12 +7,12 @@ from typing import Any, Final
 import attrs
 from twisted.internet.threads import deferToThread
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
-from bulletin.cli.parser import YES, Argument
+from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX, split_join_rule
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
 from bulletin.core.errors import N_, Reason
@@ -87,7 +87,6 @@ def _parse_scope(text: str) -> str:
 
 @command(
     "sso",
-    N_("show or set up single sign-on with OpenID Connect"),
     N_(
         "Without ACTION, prints the redirect address, and shows and checks the provider. The actions are: "
         "setup ISSUER CLIENT-ID (set the provider; without both, change only the given options), unlinked "

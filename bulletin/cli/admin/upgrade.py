@@ -1,10 +1,11 @@
 """The ``upgrade`` command, which shows the state of a rolling upgrade, and finishes a held one."""
 
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster
-from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
+from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import ask_leader
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, has_mixed_builds, next_step
 from bulletin.cli.admin.waiting import Wait
+from bulletin.cli.parser import command
 from bulletin.core.errors import N_
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS
 from bulletin.i18n import UserError
@@ -13,7 +14,6 @@ from bulletin.runtime.option_types import FLAG, Option
 
 @command(
     "upgrade",
-    N_("show the state of an upgrade, or finish it"),
     N_(
         "Shows the version that each machine runs and the one that it has installed, and the next step of an "
         "upgrade. It installs nothing."

@@ -9,7 +9,7 @@ from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
 from bulletin.core.errors import N_
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.version import BuildVersion, are_different_builds
+from bulletin.runtime.version_order import BuildVersion, are_different_builds
 
 
 class Step(Enum):

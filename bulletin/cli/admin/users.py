@@ -5,13 +5,13 @@ from collections.abc import Iterable
 from secrets import token_bytes
 from typing import Any, Final
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import erase_user, export_user
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
-from bulletin.cli.parser import YES, Argument
+from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.progress import Progress
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import LinkKind
@@ -75,8 +75,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
 
 
 @command(
-    "users",
-    N_("list or manage users"),
+    "user",
     N_(
         "Without NAME, lists the users who have a password, or are muted or removed. The actions are: "
         "reset (print a link with which the user chooses a new password), password (set a random "
@@ -102,7 +101,6 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         DELETE_RECENT,
         Option("everything", FLAG, N_("with --delete-recent: also their private messages and new channels")),
     ),
-    short="user",
 )
 async def users(
     admin: Admin,

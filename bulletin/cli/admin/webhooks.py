@@ -1,9 +1,9 @@
 """The ``webhooks`` command, which lists and revokes the webhooks of all channels."""
 
-from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.output import format_time
-from bulletin.cli.parser import Argument
+from bulletin.cli.parser import Argument, command
 from bulletin.client.options import TEXT
 from bulletin.core.errors import N_
 from bulletin.core.wire.operations import ReadLevel
@@ -15,7 +15,6 @@ from bulletin.runtime.option_types import Option, choice
 
 @command(
     "webhooks",
-    N_("list the webhooks of all channels, or revoke one"),
     N_(
         "Lists the incoming webhooks. A webhook without a channel was created by an earlier version, "
         "and can post wherever its user can. To revoke a webhook permanently, run: webhooks revoke ID"

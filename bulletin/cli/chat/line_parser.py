@@ -9,10 +9,9 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
-from bulletin.cli import parser
 from bulletin.cli.arguments import CHANNEL, FILE, POST_TEXT, USER
-from bulletin.cli.commands import COMMANDS as SHELL_COMMANDS
-from bulletin.cli.parser import Argument, Command, CommandFunction
+from bulletin.cli.catalogue import ENTRIES
+from bulletin.cli.parser import Argument, Command, CommandFunction, load_command
 from bulletin.client.options import TEXT as ANY_TEXT
 from bulletin.client.suggestions import NameCache, closest_match
 from bulletin.core.board.text.validation import BLANK_CHARACTERS
@@ -42,7 +41,9 @@ _PASTED_CODE: Final = re.compile(
 )
 """Matches a comment or a path at the start of a text. Any other directory could be a mistyped command: ``/mgs/bia``."""
 
-COMMANDS: Final[list[Command]] = [each for each in SHELL_COMMANDS if each.portuguese]
+COMMANDS: Final[list[Command]] = [
+    load_command(ENTRIES[name]) for name in ("search", "mentions", "reports", "devices", "logout")
+]
 """The commands shared with the command line. :mod:`bulletin.cli.chat.slash_commands` adds the others."""
 
 
@@ -51,7 +52,12 @@ def command(
 ) -> Callable[[CommandFunction], CommandFunction]:
     """Return a decorator that registers a slash command. See `Command` for the parameters."""
     options = {"portuguese": portuguese, "listed": True, **options}
-    return parser.command(COMMANDS, name, summary, "", *arguments, **options)
+
+    def register(run: CommandFunction) -> CommandFunction:
+        COMMANDS.append(Command(run, name, summary, "", arguments, **options))
+        return run
+
+    return register
 
 
 def all_names(command: Command) -> tuple[str, ...]:

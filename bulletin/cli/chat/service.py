@@ -2,7 +2,6 @@
 
 import asyncio
 import os
-import sys
 from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
@@ -15,12 +14,12 @@ from bulletin.cli.chat.session import Session
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import describe_refusal
-from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED
+from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, command
 from bulletin.client.connection import Refused
 from bulletin.core.board.text import validation
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.runtime.text_input import is_terminal, read_lines
+from bulletin.runtime.text_input import at_terminal, read_lines
 
 if TYPE_CHECKING:
     from bulletin.cli.chat.terminal import Terminal
@@ -32,11 +31,11 @@ _NAME_REFUSALS: Final = (Code.NAME_IN_USE, Code.NOT_AUTHORIZED)
 """The refusals after which the user is prompted for another name."""
 
 
-def at_terminal() -> bool:
-    """Return whether both standard input and standard output are a terminal."""
-    return is_terminal(sys.__stdin__) and is_terminal(sys.__stdout__)
-
-
+@command(
+    "chat",
+    N_("What you type is posted, and /help lists the commands. Scripts can pipe lines to standard input."),
+    needs_proxy=True,
+)
 async def run_session(client: CommandRunner) -> int:
     """Run a session until it ends, and return the exit status."""
     return await (run_interactive(client) if at_terminal() else run_script(client, standard_input(client)))

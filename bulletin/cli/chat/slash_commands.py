@@ -1,6 +1,6 @@
 """The slash commands that exist only in chat sessions.
 
-`line_parser.COMMANDS` also holds the command-line commands that have a Portuguese name. A command reports
+`line_parser.COMMANDS` also holds those that the chat shares with the command line. A command reports
 invalid input by raising `UserError`.
 """
 
@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from bulletin.cli import blocking, finding, moderation, profile, quiet, reading, reports, take_back
-from bulletin.cli.arguments import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER, WHEN
+from bulletin.cli.arguments import CHANNEL, EMOJI, NAME_WORDS, NUMBER, USER, WHEN
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
@@ -174,7 +174,7 @@ async def topic(session: Session, text: str | None) -> None:
     "avisos",
     "notify",
     N_("choose when this channel notifies you: all, mentions or none"),
-    LEVEL,
+    profile.LEVEL,
     OPTIONAL_USER,
     listed=False,
 )
@@ -659,7 +659,7 @@ async def users(session: Session) -> None:
     "nome",
     "name",
     N_("show or change your display name; - removes it"),
-    DISPLAY_NAME,
+    NAME_WORDS,
     aliases=("nick", "apelido"),
     listed=False,
 )

@@ -11,6 +11,7 @@ from typing import Final
 from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.pages import ConversationPage, describe_totals, render_index
 from bulletin.cli.output import CommandContext
+from bulletin.cli.parser import Argument, command
 from bulletin.cli.progress import Progress
 from bulletin.cli.space_names import title_with_space
 from bulletin.client.connection import Refused
@@ -28,12 +29,23 @@ from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import DIRECTORY, Option
 from bulletin.system.paths import exists
 
 _GONE_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN)
 """The refusals for a channel that was deleted or made private after it was listed."""
 
 
+@command(
+    "export",
+    N_(
+        "Saves everything that you may read, or only these channels, as HTML pages and JSON Lines, with the "
+        "attachments. For a private conversation, replace CHANNEL with the other user's name. Exporting to "
+        "the same directory again updates it."
+    ),
+    Argument(N_("CHANNEL"), "names", optional=True, many=True),
+    options=(Option("to", DIRECTORY, N_("the directory to write to"), "bulletin-export"),),
+)
 async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
     """Export the named channels and private conversations, or all that the user may read."""
     progress = Progress(host.show.console)

@@ -4,7 +4,8 @@ from typing import Any, Final, NamedTuple
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.moderation import USERS
-from bulletin.cli.parser import YES
+from bulletin.cli.parser import YES, Argument, command
+from bulletin.cli.spaces.actions import ACTIONS, resolve_argument
 from bulletin.core.errors import N_
 from bulletin.core.wire.people_requests import LINK_DAYS_MAX
 from bulletin.i18n import Language
@@ -73,9 +74,15 @@ def subcommand_help(language: Language) -> list[tuple[str, str]]:
     ]
 
 
+@command(
+    "space",
+    N_("A space is a set of private channels with one roster. Other commands name them as SPACE/TITLE."),
+    Argument(N_("COMMAND"), "words", optional=True, many=True),
+    options=OPTIONS,
+    subcommands=subcommand_help,
+    needs_user=True,
+)
 async def space(client: CommandRunner, words: tuple[str, ...], **values: Any) -> int | None:
-    from bulletin.cli.spaces.actions import ACTIONS, resolve_argument  # noqa: PLC0415 - for a faster start
-
     program, name, given = client.options, (words[0].lower() if words else "list"), words[1:]
     if name not in SUBCOMMANDS:
         raise program.unknown_command_error(name, SUBCOMMANDS)

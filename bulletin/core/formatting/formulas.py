@@ -13,7 +13,7 @@ _CANDIDATE: Final = re.compile(
 _DOLLAR_NEIGHBORS: Final = re.compile(r"[^a-zA-Z0-9$\u00c0-\u052f][^a-zA-Z0-9$\u00c0-\u052f{(@#]")
 """Matches the characters before and after a formula. It rejects ``R$5 ou R$6`` and ``$HOME/$USER``."""
 
-_BRACKET_NEIGHBORS: Final = re.compile(r"[ \t\n(*_~:\u00a0-\u00bf\u0e01-\U0010ffff][^/\\]")
+_BRACKET_NEIGHBORS: Final = re.compile(r"(?:[ \t\n(*_~:\u00a0-\u00bf]|[^\0-\u0e00])[^/\\]")
 r"""The same for the delimiters with a backslash. It rejects ``s/\(a\)/b/``."""
 
 _NOT_TEX: Final = re.compile(

@@ -32,6 +32,7 @@ from bulletin.roles.supervisor.layout import (
 )
 from bulletin.roles.web.options import SSO_SECRET, Options as WebOptions
 from bulletin.runtime import shutdown
+from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read_key_file
 from bulletin.runtime.option_types import (
@@ -44,7 +45,7 @@ from bulletin.runtime.option_types import (
     OptionType,
     integer,
 )
-from bulletin.runtime.options import ProgramOptions, read_variable
+from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.reservations import is_port_free, reserve_port
 from bulletin.runtime.web_options import CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.blobs.s3_bucket import check_requirements

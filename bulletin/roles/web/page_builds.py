@@ -20,7 +20,7 @@ from bulletin.core.wire.reference import MembersReply
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.errors import HttpResponse
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.runtime.version import version_order
+from bulletin.runtime.version_order import version_order
 
 MEMBERS_CACHE_SECONDS: Final = 2.0
 """All open pages may ask at once, so they share one reply of the reference."""

@@ -15,7 +15,7 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin import invocation
-from bulletin.cli.main import Options, split_at_command
+from bulletin.cli.program import Options, split_at_command
 from bulletin.roles.supervisor import banner
 from tests.roles.supervisor.test_layout import KEYS, board_options
 from tests.support.optional import ZBARIMG, require
@@ -38,7 +38,7 @@ class NextStepsTests(SynchronousTestCase):
                 words[0][:5], ["/my board/bulletin", "connect", address, "--board-key", "public"]
             )
             for line in words:
-                self.assertTrue(Options.has_command(split_at_command(line[1:])[1]))
+                self.assertIn(split_at_command(line[1:])[1], [entry.name for entry in Options.entries])
 
     def test_qr_code_link_and_commands_fit_in_24_lines(self):
         self.patch(invocation, "installed_program", lambda name: f"/home/ana/board/.venv/bin/{name}")

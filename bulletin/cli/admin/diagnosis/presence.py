@@ -13,7 +13,7 @@ from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 from bulletin.roles.machine.roster import Port, Stage
 from bulletin.roles.supervisor.identity import has_address
-from bulletin.runtime.version import are_different_builds
+from bulletin.runtime.version_order import are_different_builds
 
 _KNOWN_SERVERS_LEVEL: Final = 20
 """From this level on, every server records its name in etcd."""

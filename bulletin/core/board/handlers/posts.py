@@ -21,7 +21,7 @@ from bulletin.core.board.rows import EditRow
 from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, REPORT, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
-from bulletin.core.board.text.mentions import has_everyone_word
+from bulletin.core.board.text.names import has_everyone_word
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 

@@ -50,8 +50,6 @@ _WORD: Final = re.compile(r"[^\W_]+(?:(?:[.-]|_+|@(?=[\w-]+\.[^\W_]))[^\W_]+)*")
 _LOOKAHEAD: Final = 32
 """This many characters after the longest possible name show whether the word goes on."""
 
-_EVERYONE_CANDIDATE: Final = re.compile(f"@(?:{'|'.join(sorted(EVERYONE_NAMES))})", re.IGNORECASE | re.ASCII)
-
 
 @value
 class Mentions:
@@ -130,8 +128,3 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
             if word := _WORD.match(rest, 0, NAME_BYTES_MAX + 1):
                 unknown[word[0]] = None
     return Mentions(frozenset(users), everyone, tuple(unknown))
-
-
-def has_everyone_word(text: str) -> bool:
-    """Return whether a text may mention everyone. This needs no Unicode tables, so revision 2 applies it."""
-    return _EVERYONE_CANDIDATE.search(text) is not None

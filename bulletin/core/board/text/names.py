@@ -22,6 +22,13 @@ _LIKE_EVERYONE: Final = re.compile(rf"(?:{'|'.join(sorted(EVERYONE_NAMES))})[\W_
 _WORD_MATCHES_MAX: Final = 200
 """Bounds the cost of looking up a common surname, which is ambiguous anyway."""
 
+_EVERYONE_CANDIDATE: Final = re.compile(f"@(?:{'|'.join(sorted(EVERYONE_NAMES))})", re.IGNORECASE | re.ASCII)
+
+
+def has_everyone_word(text: str) -> bool:
+    """Return whether a text may mention everyone. This needs no Unicode tables, so revision 2 applies it."""
+    return _EVERYONE_CANDIDATE.search(text) is not None
+
 
 class NameIndex:
     """The names and display names of users, and what all names look like. Other threads may read it while it changes."""
