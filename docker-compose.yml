@@ -92,6 +92,16 @@ services:
   # http://127.0.0.1:5559/
   web:
     <<: *role
+    # This role starts last, so its hint ends the output of "up".
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        echo "The board's page is at $${BULLETIN_ADDRESS:-http://127.0.0.1:5559/}"
+        echo "To get the setup link, run this in another terminal:"
+        echo "docker compose exec servidor bulletin --data /var/lib/bulletin setup"
+        exec twistd -n --pidfile= "$$@"
+      - sh
     command:
       - bulletin-web
       - --listen=*:5559
@@ -202,6 +212,8 @@ services:
       BULLETIN_USER: ${BULLETIN_USER:-}
       BULLETIN_LANG: ${BULLETIN_LANG:-}
       BULLETIN_PREFIX: docker compose run --rm --entrypoint env cliente
+    restart: unless-stopped  # after /quit, the next "docker attach" finds a new chat
+    attach: false  # keeps the chat out of the output of "up"
     stdin_open: true
     tty: true
     volumes: ["cliente:/var/lib/bulletin"]

@@ -2,6 +2,7 @@
 
 import re
 import shlex
+import subprocess
 from importlib import import_module, util
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.catalogue import START
 from bulletin.cli.program import parser_for, split_at_command
 from bulletin.roles.supervisor.options import Options as SupervisorOptions
+from tests.support.optional import commit, require
 
 ROOT = Path(__file__).parent.parent
 DOCS = ROOT / "docs"
@@ -68,6 +70,9 @@ FOREIGN_OPTIONS = {
     "tier",
     "wait",
 }  # options of the test commands, docker compose, curl and etcd
+WRITTEN_PATH = re.compile(
+    r'(?:(?:--data|--data-pool|--to|--links|--keep|--logfile| -o| >>?|bulletin backup) |cursor_file=")([a-z][\w.-]*)'
+)
 MODULE = re.compile(r"python3? -m ((?:tests|tools|bulletin|benchmarks)[\w.]*)")
 
 
@@ -149,6 +154,19 @@ class DocumentTests(SynchronousTestCase):
         for _, name, text in self.documents():
             for module in MODULE.findall(text):
                 self.assertIsNotNone(util.find_spec(module), f"{name}: {module}")
+
+    def test_git_ignores_what_the_manuals_commands_write(self):
+        require(commit("HEAD"))
+        written = {
+            name
+            for path in (ROOT / "README.md", *DOCS.rglob("*.md"))
+            for line in command_lines(path.read_text())
+            for name in WRITTEN_PATH.findall(line)
+        }
+        self.assertIn("board.backup", written)
+        command = ["git", "check-ignore", *(f"{name}/" for name in written)]
+        ignored = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
+        self.assertEqual(written - {name.rstrip("/") for name in ignored.split()}, set())
 
     def test_documented_options_exist(self):
         """An option after a command must belong to that command; an option on its own, to any command."""

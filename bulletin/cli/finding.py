@@ -6,7 +6,7 @@ import attrs
 
 from bulletin.cli.arguments import CHANNEL, LOCAL, NUMBER, OLDER, limit_option
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.output import CommandContext, Printer
+from bulletin.cli.output import CommandContext, Printer, show_post
 from bulletin.cli.parser import Argument, command
 from bulletin.client.options import TEXT
 from bulletin.core.board.reading.search import FilterProblem
@@ -67,7 +67,7 @@ async def pin(host: CommandContext, channel: str, seq: int | None, *, remove: bo
         raise UsageError(N_("--remove needs the number of a post"))
     posts = (await host.board.pins(channel)).posts
     for post in reversed(posts):
-        host.show.post(post)
+        await show_post(host, post)
     if not posts:
         host.show.notice(N_("Nothing is pinned in {channel}."), channel=host.board.spelled(channel))
 
@@ -78,7 +78,7 @@ async def thread(host: CommandContext, channel: str, seq: int) -> None:
     while True:
         page = await host.board.thread(channel, seq, since=since, limit=PAGE_POSTS_MAX)
         for post in page.posts:
-            host.show.post(post)
+            await show_post(host, post)
         if not (page.more and page.posts):
             return
         since = page.posts[-1].seq
@@ -96,7 +96,7 @@ async def mentions(host: CommandContext, **options: Any) -> None:
     """Print the posts that mention the user or reply to the user's posts, newest first."""
     page = await host.board.mentions(**options)
     for post in page.posts:
-        host.show.post(post, stream=True)
+        await show_post(host, post, stream=True)
     _end_results(host, page, N_("Nobody has mentioned you or replied to you yet."))
 
 
@@ -113,7 +113,7 @@ async def left_posts(host: CommandContext, **options: Any) -> None:
     """Print the user's posts in conversations that the user has left, newest first."""
     page = await host.board.left_posts(**options)
     for post in page.posts:
-        host.show.post(post, stream=True)
+        await show_post(host, post, stream=True)
     _end_results(host, page, N_("You have no posts in conversations that you have left."))
 
 
@@ -133,7 +133,7 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
     """Print the posts that contain all the words, newest last."""
     page = await host.board.search(" ".join(words), **options)
     for post in reversed(page.posts):
-        host.show.post(post, stream=True)
+        await show_post(host, post, stream=True)
     _end_results(host, page, N_("No posts found."))
     warn_about_filters(host.show, page)
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Final
 
-from bulletin.cli.start_advice import board_advice, explain_no_answer, role_advice
+from bulletin.cli.start_advice import board_advice, explain_no_answer, proxy_advice
 from bulletin.client.connection import BoardConnection
 from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
@@ -136,11 +136,11 @@ class OutageMonitor:
             self._reported.add(kind)
             self._report(kind)
         elif kind in self._reported and not self._has_answered:
-            # While a board is being started role by role, name each role that is missing next.
+            # While a board is being started role by role, list the roles that are still missing.
             advice = self._current_advice()
             if advice and advice != self._advice:
                 self._advice = advice
-                self._notify("{why}", why=advice)
+                self._notify_lines(advice)
 
     def _current_advice(self) -> str:
         refusal = self._refusal
@@ -177,7 +177,7 @@ class OutageMonitor:
             )
             sentences = [
                 say(late, proxies=", ".join(link.settings.proxies)),
-                role_advice(link, language, "proxy"),
+                proxy_advice(link, language),
             ]
         else:
             self._advice = self._current_advice()
@@ -189,4 +189,8 @@ class OutageMonitor:
                 sentences = [say(N_("The connection to the board was lost.")), say(self._hint), self._advice]
             else:
                 sentences = [explain_no_answer(link, language)]
-        self._notify("{why}", why=" ".join(sentences).rstrip())
+        self._notify_lines(" ".join(sentences).rstrip())
+
+    def _notify_lines(self, text: str) -> None:
+        for line in text.split("\n"):  # a notice would escape the line breaks
+            self._notify("{why}", why=line)

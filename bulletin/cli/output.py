@@ -4,6 +4,7 @@ import errno
 import json
 import re
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime, tzinfo
 from typing import IO, Any, Final, Protocol
 
@@ -13,12 +14,15 @@ from bulletin import invocation
 from bulletin.cli.space_names import SpaceNames
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
-from bulletin.client.connection import Refused
+from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.model import Poll
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited, quoted
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import About
+from bulletin.core.wire.people_requests import ShowAbout
 from bulletin.core.wire.publications import Published, to_flat_fields
 from bulletin.core.wire.replies import Posted
 from bulletin.i18n import Language
@@ -162,6 +166,7 @@ class Printer:
     :param json: whether to print JSON instead of text.
     :param zone: the time zone for timestamps, or None for local time.
     :param spaces: gives the paths that text shows in place of the names of spaces' channels.
+    :param page_url: the base of links to attachments, or None if the board has not been asked for it.
     """
 
     console: Console
@@ -169,6 +174,7 @@ class Printer:
     json: bool = False
     zone: tzinfo | None = None
     spaces: SpaceNames = attrs.Factory(SpaceNames)
+    page_url: str | None = None
 
     def line(self, text: str) -> None:
         """Print a line, except in JSON mode."""
@@ -263,7 +269,9 @@ class Printer:
 
     def post_text(self, post: Published) -> str:
         """Return the text of a post with its attachments, marked if it was imported, edited or deleted."""
-        text = text_with_attachments(post.poll.question if post.poll else post.message or "", post.files)
+        text = text_with_attachments(
+            post.poll.question if post.poll else post.message or "", post.files, self.page_url or ""
+        )
         if "\t" in text:
             from bulletin.cli.pasted_tables import align_pasted_tables  # noqa: PLC0415 - slow, and rare
 
@@ -378,3 +386,17 @@ def unknown_outcome_advice(language: Language, again: str | None) -> str:
     # Keep tabs and newlines: escaping them would change the text, and the board would reject the id.
     escaped = re.sub(r"[^\t\n]+", lambda part: escape_controls(part[0]), again)
     return language.translate(message, command=escaped)
+
+
+async def load_page_url(board: Board, show: Printer) -> None:
+    """Fetch the board's current address, since old posts link to their attachments at an earlier one."""
+    show.page_url = ""
+    with suppress(Refused, NoAnswer):  # the links are then shown as they were posted
+        show.page_url = (await board.link.ask(ShowAbout(ReadLevel.LOCAL), About)).page_url
+
+
+async def show_post(host: CommandContext, post: Published, **options: bool) -> None:
+    """Print a post with current links to its attachments. `Printer.post` has the options."""
+    if post.files and host.show.page_url is None and not host.show.json:
+        await load_page_url(host.board, host.show)
+    host.show.post(post, **options)

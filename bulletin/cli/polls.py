@@ -5,7 +5,7 @@ from collections.abc import Sequence
 import attrs
 
 from bulletin.cli.arguments import CHANNEL, CHOICES, NUMBER
-from bulletin.cli.output import CommandContext
+from bulletin.cli.output import CommandContext, show_post
 from bulletin.cli.parser import command
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import KnownNames
@@ -36,7 +36,7 @@ async def vote(host: CommandContext, channel: str, seq: int, choices: Sequence[s
     if post is None or post.poll is None:
         raise Refused(Refusal(Code.NO_SUCH_POST, "seq", None if post is None else Reason.NOT_A_POLL), "")
     await board.vote(channel, seq, *(number for typed in choices for number in _numbers(post.poll, typed)))
-    host.show.post(await board.fetch(stream, seq) or post)
+    await show_post(host, await board.fetch(stream, seq) or post)
 
 
 def _numbers(poll: Poll, typed: str) -> list[int]:

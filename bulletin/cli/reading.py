@@ -8,7 +8,7 @@ from typing import Any, Final
 from bulletin.cli.arguments import BEFORE, CHANNEL, COUNT_MAX, LOCAL, NUMBER, SINCE, limit_option
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.outage_notice import OutageMonitor
-from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
+from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, show_post
 from bulletin.cli.parser import Argument, command
 from bulletin.cli.posting import (
     _warn_about_privacy,
@@ -86,7 +86,7 @@ async def _show_page(
         raise UsageError(N_("use either --since or --before, not both"))
     page = await read(since=since, before=before, **options)
     for post in page.posts:
-        client.show.post(post, stream=mixed)
+        await show_post(client, post, stream=mixed)
     if page.more and page.posts:
         option, edge = ("--before", page.posts[0]) if since is None else ("--since", page.posts[-1])
         client.show.next_page_hint(option, edge.clock if mixed else edge.seq)
@@ -126,7 +126,7 @@ async def tail(
             _raise_unless_transient(client, event, started, several=len(channels) > 1)
             continue
         started.add(event.stream)
-        _show_event(client.show, event, several=len(channels) > 1)
+        await _show_event(client, event, several=len(channels) > 1)
         if count is not None and isinstance(event, Delivered):
             count -= 1
             if not count:
@@ -159,12 +159,13 @@ def _raise_unless_transient(
     raise Refused(as_definite(why), "", stream.name)
 
 
-def _show_event(show: Printer, event: Event, *, several: bool) -> None:
+async def _show_event(client: CommandRunner, event: Event, *, several: bool) -> None:
+    show = client.show
     match event:
         case Delivered(_, post):
-            show.post(post, stream=several)
+            await show_post(client, post, stream=several)
         case Revised(_, post):
-            show.post(post, stream=several, revised=True)
+            await show_post(client, post, stream=several, revised=True)
         case WasReset(stream, cursor, head):
             show.record(type="reset", channel=stream.name, cursor=cursor, head=head)
             if not show.json:

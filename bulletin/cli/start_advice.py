@@ -1,4 +1,4 @@
-"""Names the command that starts a missing role, for users who run the board on their own machine."""
+"""Lists the commands that start the missing roles, for users who run the board on their own machine."""
 
 import sys
 from typing import Final
@@ -7,49 +7,74 @@ from bulletin import invocation
 from bulletin.client.connection import BoardConnection
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.i18n import Language
+from bulletin.runtime.reservations import is_port_free
 
-_START_ONE: Final = N_("If you start the roles one by one, run: {command}")
+_BROKER_PORT: Final = 5555
 
-_MISSING_ROLES: Final[dict[tuple[Code, Reason | None], tuple[str, str]]] = {
-    (Code.NO_SERVERS, Reason.NO_REFERENCE): ("reference", _START_ONE),
-    (Code.NO_SERVERS, Reason.TOO_FEW_SERVERS): (
-        "server",
-        N_("To use a single server, stop it and add --expect 1. To start another one, run: {command}"),
-    ),
-    (Code.NO_SERVERS, None): (
-        "server",
-        N_(
-            "If you start the roles one by one, run this three times, or for a single server, once with "
-            "--expect 1: {command}"
-        ),
-    ),
-    (Code.NO_LEADER, None): (
-        "server",
-        N_(
-            "If you start the roles one by one, run this for each stopped server, with the same directory "
-            "and options as before: {command}"
-        ),
-    ),
+_ROLE_BY_PORT: Final = {
+    5560: "reference",
+    _BROKER_PORT: "broker",
+    5558: "proxy",
+    5561: "server",
+    5562: "server",
+    5563: "server",
 }
-"""The role whose absence explains a refusal, and the advice."""
+"""Where the roles listen if they are started without options."""
+
+_ROLE_BY_REASON: Final = {Reason.NO_REFERENCE: "reference", Reason.TOO_FEW_SERVERS: "server", None: "server"}
+"""The role whose absence explains the refusal ``NO_SERVERS``."""
 
 
 def board_advice(link: BoardConnection, language: Language, refusal: Refusal | None = None) -> str:
-    """Return how to start the role whose absence explains a refusal or a timeout, or an empty string."""
+    """Return how to start the roles whose absence explains a refusal or a timeout, or an empty string."""
+    if not _may_run_here(link):
+        return ""
     if refusal is None:
-        return "" if link.is_connected or link.has_wrong_key else role_advice(link, language, "broker")
-    missing = _MISSING_ROLES.get((refusal.code, refusal.reason))
-    return "" if missing is None else role_advice(link, language, *missing)
-
-
-def role_advice(link: BoardConnection, language: Language, role: str, template: str = _START_ONE) -> str:
-    """Return how to start a role, or an empty string if the board can't be running on this machine."""
-    if sys.platform == "linux" and link.is_local:
-        return language.translate(template, command=invocation.role_command(role))
+        has_broker = link.is_connected or link.has_wrong_key
+        return "" if has_broker else _describe_commands(_missing_roles(link, "broker"), language)
+    if refusal.code is Code.NO_SERVERS and refusal.reason in _ROLE_BY_REASON:
+        return _describe_commands(_missing_roles(link, _ROLE_BY_REASON[refusal.reason]), language)
+    if refusal.code is Code.NO_LEADER and refusal.reason is None:
+        template = N_(
+            "If you start the roles one by one, run this for each stopped server, with the same directory "
+            "and options as before: {command}"
+        )
+        command = invocation.role_command("server")
+        return language.translate(template, command=command)
     return ""
+
+
+def proxy_advice(link: BoardConnection, language: Language) -> str:
+    """Return how to start the proxy of a board that otherwise works, or an empty string."""
+    return _describe_commands(["proxy"], language) if _may_run_here(link) else ""
 
 
 def explain_no_answer(link: BoardConnection, language: Language) -> str:
     """Return the likely reason that no broker has answered, and what to do."""
     reason = language.translate_error(link.problem)
     return f"{reason} {board_advice(link, language)}".rstrip()
+
+
+def _may_run_here(link: BoardConnection) -> bool:
+    return sys.platform == "linux" and link.is_local
+
+
+def _missing_roles(link: BoardConnection, known: str) -> list[str]:
+    """Return a role that is known to be missing, and all others whose default ports are unused."""
+    if not link.settings.brokers[0].endswith(f":{_BROKER_PORT}"):
+        return [known]
+    roles = [role for port, role in _ROLE_BY_PORT.items() if is_port_free(port)]
+    return roles if known in roles else [known, *roles]
+
+
+def _describe_commands(roles: list[str], language: Language) -> str:
+    say, commands = language.translate, [invocation.role_command(role) for role in roles]
+    if len(roles) == len(_ROLE_BY_PORT):
+        start = invocation.command(invocation.BOARD)
+        introduction = "\n" + say(N_("To start a whole board, run: {command}"), command=start) + "\n"
+    elif "server" in roles:
+        introduction = say(N_("A new board needs three servers, or a single one with --expect 1.")) + " "
+    else:
+        introduction = ""
+    separator = "\n  " if len(commands) > 1 else " "
+    return introduction + separator.join((say(N_("If you start the roles one by one, run:")), *commands))

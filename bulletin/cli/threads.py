@@ -7,7 +7,7 @@ import attrs
 from bulletin.cli import finding
 from bulletin.cli.arguments import BEFORE, CHANNEL, NUMBER, limit_option
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.output import DETAIL_INDENT, CommandContext, Printer, name_list
+from bulletin.cli.output import DETAIL_INDENT, CommandContext, Printer, name_list, show_post
 from bulletin.cli.parser import command
 from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
@@ -62,7 +62,7 @@ async def list_threads(host: CommandContext, channel: str, *, only_open: bool, *
         if show.json:
             show.record(**to_flat_fields(post) | to_fields(summary, aliases=True))
         else:
-            show.post(post)
+            await show_post(host, post)
             show.line(DETAIL_INDENT + _describe_replies(show, summary))
     if not listed.posts:
         message = (

@@ -64,6 +64,9 @@ STOPPING_WAIT_SECONDS: Final = 15.0
 
 _DIRECTORY_NAME: Final = re.compile(re.escape(DIRECTORY_PREFIX) + r"([1-9][0-9]{0,3})\Z")
 
+_CONTAINER_ID: Final = re.compile(rb"[0-9a-f]{12}")
+"""Matches a container's default host name, which is its short id."""
+
 _FAILED: Final = b"(failed)"
 
 
@@ -177,6 +180,13 @@ def intact_voters(pool: Path) -> frozenset[str]:
     """Return the names of the voters that a process of this pool can run."""
     slots = (lock.with_suffix("") for lock in pool.glob(f"{DIRECTORY_PREFIX}*.lock"))
     return frozenset(each.name for each in slots if _is_intact_voter(each))
+
+
+def last_containers(pool: Path) -> dict[str, str]:
+    """Return the id of the container that last ran each server, by the server's name."""
+    slots = (lock.with_suffix("") for lock in pool.glob(f"{DIRECTORY_PREFIX}*.lock"))
+    holders = {each.name: _read_holder(each) for each in slots}
+    return {name: host.decode() for name, host in holders.items() if _CONTAINER_ID.fullmatch(host)}
 
 
 def has_running_server(pool: Path) -> bool:

@@ -92,6 +92,12 @@ class ServeTests(BotCase):
         serving = self.serve(lambda post: started.setdefault(post.text, Deferred()), **options)
         return started, Deferred.fromCoroutine(serving)
 
+    def test_text_drops_the_trailing_whitespace_that_the_message_keeps(self):
+        for message in ("!hora ", "!hora\u00a0\n"):
+            self.now(self.ana.publish("geral", message))
+            post = self.now(self.ana.history("geral")).posts[-1]
+            self.assertEqual((post.text, post.message), ("!hora", message))
+
     def test_cursor_stops_at_the_first_unfinished_handler(self):
         self.say("abcde")
         started, serving = self.start(concurrency=2)

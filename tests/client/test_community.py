@@ -42,7 +42,10 @@ class GroupTests(SynchronousTestCase):
         core.configure("link", StoredLink("setup", "", "", 1e12).pack(), token_id(SETUP_KEY))
         ana, bia = Board(DirectLink(core), "ana"), Board(DirectLink(core), "bia")
         await ana.set_up(SETUP_KEY, "segredo", board_name="Turma 5", policy="convite")
-        self.assertEqual(await bia.about(), About("Turma 5", "convite", has_administrator=True))
+        self.assertEqual(
+            await bia.about(),
+            About("Turma 5", "convite", has_administrator=True, page_url="http://10.0.0.1:5559"),
+        )
 
         invitation = await ana.create_invitation()
         self.assertEqual(invitation.address, f"{BOARD_URL}/#invite={invitation.key}")

@@ -121,6 +121,19 @@ class DefinitionTests(ContainerCase):
         self.assertEqual(services["cliente"]["container_name"], "cliente")
         self.assertEqual(services["servidor"]["environment"]["BULLETIN_TRACE"], "1")
 
+    def test_readmes_line_for_the_course_selects_a_separate_project(self):
+        del self.environment["COMPOSE_FILE"], self.environment["COMPOSE_PROJECT_NAME"]
+        self.sh(f"cp -r {ROOT}/docker-compose*.yml . && mkdir deploy && cp {ROOT}/deploy/*.yml deploy")
+        for line, project in (
+            ("cp docker-compose.course.yml docker-compose.override.yml", "bulletin"),
+            (documented_commands("../README.md", "projeto_sd.yml"), "projeto_sd"),
+        ):
+            self.sh(line)
+            definition = json.loads(self.sh("docker compose config --format json"))
+            self.assertEqual(definition["volumes"]["servidor"]["name"], f"{project}_servidor")
+            self.assertEqual(definition["services"]["cliente"]["container_name"], "cliente")
+            self.assertEqual(definition["services"]["cliente"]["restart"], "unless-stopped")
+
     def test_servers_and_reference_are_only_on_an_internal_network(self):
         definition = json.loads(self.sh("docker compose config --format json"))
         for name in ("servidor", "referencia"):
@@ -187,7 +200,9 @@ class BoardTests(ContainerCase):
         )
         self.assertIn(b"<html", self.http_get(""))
         render_probe.check(f"http://{ADDRESS}:5559")
-        link = self.sh("docker compose exec -T servidor bulletin --data /var/lib/bulletin setup")
+        link = self.sh(
+            self.sh("docker compose logs web | grep -o 'docker compose exec.*'").strip() + " < /dev/null"
+        )
         self.assertRegex(link, r"http://web:5559/#setup=\S+")
         doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"
         self.sh(with_retries(doctor))  # the last heartbeats may be from before the election
@@ -198,6 +213,14 @@ class BoardTests(ContainerCase):
         self.sh("docker compose exec -T servidor sh -c 'kill -9 -1'")
         self.post("dois")
         until(lambda: self.restarts() == 1, "the killed server runs again", every=0.5)
+
+        # The doctor says how to start the container that was stopped.
+        container = self.sh("docker ps -q -f name=$COMPOSE_PROJECT_NAME-servidor-2").strip()
+        self.sh(f"docker kill {container}")
+        advice = f"docker start {container}"
+        until(lambda: advice in self.sh(f"{doctor} || true"), "the doctor names the container", every=0.5)
+        self.sh(advice)
+        self.sh(with_retries(doctor))
 
         board = ComposeBoard(self.sh)
         with board.posting():

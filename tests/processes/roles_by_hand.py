@@ -55,16 +55,17 @@ def readme():
 
 def missing_roles():
     def advice(status):
-        return shell("twistd bulletin-client --timeout 7 channels", status=status)
+        output = shell("twistd bulletin-client --timeout 7 channels", status=status)
+        return re.findall(r"twistd bulletin-(\w+)$", output, re.MULTILINE)
 
     assert "bulletin-servers/servidor-1" in shell("twistd bulletin-server")
     assert names("twistd*") == ["twistd.log", "twistd.pid"]
-    assert "twistd bulletin-broker" in advice(3)
+    roles = advice(3)
+    assert roles == ["reference", "broker", "proxy", "server", "server"], roles
     wait_for_log("twistd.log", "twistd bulletin-reference", "twistd bulletin-broker", "twistd bulletin-proxy")
     shell("twistd bulletin-broker")
-    output = advice(1)
-    assert "twistd bulletin-reference" in output, output
-    assert "twistd bulletin-server" not in output, output
+    roles = advice(1)
+    assert roles == ["reference", "proxy", "server", "server"], roles
 
     assert "another port" in shell("twistd bulletin-server --name other", status=1)  # the end of a long error
     shell("twistd bulletin-reference")

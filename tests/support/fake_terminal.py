@@ -8,7 +8,7 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.chat import service, terminal
+from bulletin.cli.chat import service, session as chat_session, terminal
 from bulletin.cli.chat.renderer import Renderer, Style, plain
 from bulletin.cli.client_options import Options
 from bulletin.cli.command_runner import CommandRunner
@@ -89,7 +89,12 @@ class FakeTerminal:
 class SessionTestCase(SynchronousTestCase):
     """Runs chat sessions against a board in memory, by default as the user ana at a terminal."""
 
+    joins_obvious_channel = False
+    """Most tests have one channel, and check what happens before they join it, or when they do."""
+
     def setUp(self):
+        if not self.joins_obvious_channel:
+            self.patch(chat_session, "obvious_channel", lambda *_: None)
         self.board = FakeBoard()
         self.board.canned = {
             ShowSettings: SettingsShown({PASSWORD: False, TOPIC: "", "privados": [], "novos": []}),

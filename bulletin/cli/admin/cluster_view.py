@@ -19,7 +19,7 @@ from bulletin.roles.machine.roster_file import load_roster
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime import key_options
 from bulletin.runtime.version import version
-from bulletin.storage.data_pool import intact_voters
+from bulletin.storage.data_pool import intact_voters, last_containers
 from bulletin.transport.endpoints import host_of
 
 WRONG_KEYS: Final = N_(
@@ -131,6 +131,20 @@ class ClusterView:
             and not any(row["leads"] for row in state["servers"])
             for state in self.local_servers
         )
+
+
+def identify_container(cluster: ClusterView, server: str, language: Language) -> str:
+    """Return a sentence that names a server's container, or an empty string if it has none.
+
+    Compose numbers the containers, and the data pool the servers: ``servidor-3`` may run in container 2.
+    """
+    if (container := last_containers(cluster.directory).get(server)) is None:
+        return ""
+    template = N_(
+        "{server} last ran in the container {id}, whose name may have another number. "
+        "Find it with 'docker ps -a -f id={id}'. If it has stopped, run: docker start {id}"
+    )
+    return language.translate(template, server=server, id=container)
 
 
 def host_name(endpoint: str) -> str:

@@ -9,7 +9,12 @@ from twisted.internet.task import deferLater
 from bulletin.cli.admin import leftovers
 from bulletin.cli.admin.backup_status import read_status, say_last_backup
 from bulletin.cli.admin.busiest import say_busiest, suggest_cleanup
-from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster, translate_problem
+from bulletin.cli.admin.cluster_view import (
+    ClusterView,
+    identify_container,
+    inspect_cluster,
+    translate_problem,
+)
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
@@ -90,6 +95,8 @@ async def doctor(
         description = escape_controls(show.language.translate(finding.template, **values))
         show.record(code=finding.code, about=about, description=description)
         show.line(f"- {description}")
+        if container := identify_container(cluster, about, show.language):
+            show.line(f"  {container}")
     if not findings and not unchecked:
         _say_all_is_well(admin, cluster)
     elif not findings:

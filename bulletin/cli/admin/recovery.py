@@ -17,7 +17,7 @@ from bulletin.cli.admin.backup import (
     skip_template,
 )
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.recovery_steps import print_next_steps
+from bulletin.cli.admin.recovery_steps import print_next_steps, warn_of_old_address
 from bulletin.cli.admin.restore_checks import (
     check_attachments,
     choose_backup,
@@ -161,6 +161,7 @@ async def restore(
     show.say(N_("The new board has {contents}."), contents=describe_contents(admin, contents))
     _print_moved(admin, aside)
     print_next_steps(admin, directory, name, files, uses_etcd=uses_etcd)
+    warn_of_old_address(admin, contents.page_url)
     missing, fields = contents.missing_files, json_fields(contents)
     show.record(directory=str(directory), name=name, **fields, missing=missing, aside=[*map(str, aside)])
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
@@ -367,6 +368,7 @@ def _report_rescue(
     admin.print_item(N_("{name} is now the board's only server."), name=name)
     _print_moved(admin, aside)
     print_next_steps(admin, target, name, files, uses_etcd=uses_etcd)
+    warn_of_old_address(admin, report.page_url)
     admin.show.record(directory=str(target), name=name, aside=[*map(str, aside)], missing=missing)
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
 

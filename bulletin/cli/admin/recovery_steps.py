@@ -9,6 +9,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
+from bulletin.core.server.push.services import split_url
 from bulletin.core.server.settings import JOIN_ONLY_WORD
 from bulletin.roles.machine.roster import server_name
 from bulletin.roles.machine.roster_file import ROSTER_FILE
@@ -62,6 +63,18 @@ def print_next_steps(
             "first, for example by moving old data to another disk."
         )
         show.notice(template, size=lacking // MIB + 1)
+
+
+def warn_of_old_address(admin: Admin, page_url: str) -> None:
+    """Say where the board's links point, unless they never worked from another machine."""
+    parts = split_url(page_url)
+    if not page_url or (parts is not None and parts[0].is_loopback):
+        return
+    template = N_(
+        "Invitations and other links still point to {address}. If the new board has another address, "
+        "start it with that one in --address or BULLETIN_ADDRESS, and hand out new links."
+    )
+    admin.show.say(template, address=page_url)
 
 
 def _print_board_steps(admin: Admin, data: Path, files: S3Address | None) -> None:

@@ -13,6 +13,7 @@ from bulletin.cli.admin.cluster_view import (
     NO_REFERENCE,
     ClusterView,
     ServerRow,
+    identify_container,
     inspect_cluster,
     translate_problem,
 )
@@ -64,6 +65,10 @@ async def servers(admin: Admin) -> None:
         if server.problem is not None:
             problem = translate_problem(server.problem, admin.show.language)
             admin.print_item(N_("{server}: {problem}"), server=server.name, problem=problem)
+        if not server.answers and (
+            container := identify_container(cluster, server.name, admin.show.language)
+        ):
+            admin.show.line(f"- {container}")
     for shortage in copy_problems(cluster):
         admin.print_item(shortage.template, **shortage.values)
     say_tolerance(admin, cluster)

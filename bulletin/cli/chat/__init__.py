@@ -4,6 +4,7 @@
 
     service.py          runs a session, prompts for a user name, and returns the exit status
     session.py          logs in, and executes input lines
+    first_channel.py    chooses the channel that a first session opens
     line_parser.py      parses and completes input lines
     slash_commands.py   the commands that exist only in sessions; conversation_commands.py has those for threads,
                         polls and group conversations

@@ -1,7 +1,7 @@
 """The chat session, which logs in, resumes the previous session, and executes input lines in order."""
 
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -13,6 +13,7 @@ from twisted.logger import Logger
 
 from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.chat.draft_warning import DraftWarning
+from bulletin.cli.chat.first_channel import obvious_channel
 from bulletin.cli.chat.groups import Groups
 from bulletin.cli.chat.line_parser import (
     Completion,
@@ -20,6 +21,7 @@ from bulletin.cli.chat.line_parser import (
     complete,
     name_at_cursor,
     parse_line,
+    quote_name,
     split_pasted,
     with_emoji,
 )
@@ -33,11 +35,13 @@ from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.login import LoginPrompt
 from bulletin.cli.outage_notice import OutageMonitor
-from bulletin.cli.output import shown_name
+from bulletin.cli.output import load_page_url, shown_name
 from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
-from bulletin.core.wire.replies import LoggedIn
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.replies import ChannelNames, LoggedIn
+from bulletin.core.wire.requests import ListChannels
 from bulletin.core.wire.texts import normalize_line_breaks
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
@@ -95,6 +99,8 @@ class Session:
         self._input_queue: deque[str] = deque()
         self._draining: Deferred[None] = succeed(None)
         """Fires when all queued input has been executed."""
+        self._has_chosen_channel = bool(self.subscriptions.to_resume)
+        """Whether the user has asked for a channel, in the last session or in this one, even in vain."""
         self._join_failed = False
         """Whether the queued input was meant for a channel that could not be joined."""
 
@@ -159,6 +165,7 @@ class Session:
             hint = N_("To keep others from using your name, set a password: {password}")
             show.notice(hint, password=show.command("password"))
         await self.board.retry(subscriptions.load_positions)
+        await load_page_url(self.board, show)
         if self.is_interactive:
             self.client.link.on_change_notice = self.people.on_change_notice
             await self.people.load()
@@ -198,9 +205,24 @@ class Session:
             if news:
                 show.notice(N_("New messages in: {channels}"), channels=", ".join(news))
         if self.outbox.channel is None:
-            hint = N_("Type {join} to join a channel, {channels} to list them, {help} for all commands.")
-            join, help_ = show.usage("join"), show.command("help")
-            show.notice(hint, join=join, channels=show.command("channels"), help=help_)
+            await self._offer_channels()
+
+    async def _offer_channels(self) -> None:
+        """Join a channel if the choice is obvious, and otherwise list the channels."""
+        show, channel = self.show, None
+        with suppress(Refused, NoAnswer):  # the user can still choose one
+            listed = await self.board.ask(ListChannels(ReadLevel.LINEARIZABLE, mine=True), ChannelNames)
+            channel = obvious_channel(listed, show.groups)
+        hint = N_("Type {join} to join a channel, {channels} to list them, {help} for all commands.")
+        show.notice(
+            hint, join=show.usage("join"), channels=show.command("channels"), help=show.command("help")
+        )
+        if self._has_chosen_channel or self._input_queue:
+            return  # what the user is typing may be meant for another channel
+        line = (
+            show.command("channels") if channel is None else f"{show.command('join')} {quote_name(channel)}"
+        )
+        self._queue_input([line])
 
     def on_login(self, result: LoggedIn) -> None:
         """Adopt the logged-in user's name, and save a new token for the next session."""
@@ -258,7 +280,10 @@ class Session:
     def submit(self, text: str) -> None:
         """Queue a typed line, or several pasted lines. Queued lines are executed one by one, in order."""
         self.subscriptions.mark_read()
-        self._input_queue.extend(split_pasted(normalize_line_breaks(text)))
+        self._queue_input(split_pasted(normalize_line_breaks(text)))
+
+    def _queue_input(self, lines: Iterable[str]) -> None:
+        self._input_queue.extend(lines)
         if self._draining.called:
             self._draining = self.board.start(self._drain_input())
 
@@ -299,6 +324,7 @@ class Session:
     async def _run_command(self, parsed: ParsedCommand, text: str) -> None:
         if parsed.command.echoed:
             self.show.echo(text)
+        self._has_chosen_channel |= parsed.command.enters_channel
         succeeded = await self.board.run_and_report(parsed.command.run(self, **parsed.values))
         if parsed.command.enters_channel:
             self._join_failed = not succeeded

@@ -22,7 +22,7 @@ from bulletin.core.errors import N_, PORTUGUESE
 from bulletin.core.formatting.direction import direction
 from bulletin.core.formatting.names import delimited
 from bulletin.core.formatting.plain import plain_preview
-from bulletin.core.wire.publications import Published
+from bulletin.core.wire.publications import Published, visible_text
 from bulletin.i18n import Language
 
 QUOTED_POSTS_MAX: Final = 2000
@@ -146,7 +146,7 @@ class ConversationPage:
             author, _ = self._excerpts[post.reply]
             hidden = reply_mention(post.message or "", author, post.mentions or (), self._name)
             post = attrs.evolve(post, reply_mention=hidden)
-        return post.text
+        return visible_text(post)
 
     def _header(self, post: Published, time: str) -> Html:
         details = [f"@{delimited(post.user)}"] if self._name(post.user) != post.user else []

@@ -14,6 +14,7 @@ from bulletin.core.wire.fields import (
     Real,
     list_of,
     object_of,
+    string,
     to_fields,
 )
 from bulletin.core.wire.replies import Reply
@@ -45,6 +46,7 @@ class About(Reply):
     """The public metadata of a board. ``name`` is empty until an administrator sets it.
 
     :param sso: the name of its single sign-on provider, or empty.
+    :param page_url: the URL of its web UI, or empty if that is not set or the server is older than 1.1.
     """
 
     name: Annotated[str, _optional_name("nome name")]
@@ -52,6 +54,7 @@ class About(Reply):
     has_administrator: Annotated[bool, Field("administrado has_administrator", FLAG)]
     sso: Annotated[str, Field("sso", validation.name, "")] = ""
     is_sso_required: Annotated[bool, Field("sso_required", FLAG, default=False)] = False
+    page_url: Annotated[str, Field("pagina page_url", string, "")] = ""
 
     @property
     def access(self) -> str:

@@ -213,15 +213,11 @@ class Published:
 
     @property
     def text(self) -> str:
-        """The text that people see: `message` without attachment lines and `reply_mention`.
+        """What people see: `message` without attachment lines, `reply_mention` and trailing whitespace.
 
         Of a poll, it is the question. Of a deleted post, it is empty.
         """
-        if self.deleted:
-            return ""
-        typed, _ = split_attachment_lines(self.poll.question if self.poll else self.message or "", self.files)
-        rest = typed.removeprefix(self.reply_mention)
-        return rest if rest.strip() or self.files else typed
+        return visible_text(self).rstrip()  # phone keyboards add a blank after a word
 
     @property
     def channel(self) -> str | None:
@@ -232,6 +228,15 @@ class Published:
     def written(self) -> float:
         """The time to show: when the board received the post, or the original time of an imported one."""
         return self.timestamp if self.imported else self.corrected_time or self.received
+
+
+def visible_text(post: Published) -> str:
+    """Return `Published.text` with its trailing whitespace, which may be the last cells of a pasted table."""
+    if post.deleted:
+        return ""
+    typed, _ = split_attachment_lines(post.poll.question if post.poll else post.message or "", post.files)
+    rest = typed.removeprefix(post.reply_mention)
+    return rest if rest.strip() or post.files else typed
 
 
 @value

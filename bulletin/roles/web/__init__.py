@@ -11,6 +11,7 @@ what they missed from the history.
     routes, api, errors                     map paths to handlers; forward operations; answer errors
     visitor_connection, people_list         carry all visitors' requests; share reads of the list of people
     origins, cookies                        check ``Host`` and ``Origin`` (CORS); tokens and cookies
+    page_origin                             learns the host name in the board's links
     board_check, readers                    refuse requests for an earlier board; guard the cluster's pages
     sso                                     the code flow of single sign-on
     openapi, json_schemas                   describe the API

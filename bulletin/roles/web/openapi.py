@@ -144,6 +144,7 @@ def describe_api() -> Json:
     return {
         "openapi": "3.1.0",
         "info": {"title": "BulletInBoard", "version": version(), "description": description},
+        "servers": [{"url": ".."}],  # relative to this document, because the board may be under a path
         "security": [{"token": []}, {}],
         "paths": paths | _other_paths(),
         "components": {

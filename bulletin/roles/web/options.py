@@ -39,7 +39,7 @@ HOSTNAMES: Final = Option(
     "hostnames",
     OptionType(_parse_hostnames),
     "the host names by which browsers reach the web UI, such as board.example.org. Not needed for the host "
-    "of --address, IP addresses, localhost, and this machine's own name",
+    "of --address or of the command 'page', IP addresses, localhost, and this machine's own name",
 )
 ORIGINS: Final = Option(
     "origins",

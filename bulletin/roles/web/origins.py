@@ -23,6 +23,7 @@ from bulletin.roles.web.errors import (
     error_response,
     header,
 )
+from bulletin.roles.web.page_origin import PageOrigin
 
 _CORS_HEADERS: Final = {
     "Access-Control-Allow-Methods": "GET, POST",
@@ -62,16 +63,18 @@ class OriginCheck:
         self._names = {"localhost", *(name.lower().removesuffix(".") for name in names)}
         self._origins = frozenset(origins)
 
-    def check(self, request: Request, *, public: bool) -> HttpResponse | None:
+    async def check(self, request: Request, page: PageOrigin, *, public: bool) -> HttpResponse | None:
         """Return None if the request may proceed, or else the error or preflight response to send.
 
+        :param page: the origin of the board's links, which is allowed too. Its exceptions are passed on.
         :param public: whether the resource is the same for all users, so that any origin may load it.
         """
         host, origin = header(request, "host") or "", header(request, "origin")
         name = parse_hostname(host)
         if name is None:
             return error_response(request, NO_HOST)
-        if not (name in self._names or name.endswith(".localhost") or _is_ip_address(name)):
+        is_known = name in self._names or name.endswith(".localhost") or _is_ip_address(name)
+        if not (is_known or await page.matches(lambda own: own.host == name)):
             return error_response(request, UNKNOWN_HOST, name=name)
         request.setHeader("vary", "Origin")
         if origin in self._origins:
@@ -87,6 +90,8 @@ class OriginCheck:
             return None
         if origin == "null":
             return error_response(request, FILE_ORIGIN)
+        if await page.matches(lambda own: str(own) == origin):  # a reverse proxy has rewritten ``Host``
+            return None
         return error_response(request, FORBIDDEN_ORIGIN, origin=origin)
 
 

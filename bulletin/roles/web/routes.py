@@ -12,7 +12,7 @@ from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
 from bulletin.client.cluster_status import ClusterStatus
-from bulletin.client.connection import BoardConnection
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.clocks import Instant
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
@@ -39,6 +39,7 @@ from bulletin.roles.web.metrics import ResponseMetrics, RouteKind
 from bulletin.roles.web.openapi import serve_openapi
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.page_builds import ReloadAdvice
+from bulletin.roles.web.page_origin import PageOrigin
 from bulletin.roles.web.people_list import PeopleList
 from bulletin.roles.web.push import handle_push
 from bulletin.roles.web.qr_codes import DrawingBudget, draw_qr_code
@@ -128,6 +129,7 @@ class RootResource(Resource):
     ) -> None:
         super().__init__()
         self._origin_check = origin_check
+        self._page_origin = PageOrigin(link, lambda: now().monotonic)
         self._readers = readers
         self._cluster = cluster
         self.metrics = ResponseMetrics(lambda: now().monotonic)
@@ -195,7 +197,7 @@ class RootResource(Resource):
             response = await self._dispatch(request)
         except Disconnected:
             return
-        except Refusal as refusal:
+        except (Refusal, Refused, NoAnswer) as refusal:
             response = refusal_response(request, refusal)
         except Exception:  # noqa: BLE001 - logged; the client must still get a response
             _log.failure("Internal error; please report it")
@@ -212,13 +214,17 @@ class RootResource(Resource):
         request.finish()
 
     async def _dispatch(self, request: StreamingRequest) -> HttpResponse | None:
+        if request.path.startswith(b"//api/"):  # a generated client may keep the final slash of its base URL
+            request.path = request.path[1:]
         path = request.path.decode("utf-8", "replace")
         route = self._routes.get(without_version(path)) or next(
             (route for prefix, route in self._prefix_routes.items() if path.startswith(prefix)), None
         )
         request.on_response = self.metrics.begin("unknown" if route is None else route.kind)
         if route is None or not route.skip_origin_check:
-            rejection = self._origin_check.check(request, public=route is None or route.public)
+            rejection = await self._origin_check.check(
+                request, self._page_origin, public=route is None or route.public
+            )
             if rejection is not None:
                 return rejection
         if route is None:

@@ -52,10 +52,12 @@ class RecoveryReport:
 
     :param missing_files: the attachments that are incomplete.
     :param uses_etcd: whether the old board kept its log in etcd.
+    :param page_url: the address with which the old board's links began, or empty.
     """
 
     missing_files: Sequence[str] = ()
     uses_etcd: bool = False
+    page_url: str = ""
 
 
 class DirectoryInUse(UserError):
@@ -112,7 +114,7 @@ def _take_report(server: Path) -> RecoveryReport:
             return RecoveryReport()
         fields = json.loads(path.read_bytes())
         path.unlink()
-    return RecoveryReport(tuple(fields["missing_files"]), fields["uses_etcd"])
+    return RecoveryReport(tuple(fields["missing_files"]), fields["uses_etcd"], fields.get("page_url", ""))
 
 
 def is_replacement_unfinished(data: Path) -> bool:

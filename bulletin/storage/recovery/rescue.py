@@ -169,7 +169,9 @@ def rescue(
                 BlobDirectory(best.directory / BLOBS_DIRECTORY).size(),
                 bucket,
             )
-        return RecoveryReport(contents.missing_files, uses_etcd=not best.membership.voters)
+        return RecoveryReport(
+            contents.missing_files, uses_etcd=not best.membership.voters, page_url=contents.page_url
+        )
 
     return replace_board(data, place, build)
 

@@ -9,6 +9,7 @@ import attrs
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import PostRow
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
@@ -31,6 +32,7 @@ class PostSummary:
     :param missing_files: describes each file that a copy of the board lacks in whole or in part.
     :param may_be_incomplete: whether the copy is of a running server that no quorum confirmed to be current.
     :param migrated_from: the storage format of the original, if it predates levels and the copy has another.
+    :param page_url: the address with which the board's links begin, or empty.
     """
 
     posts: int
@@ -38,6 +40,7 @@ class PostSummary:
     missing_files: tuple[str, ...] = ()
     may_be_incomplete: bool = False
     migrated_from: int | None = attrs.field(default=None, eq=False)
+    page_url: str = attrs.field(default="", eq=False)
 
 
 def summarise_posts(
@@ -56,7 +59,7 @@ def summarise_posts(
     # After a post under a wrong date, the highest time is not that of the latest post.
     latest = max(posts, key=lambda post: post.position, default=None)
     time = max((head.received for head in heads), default=0.0) if latest is None else latest.time
-    return PostSummary(sum(head.seq for head in heads), time)
+    return PostSummary(sum(head.seq for head in heads), time, page_url=board.settings.get(PAGE_URL) or "")
 
 
 def load_state_machine(connection: apsw.Connection, window: int = DEDUP_WINDOW_OPERATIONS) -> StateMachine:

@@ -33,10 +33,10 @@ class StartupTests(SessionTestCase):
         self.assertIn("ana", self.lines[0])
         self.assertIn("/password", self.lines[1])
         self.assertIn("/join", self.lines[2])
-        self.assertEqual(len(self.lines), 3)
+        self.assertIn("/create", self.lines[-1])
         self.assertEqual(session.prompt, "ana> ")
         self.begin(language="pt")
-        self.assertIn("/entrar", self.lines[-1])
+        self.assertIn("/entrar", self.lines[1])
 
     def test_session_started_offline_accepts_input_and_sends_it_on_connecting(self):
         self.board.write("geral", "um")

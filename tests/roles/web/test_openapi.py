@@ -1,7 +1,7 @@
 """The description of the HTTP API, and its English names."""
 
 import json
-from urllib.parse import urlencode
+from urllib.parse import urlencode, urljoin
 
 from jsonschema import Draft202012Validator
 
@@ -36,6 +36,11 @@ class DescriptionTests(FeedTestCase):
         self.assertEqual(str(response.status)[0], status[0], response.body)
         self.validate(described["responses"][status], response.json)
         return response.json
+
+    def test_base_url_keeps_the_path_of_the_board_and_works_with_its_final_slash(self):
+        (server,) = self.document["servers"]
+        self.assertEqual(urljoin("/board/api/openapi.json", server["url"]), "/board/")
+        self.assertEqual(self.request(urljoin("/api/openapi.json", server["url"]) + "/api/about").status, 200)
 
     def test_example_of_every_result_fits_its_schema(self):
         described = [name for name in RESULTS if f"/api/{name}" in self.document["paths"]]

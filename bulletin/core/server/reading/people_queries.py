@@ -16,6 +16,7 @@ from bulletin.core.board.settings import (
     LINK,
     MAY_INVITE,
     MUTED,
+    PAGE_URL,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
@@ -39,6 +40,7 @@ def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
         bool(settings.get_all(ADMINISTRATOR)),
         provider.label if provider else "",
         bool(provider and provider.required_since),
+        settings.get(PAGE_URL) or "",
     )
 
 

@@ -1,0 +1,59 @@
+"""Learns the origin of the URL that ``bulletin page`` has set, so that the board accepts its own links."""
+
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Final
+
+from twisted.internet.defer import Deferred
+
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.core.server.push.services import Origin, split_url
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import About
+from bulletin.core.wire.people_requests import ShowAbout
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.web_options import parse_page_url
+
+REFRESH_SECONDS: Final = 10.0
+"""A request that uses the cached origin refreshes it in the background, at most this often."""
+
+
+class PageOrigin:
+    """Caches that origin. The board is asked only about requests that the role's options don't allow.
+
+    :param seconds: returns the monotonic time.
+    """
+
+    def __init__(self, link: BoardConnection, seconds: Callable[[], float]) -> None:
+        self._link, self._seconds = link, seconds
+        self._origin: Origin | None = None
+        self._has_answered = False
+        self._asked_at = 0.0
+
+    async def matches(self, is_expected: Callable[[Origin], bool]) -> bool:
+        """Return whether the origin is the one that a request names. Ask the board before saying no.
+
+        :raises Refused: like `NoAnswer`, if the board is unavailable and has never answered.
+        """
+        # A local read works without a quorum. A linearizable one sees a URL that was set just now.
+        for level in (ReadLevel.LOCAL, ReadLevel.LINEARIZABLE):
+            if self._origin is None or not is_expected(self._origin):
+                await self._fetch(level)
+        if self._seconds() - self._asked_at >= REFRESH_SECONDS:
+            Deferred.fromCoroutine(self._fetch(ReadLevel.LOCAL))
+        return self._origin is not None and is_expected(self._origin)
+
+    async def _fetch(self, level: ReadLevel) -> None:
+        self._asked_at = self._seconds()
+        try:
+            about = await self._link.ask(ShowAbout(level), About)
+        except (Refused, NoAnswer) as error:
+            is_outage = isinstance(error, NoAnswer) or error.refusal.retry_after is not None
+            if is_outage and not self._has_answered:
+                raise  # clients retry after this error, but would give up after a 421
+            return  # the cached origin still serves
+        self._has_answered = True
+        # Without a valid URL, keep the last one: during an upgrade, the older servers send none.
+        with suppress(UsageError):
+            if parts := split_url(parse_page_url(about.page_url)):
+                self._origin = parts[0]
