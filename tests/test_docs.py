@@ -71,7 +71,8 @@ FOREIGN_OPTIONS = {
     "wait",
 }  # options of the test commands, docker compose, curl and etcd
 WRITTEN_PATH = re.compile(
-    r'(?:(?:--data|--data-pool|--to|--links|--keep|--logfile| -o| >>?|bulletin backup) |cursor_file=")([a-z][\w.-]*)'
+    r'(?:(?:--data|--data-pool|--to|--links|--keep|--logfile| -o|\' >>?|bulletin backup) |cursor_file=")'
+    r"([a-z][\w.-]*)"
 )
 MODULE = re.compile(r"python3? -m ((?:tests|tools|bulletin|benchmarks)[\w.]*)")
 

@@ -1,4 +1,4 @@
-"""The commands that find posts again: ``pin``, ``thread``, ``mentions`` and ``search``."""
+"""The commands that find posts again: ``pin``, ``mentions``, ``left-posts`` and ``search``."""
 
 from typing import Any, Final
 

@@ -14,6 +14,8 @@ from bulletin.system import SYSTEM
 def main() -> None:
     """Run the command, and exit with its status."""
     words = sys.argv[1:] or ["--help"]
+    if words[0] in {"help", "-h"}:
+        words = [*words[1:2], "--help"]
     if words == ["--help"]:
         SYSTEM.prepare_output()
         print_and_exit(overview(requested_language(words, os.environ)))

@@ -166,7 +166,8 @@ class Printer:
     :param json: whether to print JSON instead of text.
     :param zone: the time zone for timestamps, or None for local time.
     :param spaces: gives the paths that text shows in place of the names of spaces' channels.
-    :param page_url: the base of links to attachments, or None if the board has not been asked for it.
+    :param page_url: the base of links to attachments, or empty.
+    :param page_url_clock: the Lamport clock when that was fetched, or 0. Later posts keep their own links.
     """
 
     console: Console
@@ -174,7 +175,8 @@ class Printer:
     json: bool = False
     zone: tzinfo | None = None
     spaces: SpaceNames = attrs.Factory(SpaceNames)
-    page_url: str | None = None
+    page_url: str = ""
+    page_url_clock: int = 0
 
     def line(self, text: str) -> None:
         """Print a line, except in JSON mode."""
@@ -269,8 +271,9 @@ class Printer:
 
     def post_text(self, post: Published) -> str:
         """Return the text of a post with its attachments, marked if it was imported, edited or deleted."""
+        page = self.page_url if post.clock <= self.page_url_clock else ""
         text = text_with_attachments(
-            post.poll.question if post.poll else post.message or "", post.files, self.page_url or ""
+            post.poll.question if post.poll else post.message or "", post.files, page
         )
         if "\t" in text:
             from bulletin.cli.pasted_tables import align_pasted_tables  # noqa: PLC0415 - slow, and rare
@@ -390,13 +393,13 @@ def unknown_outcome_advice(language: Language, again: str | None) -> str:
 
 async def load_page_url(board: Board, show: Printer) -> None:
     """Fetch the board's current address, since old posts link to their attachments at an earlier one."""
-    show.page_url = ""
     with suppress(Refused, NoAnswer):  # the links are then shown as they were posted
         show.page_url = (await board.link.ask(ShowAbout(ReadLevel.LOCAL), About)).page_url
+    show.page_url_clock = board.link.clock.value
 
 
 async def show_post(host: CommandContext, post: Published, **options: bool) -> None:
     """Print a post with current links to its attachments. `Printer.post` has the options."""
-    if post.files and host.show.page_url is None and not host.show.json:
+    if post.files and not host.show.page_url_clock and not host.show.json:
         await load_page_url(host.board, host.show)
     host.show.post(post, **options)

@@ -64,6 +64,8 @@ def _missing_roles(link: BoardConnection, known: str) -> list[str]:
     if not link.settings.brokers[0].endswith(f":{_BROKER_PORT}"):
         return [known]
     roles = [role for port, role in _ROLE_BY_PORT.items() if is_port_free(port)]
+    if known == "broker" and "reference" not in roles and roles.count("server") < 3:
+        roles = [role for role in roles if role != "server"]  # a board with --expect 1 may be complete
     return roles if known in roles else [known, *roles]
 
 
@@ -73,7 +75,9 @@ def _describe_commands(roles: list[str], language: Language) -> str:
         start = invocation.command(invocation.BOARD)
         introduction = "\n" + say(N_("To start a whole board, run: {command}"), command=start) + "\n"
     elif "server" in roles:
-        introduction = say(N_("A new board needs three servers, or a single one with --expect 1.")) + " "
+        introduction = (
+            say(N_("To use one server instead of three, start or restart it with --expect 1.")) + " "
+        )
     else:
         introduction = ""
     separator = "\n  " if len(commands) > 1 else " "

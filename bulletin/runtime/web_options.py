@@ -16,7 +16,7 @@ _LOCAL_HOST: Final = re.compile(r"[^.]+|[\d.]+|.+\.local")
 """IP addresses and the names of a local network. They rarely have a certificate, so https is no default for them."""
 
 
-def parse_page_url(text: str) -> str:
+def _parse_address(text: str) -> str:
     """Return a URL in the form in which browsers name it, without a final slash. The default scheme is https."""
     scheme, _, rest = text.strip().rpartition("://")
     authority, _, path = rest.partition("#")[0].partition("/")
@@ -53,7 +53,7 @@ def _parse_push_origins(text: str) -> tuple[Origin, ...]:
 
 ADDRESS: Final = Option(
     "address",
-    OptionType(parse_page_url),
+    OptionType(_parse_address),
     "the address at which browsers reach the web UI, such as https://board.example.org",
 )
 CLOSED_UNTIL_SETUP: Final = Option(

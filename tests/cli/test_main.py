@@ -44,7 +44,7 @@ class LoadingTests(SynchronousTestCase):
         return set(ended.stderr.split())
 
     def test_help_and_version_load_neither_the_client_nor_twisted(self):
-        for option in ("--help", "--version"):
+        for option in ("--help", "-h", "help", "--version"):
             loaded = self.modules_loaded_by(option)
             self.assertEqual(loaded & {"bulletin.cli", "bulletin.client", "twisted", "zmq"}, {"bulletin.cli"})
 

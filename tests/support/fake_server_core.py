@@ -107,8 +107,11 @@ class FakeServerCore:
 
     def remove(self, channel, last):
         """Return a command that removes a channel's posts up to and including ``last``."""
+        return self.configure(SettingChange(PURGED, channel, "", last))
+
+    def configure(self, change):
+        """Return an operator's command that changes a setting."""
         command = self._command(CommandKind.SET, "")
-        change = SettingChange(PURGED, channel, "", last)
         return attrs.evolve(
             command,
             scope=IdScope.BROKER,

@@ -1,6 +1,7 @@
 """The ``doctor`` command, which lists a board's problems by severity and suggests a fix for each."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Final
 
 import attrs
@@ -16,6 +17,7 @@ from bulletin.cli.admin.cluster_view import (
     translate_problem,
 )
 from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
@@ -27,6 +29,10 @@ from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, command
 from bulletin.core.errors import N_
 from bulletin.core.limits import MEMBERS_MAX
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import About
+from bulletin.core.wire.people_requests import ShowAbout
+from bulletin.i18n import UserError
 from bulletin.monitoring.checks.backups import check_backups
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked
 from bulletin.runtime.escape import escape_controls
@@ -95,7 +101,9 @@ async def doctor(
         description = escape_controls(show.language.translate(finding.template, **values))
         show.record(code=finding.code, about=about, description=description)
         show.line(f"- {description}")
-        if container := identify_container(cluster, about, show.language):
+        if finding.code == "server_silent" and (
+            container := identify_container(cluster, about, show.language)
+        ):
             show.line(f"  {container}")
     if not findings and not unchecked:
         _say_all_is_well(admin, cluster)
@@ -105,6 +113,7 @@ async def doctor(
     say_tolerance(admin, cluster)
     say_last_backup(admin, backups)
     if cluster.leader is not None:
+        await _say_page_url(admin)
         await say_busiest(admin)
         await say_lockouts(admin)
     _suggest_room(admin, cluster, findings)
@@ -112,6 +121,14 @@ async def doctor(
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))
     return EXIT_REFUSED if findings else EXIT_OK
+
+
+async def _say_page_url(admin: Admin) -> None:
+    """Say where links point. Only the operator can tell whether that is still right, as after a restore."""
+    with suppress(UserError):  # the findings explain an outage
+        about = await send_request(admin, ShowAbout(ReadLevel.LOCAL))
+        if isinstance(about, About) and about.page_url:
+            admin.show.say(N_("Invitations and other links begin with {address}"), address=about.page_url)
 
 
 def _suggest_room(admin: Admin, cluster: ClusterView, findings: Sequence[Finding]) -> None:
@@ -132,8 +149,9 @@ async def _await_heartbeats(admin: Admin, evidence: Evidence) -> Evidence:
     deadline = admin.now().monotonic + EVIDENCE_TIMEOUT_SECONDS
     while admin.now().monotonic < deadline:
         findings, unchecked = diagnose(evidence)
-        is_lagging = any(finding.code == "behind" for finding in findings)
-        if not is_lagging and (findings or not any(each.is_transient for each in unchecked)):
+        # A server that has just stopped looks disconnected until its heartbeats time out.
+        may_change = any(finding.code in {"behind", "no_connection"} for finding in findings)
+        if not may_change and (findings or not any(each.is_transient for each in unchecked)):
             break
         await deferLater(admin.reactor, POLL_SECONDS)
         evidence = attrs.evolve(evidence, cluster=await inspect_cluster(admin))

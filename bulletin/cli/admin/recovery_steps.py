@@ -72,7 +72,7 @@ def warn_of_old_address(admin: Admin, page_url: str) -> None:
         return
     template = N_(
         "Invitations and other links still point to {address}. If the new board has another address, "
-        "start it with that one in --address or BULLETIN_ADDRESS, and hand out new links."
+        "hand out new links. If those still have the old one, set --address or BULLETIN_ADDRESS."
     )
     admin.show.say(template, address=page_url)
 

@@ -8,7 +8,7 @@ from bulletin.cli.post_warnings import warn_about_privacy
 from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import GROUPS
-from bulletin.core.board.settings import FOLLOWING, PAGE_URL
+from bulletin.core.board.settings import FOLLOWING
 from bulletin.core.errors import N_
 from bulletin.core.wire.publications import ChangeNotice
 
@@ -51,7 +51,6 @@ class People:
             return {}
         self._renderer.notification_levels = notification_levels(settings)
         self._renderer.settings = settings
-        self._renderer.page_url = settings.get(PAGE_URL) or ""
         self._renderer.groups = settings.get(GROUPS, {})
         self._renderer.following = settings.get(FOLLOWING, {})
         known, self._open_reports = self._open_reports, settings.get("denuncias", 0)

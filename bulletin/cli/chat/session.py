@@ -99,8 +99,8 @@ class Session:
         self._input_queue: deque[str] = deque()
         self._draining: Deferred[None] = succeed(None)
         """Fires when all queued input has been executed."""
-        self._has_chosen_channel = bool(self.subscriptions.to_resume)
-        """Whether the user has asked for a channel, in the last session or in this one, even in vain."""
+        self._has_chosen_channel = False
+        """Whether the user has asked for a channel, even if that has failed."""
         self._join_failed = False
         """Whether the queued input was meant for a channel that could not be joined."""
 
@@ -210,19 +210,21 @@ class Session:
     async def _offer_channels(self) -> None:
         """Join a channel if the choice is obvious, and otherwise list the channels."""
         show, channel = self.show, None
-        with suppress(Refused, NoAnswer):  # the user can still choose one
-            listed = await self.board.ask(ListChannels(ReadLevel.LINEARIZABLE, mine=True), ChannelNames)
-            channel = obvious_channel(listed, show.groups)
-        hint = N_("Type {join} to join a channel, {channels} to list them, {help} for all commands.")
+        if self.subscriptions.is_newcomer:  # anybody else has left their channels, or lost them
+            with suppress(Refused, NoAnswer):  # the user can still choose one
+                listed = await self.board.ask(ListChannels(ReadLevel.LINEARIZABLE, mine=True), ChannelNames)
+                channel = obvious_channel(listed, show.groups)
         show.notice(
-            hint, join=show.usage("join"), channels=show.command("channels"), help=show.command("help")
+            N_("Type {join} to choose a channel, or {help} for all commands."),
+            join=show.usage("join"),
+            help=show.command("help"),
         )
         if self._has_chosen_channel or self._input_queue:
             return  # what the user is typing may be meant for another channel
-        line = (
-            show.command("channels") if channel is None else f"{show.command('join')} {quote_name(channel)}"
-        )
-        self._queue_input([line])
+        if channel is None:
+            self._queue_input([show.command("channels")])
+        else:
+            self._queue_input([f"{show.command('join')} {quote_name(channel)}"])
 
     def on_login(self, result: LoggedIn) -> None:
         """Adopt the logged-in user's name, and save a new token for the next session."""

@@ -59,6 +59,8 @@ class Subscriptions:
         self._state = state
         saved = state.load_read_state() if board.is_interactive else ReadState()
         self._renderer.ignored = saved.ignored
+        self.is_newcomer = not saved.following and not any(saved.last)
+        """Whether no earlier session has followed a channel."""
         self.to_resume = saved.following
         """The channels of the last session that are yet to be followed again. The one that was open comes last."""
         self.followed: dict[str | None, Deferred[None]] = {}

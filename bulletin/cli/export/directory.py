@@ -180,6 +180,13 @@ class ExportDirectory:
                 self.add(Conversation(**fields))
         except (ValueError, KeyError, TypeError):
             raise self._foreign_file_error(MANIFEST) from None
+        if source != self._source and source["user"] == self._source["user"]:
+            template = N_(
+                "{file} belongs to an export of the board at {old}. Choose another directory. If that board "
+                "has only moved, replace its address in that file with {new}"
+            )
+            old, new = str(source["board"]), self._source["board"]
+            raise UserError(template, file=str(self.root / MANIFEST), old=old, new=new)
         if source != self._source:
             raise UserError(
                 N_("{directory} holds an export of another user or board. Choose another directory."),

@@ -174,6 +174,7 @@ BOARD_NAME: Final = declare("nome", Scope.BOARD, Key.NONE, visible_name(Subject.
 
 PAGE_URL: Final = declare("pagina", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.PAGE),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
+"""The base of the board's links. Like the board's name, ``about`` shows it to strangers too."""
 
 FILE_SIZE_LIMIT: Final = declare("arquivo_max", Scope.BOARD, Key.NONE, count(FILE_BYTES_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)

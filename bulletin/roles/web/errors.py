@@ -105,8 +105,8 @@ UNKNOWN_HOST: Final = HttpError(
     421,
     Code.FORBIDDEN,
     N_(
-        "This board does not accept the host name {name}. Use its IP address, or ask the person who "
-        "runs the board to start it with this option: --hostnames {name}"
+        "This board does not accept the host name {name}. It may have moved. Ask the person who "
+        "runs the board for its address, or to start it with this option: --hostnames {name}"
     ),
 )
 FORBIDDEN_ORIGIN: Final = HttpError(

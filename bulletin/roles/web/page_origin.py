@@ -1,18 +1,16 @@
 """Learns the origin of the URL that ``bulletin page`` has set, so that the board accepts its own links."""
 
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Final
+from urllib.parse import urlsplit
 
 from twisted.internet.defer import Deferred
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
-from bulletin.core.server.push.services import Origin, split_url
+from bulletin.core.server.push.services import Origin
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import About
 from bulletin.core.wire.people_requests import ShowAbout
-from bulletin.runtime.errors import UsageError
-from bulletin.runtime.web_options import parse_page_url
 
 REFRESH_SECONDS: Final = 10.0
 """A request that uses the cached origin refreshes it in the background, at most this often."""
@@ -28,7 +26,7 @@ class PageOrigin:
         self._link, self._seconds = link, seconds
         self._origin: Origin | None = None
         self._has_answered = False
-        self._asked_at = 0.0
+        self._asked_at = self._paused_until = 0.0
 
     async def matches(self, is_expected: Callable[[Origin], bool]) -> bool:
         """Return whether the origin is the one that a request names. Ask the board before saying no.
@@ -44,6 +42,8 @@ class PageOrigin:
         return self._origin is not None and is_expected(self._origin)
 
     async def _fetch(self, level: ReadLevel) -> None:
+        if self._seconds() < self._paused_until:
+            return
         self._asked_at = self._seconds()
         try:
             about = await self._link.ask(ShowAbout(level), About)
@@ -51,9 +51,21 @@ class PageOrigin:
             is_outage = isinstance(error, NoAnswer) or error.refusal.retry_after is not None
             if is_outage and not self._has_answered:
                 raise  # clients retry after this error, but would give up after a 421
-            return  # the cached origin still serves
+            # During an outage, the cache decides, so that refused requests don't pile up.
+            self._paused_until = self._seconds() + REFRESH_SECONDS
+            return
         self._has_answered = True
         # Without a valid URL, keep the last one: during an upgrade, the older servers send none.
-        with suppress(UsageError):
-            if parts := split_url(parse_page_url(about.page_url)):
-                self._origin = parts[0]
+        self._origin = _origin_of(about.page_url) or self._origin
+
+
+def _origin_of(url: str) -> Origin | None:
+    """Return a URL's origin as browsers spell it, or None if it has none."""
+    try:
+        parts = urlsplit(url)
+        host, port = (parts.hostname or "").removesuffix(".").encode("idna").decode(), parts.port
+    except ValueError:
+        return None
+    if not host or parts.scheme not in {"http", "https"}:
+        return None
+    return Origin(parts.scheme, host, port or (443 if parts.scheme == "https" else 80))

@@ -20,6 +20,8 @@ from bulletin.cli.admin.backup_status import read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import Console, Printer
 from bulletin.core.board.gates import REVISION
+from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.reference.registration import ReferenceRecord
@@ -82,6 +84,15 @@ class BackupCommandTests(TestCase):
         status, _ = await self.run_command("--data", new / "two", "restore", "--name", "two", self.file)
         self.assertEqual(status, 0)
         self.assertTrue((new / "two" / "board.sqlite").exists())
+
+    async def test_restore_and_rescue_say_where_the_links_still_point(self):
+        board, address = BoardWithFiles.new(self, "plan.pdf"), "https://velho.test"
+        board.commit(board.core.configure(SettingChange(PAGE_URL, "", "", address)))
+        board.stop()
+        await self.run_command("--data", board.directory, "backup", self.file)
+        for words in (("restore", self.file), ("rescue", "--yes", board.directory)):
+            self.assertEqual(await self.start("--data", self.mktemp(), *words, as_json=False)[1], 0)
+            self.assertIn(address, self.out.getvalue().decode())
 
     async def test_restore_takes_the_newest_incremental_backup_and_fails_with_a_list_of_missing_files(self):
         board, backups = BoardWithFiles.new(self), self.data / "backups"

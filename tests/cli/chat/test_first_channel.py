@@ -52,6 +52,13 @@ class FirstChannelTests(SessionTestCase):
         self.type("segredo")
         self.assertEqual((self.board.texts(), self.unsent_texts), ([], ["segredo"]))
 
+    def test_channel_that_the_user_has_left_is_only_listed(self):
+        self.create("geral", "oi")
+        self.begin()
+        self.type("/leave")
+        self.assertEqual(self.begin().prompt, "ana> ")
+        self.assertIn("geral", self.lines[-1])
+
     def test_script_starts_in_no_channel(self):
         self.create("geral")
         self.assertEqual((self.run_script("oi"), self.board.texts()), (1, []))

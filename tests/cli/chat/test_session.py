@@ -3,6 +3,7 @@
 import attrs
 from twisted.internet.task import deferLater
 
+from bulletin.cli import start_advice
 from bulletin.cli.chat.line_parser import COMMANDS, slash_name
 from bulletin.cli.chat.outbox import Outbox
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
@@ -15,6 +16,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.wire import requests
 from bulletin.core.wire.publications import write_post
 from bulletin.core.wire.setting_requests import ShowSettings
+from tests.support import fake_terminal
 from tests.support.fake_terminal import BROKER, PROXY, SessionTestCase
 
 GERAL = Stream(StreamKind.CHANNEL, "geral")
@@ -467,6 +469,20 @@ class FailureTests(SessionTestCase):
         first, second = self.lines
         self.assertIn("twistd bulletin-reference", first)
         self.assertIn("--expect 1", second)
+
+    def advised_roles(self, used_ports, **options):
+        self.patch(fake_terminal, "BROKER", "tcp://127.0.0.1:5555")
+        self.patch(start_advice, "is_port_free", lambda port: port not in used_ports)
+        self.begin(**options)
+        self.pass_time(20)
+        return [line.rpartition("bulletin-")[2] for line in self.lines if "twistd bulletin-" in line]
+
+    def test_all_missing_roles_are_listed_at_once(self):
+        self.board.refusal = Refusal(Code.NO_SERVERS, reason=Reason.NO_REFERENCE)
+        self.assertEqual(self.advised_roles({5555, 5561}), ["reference", "proxy", "server", "server"])
+
+    def test_single_server_that_has_lost_its_broker_needs_no_further_servers(self):
+        self.assertEqual(self.advised_roles({5558, 5560, 5561}, connected=False), ["broker"])
 
     def test_lost_quorum_and_its_recovery_are_each_reported_once(self):
         self.begin()

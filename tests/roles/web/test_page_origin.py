@@ -21,6 +21,7 @@ class PageOriginTests(WebTestCase):
         for url, host in (
             ("http://outro.test:5559", "outro.test:5559"),
             ("https://Escola.Test./board", "escola.test"),
+            ("http://my_pc.test", "my_pc.test"),
             ("https://colégio.test", "xn--colgio-dva.test"),
         ):
             self.assertEqual(self.status(host), 421)
@@ -48,6 +49,13 @@ class PageOriginTests(WebTestCase):
         for _ in range(2):
             self.pass_time(REFRESH_SECONDS + 1)
             self.assertEqual(self.status("novo.test"), 200)
+
+    def test_unknown_host_is_refused_at_once_after_the_board_has_failed(self):
+        self.status("novo.test")
+        self.sockets.turn = lambda: None
+        first = self.request("/", Host="outro.test")
+        self.pass_time(6)
+        self.assertEqual((first.status, self.status("outro.test")), (421, 421))
 
     def test_client_may_retry_if_the_board_has_never_answered(self):
         self.sockets.turn = lambda: None
