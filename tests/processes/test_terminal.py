@@ -47,8 +47,8 @@ class TerminalTests(SynchronousTestCase):
     def test_chat_session_works_from_login_to_exit_despite_outages(self):
         ana = self.client("ana", "--lang", "en")
         bia = self.client("bia", "--lang", "pt")
-        ana.wait_for_prompt("ana>")
-        bia.wait_for_prompt("bia>")
+        ana.wait_for_text("/create")  # both have found no channel to join
+        bia.wait_for_text("/criar")
         self.check_joining_a_channel(ana, bia)
         self.check_leader_failure(ana, bia)
         self.check_broker_failure(ana, bia)
@@ -220,7 +220,7 @@ class TerminalTests(SynchronousTestCase):
         bia.enter("geral")
         bia.until(lambda lines: "Seu nome: geral" in lines and lines[-1] == "Seu nome:", "the question again")
         bia.enter("caio")
-        bia.wait_for_prompt("caio>")
+        bia.wait_for_prompt("caio@geral>")
         bia.press("C-d")
         bia.wait_for_prompt(PROMPT)
         self.assertEqual(list(self.state.rglob("outbox-*")), [])

@@ -59,11 +59,8 @@ class MacOSTests(ClientTests, CommandProcessTestCase):
         self.addCleanup(os.close, terminal)
         os.set_blocking(master, False)
         chat, shown = self.start("--user", "ana", "chat", terminal=terminal), bytearray()
-        for awaited, typed in (("ana>", "/join geral\r"), ("Bom dia", "Olá\r\x04")):
-            await self.until(
-                lambda text=awaited: shown.extend(read_available(master)) or text.encode() in shown
-            )
-            os.write(master, typed.encode())
+        await self.until(lambda: shown.extend(read_available(master)) or b"Bom dia" in shown)
+        os.write(master, "Olá\r\x04".encode())
         self.assertEqual(await self.end(chat), (0, [], []))
         (posts,) = self.board.posts.values()
         self.assertEqual(posts[-1].message, "Olá")

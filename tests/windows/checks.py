@@ -261,10 +261,10 @@ class ConsoleTests(WindowsTestCase):
     def test_chat(self):
         self.pane.enter("stty -isig")  # a real console in raw mode passes Ctrl-Z on as a key
         self.enter("bulletin chat")
-        self.pane.wait_for_prompt("ana>")
+        self.pane.wait_for_prompt("ana@geral>")
         self.pane.type("/join ge")
         self.pane.press("Tab")
-        self.pane.wait_for_prompt("ana> /join geral")
+        self.pane.wait_for_prompt("ana@geral> /join geral")
         self.pane.press("Enter")
         self.pane.wait_for_prompt("ana@geral>")
         self.pane.enter(TEXT)
