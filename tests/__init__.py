@@ -1,6 +1,17 @@
 """All tests. `tests.quick` and `tests.slow` divide them."""
 
 import gc
+import os
+import sys
+from importlib import import_module
+from pathlib import Path
 
 # A worker keeps thousands of test modules' objects alive, which the default threshold would scan too often.
 gc.set_threshold(20_000, 20, 20)
+
+# Scenarios and benchmarks import this package too, without trial.
+if trial := sys.modules.get("twisted.trial._synctest"):
+    # Before each test, trial resets every module's cache of warnings. Its change of the filters does that too.
+    trial._setWarningRegistryToNone = lambda _modules: None
+    if "TEST_TIMES" in os.environ:
+        import_module("tests.support.timing").record_times(Path(os.environ["TEST_TIMES"]))

@@ -1,9 +1,12 @@
 """Checks of the source tree that no linter covers: module names, leftovers and unused modules."""
 
 import ast
+import re
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.catalogue import ENTRIES
 
 ROOT = Path(__file__).parent.parent
 PACKAGE = sorted((ROOT / "bulletin").rglob("*.py"))
@@ -60,9 +63,16 @@ class SourceTreeTests(SynchronousTestCase):
         ]
         self.assertEqual(found, [])
 
+    def test_every_property_test_is_seeded(self):
+        """Import ``given`` from `tests.support.properties`."""
+        pattern = re.compile(r"^from hypothesis import .*\bgiven\b", re.MULTILINE)
+        self.assertEqual(
+            [path.name for path in TEXT_FILES if pattern.search(path.read_text())], ["properties.py"]
+        )
+
     def test_no_module_is_unused(self):
         """Every module is imported by another one, is an entry point, or is named in a systemd unit."""
-        imported = set()
+        imported = {f"bulletin.cli.{entry.module}" for entry in ENTRIES.values()}
         for path in [*PACKAGE, *(ROOT / "twisted").rglob("*.py")]:
             for node in ast.walk(ast.parse(path.read_text())):
                 if isinstance(node, ast.ImportFrom) and node.module:

@@ -8,7 +8,7 @@ from io import BytesIO
 from pathlib import Path
 
 from babel.messages.catalog import Catalog
-from babel.messages.extract import extract_from_dir
+from babel.messages.extract import extract_from_file
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po, write_po
 
@@ -26,9 +26,11 @@ def catalogue_paths():
 def extract_messages():
     """Return a catalogue of all translatable messages in the code, without translations."""
     template = Catalog(domain=DOMAIN, project="bulletinboard", copyright_holder="", fuzzy=False)
-    extracted = extract_from_dir(PACKAGE, keywords=KEYWORDS, comment_tags=("Translators:",))
-    for path, _line, message, comments, _context in extracted:
-        template.add(message, locations=[(path, 0)], auto_comments=comments)
+    for path in sorted(PACKAGE.rglob("*.py")):
+        source = path.read_text()
+        if any(f"{keyword}(" in source for keyword in KEYWORDS):  # most files need no slow tokenizing
+            for _, message, comments, _ in extract_from_file("python", path, KEYWORDS, ("Translators:",)):
+                template.add(message, auto_comments=comments)
     return template
 
 

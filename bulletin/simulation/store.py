@@ -3,7 +3,7 @@
 import hashlib
 from collections.abc import Callable, Sequence
 from contextlib import closing
-from functools import partial
+from functools import cache, partial
 from random import Random
 from typing import Final
 
@@ -34,6 +34,14 @@ from bulletin.storage.sql.log_replay import load_state_machine
 from bulletin.storage.sql.parent_authors import with_parent_authors
 
 
+@cache
+def _empty_tables() -> bytes:
+    with closing(apsw.Connection(":memory:")) as database:
+        for statement in tables.SCHEMA:
+            database.execute(statement)
+        return database.serialize("main")
+
+
 class SimulatedDisk:
     """The data on a server's disk.
 
@@ -47,8 +55,7 @@ class SimulatedDisk:
         self.files = SimulatedFiles(self._later)
         self.blobs = SimulatedBlobs()
         self.database = apsw.Connection(":memory:")
-        for statement in tables.SCHEMA:
-            self.database.execute(statement)
+        self.database.deserialize("main", _empty_tables())
         self.synced = b""
         """The serialized database as of the last sync."""
         self.sync()
@@ -95,6 +102,9 @@ class SimulatedStore:
         self._released: list[bytes] = []
         self._numbers: dict[str, int] = {}
         self._raft_log: WriteAheadLog | None = None
+        self._index: SearchIndex | None = None
+        self._indexed: object = None
+        """The entries from which the search index was built. Any change rebuilds it."""
         self._snapshot: SnapshotChunk | None = None
         """The snapshot that is served to other servers."""
         self._received = bytearray()
@@ -205,10 +215,12 @@ class SimulatedStore:
             if stream is not None and stream.kind is StreamKind.FILE
         }
         keys = [key for (key,) in database.execute("SELECT key FROM posts") if key >> SEQ_BITS not in files]
-        with closing(SearchIndex.create(apsw.Connection(":memory:"), b"")) as index:
-            index.put(index_entries(database, keys, legacy), {})
-            readable = frozenset(self._numbers[name] for name in query.readable if name in self._numbers)
-            self._call(done, self._complete(run_query(index, database, query, readable, legacy), legacy))
+        entries = list(index_entries(database, keys, legacy))
+        if self._index is None or entries != self._indexed:
+            self._index, self._indexed = SearchIndex.create(apsw.Connection(":memory:"), b""), entries
+            self._index.put(entries, {})
+        readable = frozenset(self._numbers[name] for name in query.readable if name in self._numbers)
+        self._call(done, self._complete(run_query(self._index, database, query, readable, legacy), legacy))
 
     def read_snapshot_chunk(
         self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0

@@ -1,4 +1,4 @@
-"""Runs the page's JavaScript unit tests, which need no browser, with Node."""
+"""Runs the page's JavaScript unit tests, which need no browser, with Node. Each file is one test."""
 
 import subprocess
 from pathlib import Path
@@ -7,16 +7,16 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from tests.support.optional import NODE
 
+FILES = sorted((Path(__file__).parent / "unit").glob("*.test.js"))
+assert FILES
+
 
 class ScriptTests(SynchronousTestCase):
-    def test_javascript_unit_tests_pass(self):
-        files = sorted((Path(__file__).parent / "unit").glob("*.test.js"))
-        self.assertNotEqual(files, [])
-        # One timeout per file: it names the file that hangs, and does not tighten as files are added.
-        results = [
-            subprocess.run([NODE.path, file], capture_output=True, text=True, timeout=120, check=False)
-            for file in files
-        ]
-        failures = [f"{each.args[1]}\n{each.stdout}{each.stderr}" for each in results if each.returncode]
-        if failures:
-            self.fail("\n".join(failures))
+    def check(self, file):
+        ended = subprocess.run([NODE.path, file], capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
+
+
+for _file in FILES:
+    _name = _file.name.removesuffix(".test.js").replace("-", "_")
+    setattr(ScriptTests, f"test_{_name}", lambda self, file=_file: self.check(file))

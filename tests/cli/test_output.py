@@ -6,7 +6,7 @@ import unicodedata
 from datetime import UTC
 
 import attrs
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.output import CONTINUATION_PREFIX, Console, Printer, describe_refusal
@@ -16,10 +16,11 @@ from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Posted, Receipt
 from bulletin.i18n import Language
 from tests.support.fake_board import CapturedConsole
+from tests.support.properties import given, settings
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
 PUBLISHED = "Posted in {stream} as #{seq}."
-PROPERTY_SETTINGS = settings(deadline=None, max_examples=200, derandomize=True)
+PROPERTY_SETTINGS = settings(max_examples=200)
 HOSTILE = st.text(
     st.characters() | st.sampled_from("\x1b\x07\x9b\r\n\t\x00\u202e\u2066\u200b\u2028\ufeff"), max_size=40
 )

@@ -5,15 +5,15 @@ import math
 import tracemalloc
 
 import msgpack
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.codec import pack, pack_json, unpack, unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MIB
+from tests.support.properties import given
 
 BOUNDS = {"bytes_max": MIB, "nesting_max": 8, "items_max": 1024}
-REPEATABLE = settings(deadline=None, max_examples=100, derandomize=True, database=None)
 
 MESSAGEPACK = [
     (None, b"\xc0"),
@@ -340,17 +340,14 @@ EDITS = st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255), st.boole
 
 class PropertyTests(SynchronousTestCase):
     @given(VALUES)
-    @REPEATABLE
     def test_any_value_round_trips_through_messagepack(self, value):
         self.assertEqual(unpack(pack(value), **WIDE), value)
 
     @given(JSON_VALUES)
-    @REPEATABLE
     def test_any_value_round_trips_through_json(self, value):
         self.assertEqual(unpack_json(pack_json(value), **WIDE), value)
 
     @given(st.binary(max_size=200) | st.builds(mutate, VALUES.map(pack), EDITS))
-    @REPEATABLE
     def test_messagepack_decoding_agrees_with_the_msgpack_library(self, data):
         """Within the limits, the only difference is that extension types are refused."""
         extensions = []
@@ -374,7 +371,6 @@ class PropertyTests(SynchronousTestCase):
         | st.text(max_size=200).map(str.encode)
         | st.builds(mutate, JSON_VALUES.map(pack_json), EDITS)
     )
-    @REPEATABLE
     def test_json_decoding_raises_only_refusals(self, data):
         for lenient in (False, True):
             try:
@@ -383,7 +379,6 @@ class PropertyTests(SynchronousTestCase):
                 self.assertIn(refusal.code, (Code.MALFORMED, Code.TOO_LARGE))
 
     @given(st.text(alphabet='{}[]",:\\ 1a', max_size=60))
-    @REPEATABLE
     def test_accepted_json_never_exceeds_the_nesting_limit(self, text):
         try:
             value = unpack_json(text.encode(), bytes_max=MIB, nesting_max=2, items_max=1024)

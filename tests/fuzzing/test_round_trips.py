@@ -3,7 +3,7 @@
 from types import NoneType
 
 from attrs import evolve
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.membership import BootstrapDocument
@@ -13,8 +13,9 @@ from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import peers, publications, reference
 from bulletin.core.wire.publications import Election, Heads, Published
 from tests.fuzzing import strategies
+from tests.support.properties import given, settings
 
-SETTINGS = settings(deadline=None, max_examples=60, derandomize=True, database=None)
+SETTINGS = settings(max_examples=60)
 
 
 class WireRoundTripTests(SynchronousTestCase):

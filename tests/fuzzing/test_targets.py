@@ -4,13 +4,14 @@ import gc
 import re
 import tracemalloc
 
-from hypothesis import HealthCheck, Phase, given, settings
+from hypothesis import HealthCheck, Phase
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import MIB
 from tests.fuzzing.mutations import inputs_like
 from tests.fuzzing.seeds import CORPUS, corpus, file_name, inputs
 from tests.fuzzing.targets import TARGETS
+from tests.support.properties import given, settings
 
 CORPUS_BYTES_MAX = 200_000
 MEMORY_BYTES_MAX = 96 * MIB
@@ -99,10 +100,7 @@ def _make_test(name: str):
     target, examples = TARGETS[name], 25 if name in FILE_TARGETS else 120
 
     @settings(
-        deadline=None,
         max_examples=examples,
-        derandomize=True,
-        database=None,
         phases=[Phase.generate, Phase.shrink],
         suppress_health_check=list(HealthCheck),
     )

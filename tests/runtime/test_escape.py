@@ -2,12 +2,13 @@
 
 import unicodedata
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.runtime.escape import escape_controls
+from tests.support.properties import given, settings
 
-PROPERTY_SETTINGS = settings(deadline=None, max_examples=200, derandomize=True)
+PROPERTY_SETTINGS = settings(max_examples=200)
 HOSTILE = st.text(
     st.characters() | st.sampled_from("\x1b\x07\x9b\r\n\t\x00\u202a\u202b\u202c\u202e\u2066\u2069\u2028"),
     max_size=40,

@@ -1,7 +1,7 @@
-import multiprocessing
-import os
 import re
 import socket
+import subprocess
+import sys
 import threading
 from contextlib import closing
 from pathlib import Path
@@ -19,11 +19,28 @@ from bulletin.storage.sql.tables import write_bootstrap
 from tests.storage.system_calls import record_syncs
 from tests.support.fake_server_core import bootstrap_document
 
+CLAIM_AT_ONCE = """
+import multiprocessing, pathlib, signal, sys
+from bulletin.storage.data_pool import claim_slot
 
-def claim_and_report(path, start, results, end):
+fork = multiprocessing.get_context("fork")
+
+def claim():
     start.wait()
-    results.put(claim_slot(Path(path)).name)
-    end.wait()
+    names.put(claim_slot(pathlib.Path(sys.argv[1])).name)
+    signal.pause()
+
+for _ in range(2):  # in the second round, all directories exist and are free again
+    start, names = fork.Barrier(4), fork.Queue()
+    processes = [fork.Process(target=claim, daemon=True) for _ in range(4)]
+    for process in processes:
+        process.start()
+    print(*sorted(names.get(timeout=60) for _ in processes), flush=True)
+    for process in processes:
+        process.kill()
+        process.join()
+"""
+"""A program whose children claim directories. The test's own process has threads, so it can't fork."""
 
 
 class PoolTests(SynchronousTestCase):
@@ -217,18 +234,5 @@ class PoolTests(SynchronousTestCase):
         self.assertRaisesRegex(StoreError, "All 2 ", claim_slot, self.pool)
 
     def test_concurrent_processes_get_distinct_directories_and_release_them_when_killed(self):
-        for _ in range(2):  # in the second round, all directories exist and are free again
-            spawn = multiprocessing.get_context("spawn")
-            start, end, results = spawn.Event(), spawn.Event(), spawn.SimpleQueue()
-            processes = [
-                spawn.Process(target=claim_and_report, args=(os.fspath(self.pool), start, results, end))
-                for _ in range(4)
-            ]
-            for process in processes:
-                process.start()
-            start.set()
-            names = {results.get() for _ in processes}
-            for process in processes:
-                process.kill()
-                process.join()
-            self.assertEqual(names, {f"servidor-{number}" for number in range(1, 5)})
+        output = subprocess.check_output([sys.executable, "-c", CLAIM_AT_ONCE, self.pool], text=True)
+        self.assertEqual(output.splitlines(), ["servidor-1 servidor-2 servidor-3 servidor-4"] * 2)

@@ -1,13 +1,14 @@
 import os
 from pathlib import Path
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
+from tests.support.properties import given, settings
 
 CLUSTER = bytes(range(16))
 DOCUMENT = BootstrapDocument(CLUSTER, (Member(bytes(16), "a", "tcp://a:1", 1),)).encode()
@@ -79,7 +80,7 @@ class RankStoreTests(SynchronousTestCase):
     def test_any_corruption_or_truncation_is_detected(self):
         intact = self.write_record()
 
-        @settings(deadline=None, max_examples=150, derandomize=True)
+        @settings(max_examples=150)
         @given(st.integers(0, len(intact) - 1), st.integers(1, 255), st.booleans())
         def damage(offset, flip, truncate):
             data = bytearray(intact)

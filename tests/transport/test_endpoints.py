@@ -1,6 +1,6 @@
 """Tests the parsing and validation of endpoints."""
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.transport.endpoints import (
@@ -14,6 +14,7 @@ from bulletin.transport.endpoints import (
     parse_host_port,
     with_bound_port,
 )
+from tests.support.properties import given, settings
 
 
 class ValidEndpointTests(SynchronousTestCase):
@@ -126,7 +127,7 @@ class InvalidEndpointTests(SynchronousTestCase):
             error = self.assertRaises(EndpointError, parse_endpoints, text, listen=False)
             self.assertIn(text, str(error))
 
-    @settings(deadline=None, derandomize=True, max_examples=300)
+    @settings(max_examples=300)
     @given(
         st.one_of(
             st.text(max_size=40),

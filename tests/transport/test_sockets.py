@@ -5,13 +5,14 @@ import itertools
 import os
 
 import zmq
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import REQUEST_BYTES_DISCONNECT
 from bulletin.transport.bounds import SocketBounds
 from bulletin.transport.connection import Transport
 from bulletin.transport.sockets import ENVELOPE_FRAMES_MAX, Dealer, Publisher, Router, Subscriber
+from tests.support.properties import given
 from tests.transport.loopback import LoopbackTestCase, ManualReactor
 
 
@@ -327,7 +328,6 @@ class PublicationTests(LoopbackTestCase):
 
 
 class EnvelopeTests(SynchronousTestCase):
-    @settings(deadline=None, derandomize=True, max_examples=100)
     @given(st.lists(st.sampled_from([b"", b"a", b"bb"]), max_size=Router.max_frames))
     def test_router_splits_a_message_into_routing_frames_and_body_without_losing_a_frame(self, frames):
         """The envelope ends at the first empty frame after the routing id, or consists of the routing id alone."""

@@ -24,6 +24,7 @@ from bulletin.storage.sql import author_scans
 from tests.cli.admin.importer.case import ImportCase
 from tests.core.server.case import BYTES, PHOTO, PLAN
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 NAME, BOT_KEY, HOOK_KEY = "Zuleica", "bib_" + "b" * 32, "bib_" + "h" * 32
 
@@ -100,6 +101,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertFalse([post for post in posts if "reacoes" in post])
         self.assertEqual(self.audited()[-1], ("", "exportar", NAME, True))
 
+    @on_three_servers
     def test_erasure_removes_her_data_and_keeps_that_of_others(self):
         cursor = self.done("changes", **self.bia)["cursor"]
         self.erase()
@@ -127,6 +129,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertEqual(self.page()[-1]["mencoes"], ["ana"])
         self.assertNotIn(NAME, str([self.done("mentions", **self.ana), self.done("search", text="oi")]))
 
+    @on_three_servers
     def test_name_stays_reserved_even_for_the_operator(self):
         self.erase()
         for fields in ({}, {"password": "nova"}):
@@ -138,6 +141,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assert_refused("Z = -", *self.import_words, "--channel", "outra")
         self.assert_nothing_is_left()
 
+    @on_three_servers
     def test_erasure_can_be_interrupted_after_every_step_and_across_a_restart(self):
         def interrupt(_body):
             nonlocal left
@@ -209,6 +213,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertEqual(self.run_command("users", "ana", "erase"), 1)
         self.assertIn("last administrator", self.err)
 
+    @on_three_servers
     def test_repeated_export_keeps_nothing_that_was_deleted_meanwhile(self):
         to = self.folder / "out"
         self.assertEqual(self.run_command("users", NAME, "export", to), 0, self.err)
@@ -242,6 +247,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         for hidden in (*map(token_id, (self.she["token"], BOT_KEY, HOOK_KEY)), "'bia'", "'ana'"):
             self.assertNotIn(hidden, str(data))
 
+    @on_three_servers
     def test_new_settings_are_exported_and_erased_by_their_declarations(self):
         self.enterContext(patch.dict(settings.RULES))
         rest = Audit.NOTHING, Ends.NEVER
@@ -265,6 +271,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         data = self.exported_data("bia")
         self.assertEqual((len(data["dislike"]), len(data["complaint"])), (1, 1))
 
+    @on_three_servers
     def test_erasure_of_somebody_without_posts_has_the_logs_compacted(self):
         self.change({"user": "dora", "token": self.token("dora")}, "apelido", "Dorinha")
         self.cluster.run(60)
@@ -323,6 +330,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertEqual(answers(NAME), answers("Zenobia"))
         self.refused("usuario_removido", "login", user=NAME, password="uma senha", invite="o convite")
 
+    @on_three_servers
     def test_export_at_the_previous_level_has_the_posts_and_says_what_it_lacks(self):
         def hold_level(_body):
             for server in self.cluster.servers:

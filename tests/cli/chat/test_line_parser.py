@@ -2,7 +2,7 @@
 
 import contextlib
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat import conversation_commands, slash_commands  # noqa: F401 - registers the commands
@@ -20,6 +20,7 @@ from bulletin.cli.chat.line_parser import (
 )
 from bulletin.client.suggestions import NameCache
 from bulletin.i18n import Language, UserError
+from tests.support.properties import given, settings
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
 
@@ -132,14 +133,14 @@ class ParsingTests(SynchronousTestCase):
         self.assertIn("/delete [#NUMBER]", self.error_for("/delete many"))
         self.assertEqual(usage(commands_by_name()["create"], PORTUGUESE), "/criar CANAL")
 
-    @settings(deadline=None, max_examples=200, derandomize=True)
+    @settings(max_examples=200)
     @given(st.text(min_size=1, max_size=12), st.text(min_size=1, max_size=12))
     def test_quoted_name_parses_back_to_the_same_name(self, name, text):
         if not (name.strip() and text.strip()) or text != text.lstrip().rstrip("\r\n"):
             return
         self.assert_parses_to(f"/msg {quote_name(name)} {text}", parsed("msg", {"user": name, "text": text}))
 
-    @settings(deadline=None, max_examples=300, derandomize=True)
+    @settings(max_examples=300)
     @given(st.text(st.characters() | st.sampled_from('/" \\\n\x1b'), max_size=30))
     def test_arbitrary_input_parses_or_raises_a_user_error(self, line):
         for text in (line, "/msg " + line, "/history " + line):

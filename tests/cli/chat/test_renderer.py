@@ -4,7 +4,7 @@ from datetime import UTC
 
 import attrs
 import wcwidth
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat.renderer import (
@@ -23,6 +23,7 @@ from bulletin.runtime.escape import escape_controls
 from tests.support.fake_board import CapturedConsole
 from tests.support.fake_terminal import FakeTerminal
 from tests.support.mention_cases import CASES
+from tests.support.properties import given, settings
 
 NOW = 1_700_000_000.0
 
@@ -91,7 +92,7 @@ class RendererTests(SynchronousTestCase):
         self.renderer.line("um dois tcp://127.0.0.1:5555 três\n\nfim")
         self.assertEqual(self.screen.lines, ["um dois", "tcp://127.0.0.1:5555", "três", "", "fim"])
 
-    @settings(deadline=None, max_examples=200, derandomize=True)
+    @settings(max_examples=200)
     @given(st.text(st.sampled_from("ab é日\u0301"), max_size=80), st.integers(1, 60))
     def test_wrapping_keeps_all_words_in_order(self, text, width):
         self.screen.width = width
@@ -131,7 +132,7 @@ class RendererTests(SynchronousTestCase):
             self.assertLess(sum(map(len, lines)), CHARACTERS_MAX + 150)
             self.assertEqual("".join(self.lines(post(text), full=True)).count("x"), text.count("x"))
 
-    @settings(deadline=None, max_examples=200, derandomize=True)
+    @settings(max_examples=200)
     @given(
         *[st.text(st.characters(codec="utf-8") | st.sampled_from("\x1b\r\n\x9b\u202e\u200b"), max_size=30)]
         * 3

@@ -2,7 +2,7 @@
 
 import msgpack
 from attrs import evolve
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.command_rules import decode_payload
@@ -20,6 +20,7 @@ from bulletin.core.board.state_machine import COMMAND_RULES
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import create, drawn_commands, login, publish, send
+from tests.support.properties import given, settings
 
 POST = publish("1a:5", "ana", "geral", "olá")
 LOGIN = login("p", "ana")
@@ -51,7 +52,6 @@ PAYLOADS = (
 
 
 class CommandsTests(SynchronousTestCase):
-    @settings(deadline=None, derandomize=True, max_examples=100)
     @given(drawn_commands)
     def test_random_command_survives_a_round_trip(self, command):
         self.assertEqual(decode(encode(command)), command)
@@ -124,7 +124,7 @@ class CommandsTests(SynchronousTestCase):
         for other in (good[:-1], [*good, 1], "", [], b"", None, [3, "of a newer version"]):
             self.assertRaises(ValueError, decode, msgpack.packb(other))
 
-    @settings(deadline=None, derandomize=True, max_examples=300)
+    @settings(max_examples=300)
     @given(drawn_commands, st.integers(0, 200), st.integers(0, 255))
     def test_corrupted_command_decodes_or_raises_value_error(self, command, at, byte):
         data = bytearray(encode(command))

@@ -1,7 +1,7 @@
 """Tests for operation ids, and for the client sessions that detect retries older than the deduplication window."""
 
 from attrs import evolve
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import IdScope, OperationId
@@ -14,6 +14,7 @@ from bulletin.core.board.dedup import (
 from bulletin.core.board.rows import SessionsRow
 from bulletin.core.limits import SESSIONS_PER_USER
 from tests.core.board.command_builders import content_of, create, key_of, publish, send, session_of
+from tests.support.properties import given, settings
 
 
 class SessionIdTests(SynchronousTestCase):
@@ -116,7 +117,7 @@ class ExpiryTests(SynchronousTestCase):
         row = SessionsRow("ana", pack_sessions([("a", 1, 1)]))
         self.assertRaises(ValueError, ClientSessions, [row, SessionsRow("bia", b""), row])
 
-    @settings(deadline=None, derandomize=True, max_examples=60)
+    @settings(max_examples=60)
     @given(
         st.lists(
             st.builds(

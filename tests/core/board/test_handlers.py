@@ -2,6 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.access import audit_log
 from bulletin.core.board.access.audit_log import AUDIT_LOG_ENTRIES_MAX, audit
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod
@@ -69,8 +70,9 @@ class CommandHandlerTests(SynchronousTestCase):
         self.assertEqual([int(row.which, 16) for row in self.rows], [1, AUDIT_LOG_ENTRIES_MAX + 1])
 
     def test_busy_user_cannot_evict_the_audit_entries_of_others(self):
-        for clock in range(1, 3 * AUDIT_LOG_ENTRIES_MAX):
+        self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 50)
+        for clock in range(1, 150):
             self.audit(clock, "bia" if clock <= 10 else "ana")
         entries = self.settings.get_all(AUDIT_LOG)
-        self.assertEqual(len(entries), AUDIT_LOG_ENTRIES_MAX)
+        self.assertEqual(len(entries), 50)
         self.assertEqual(sum(user == "bia" for _, user, *_ in entries.values()), 10)

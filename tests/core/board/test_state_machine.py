@@ -7,7 +7,7 @@ import sys
 
 import msgpack
 from attrs import astuple, evolve, filters
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import encode
@@ -41,6 +41,7 @@ from tests.core.board.command_builders import (
     publish,
     send,
 )
+from tests.support.properties import given, settings
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 
@@ -452,7 +453,6 @@ class UnreadableCommandTests(SynchronousTestCase):
 
 
 class PropertyTests(SynchronousTestCase):
-    @settings(deadline=None, derandomize=True, max_examples=100)
     @given(drawn_entries)
     def test_random_commands_get_increasing_clocks_gapless_seqs_and_the_same_answer_on_retry(self, entries):
         driver = new_driver(users_max=3, channels_max=2)
@@ -490,7 +490,6 @@ class PropertyTests(SynchronousTestCase):
             if head is not None:
                 self.assertEqual((head.seq, head.received), heads.get((kind, name), (0, 0.0)))
 
-    @settings(deadline=None, derandomize=True, max_examples=100)
     @given(drawn_entries, st.integers(0, 20), st.integers(1, 6), st.integers(0, 3))
     def test_state_machine_restored_at_any_point_behaves_like_the_original(self, entries, cut, window, spare):
         original = new_driver(window, users_max=4, channels_max=3)
@@ -505,7 +504,7 @@ class PropertyTests(SynchronousTestCase):
             self.assertEqual(replica.board.applied_state(), original.board.applied_state())
         self.assertEqual(visible_state(replica.board), visible_state(original.board))
 
-    @settings(deadline=None, derandomize=True, max_examples=50)
+    @settings(max_examples=50)
     @given(drawn_entries, st.integers(1, 6), st.data())
     def test_stored_state_does_not_depend_on_write_batching(self, entries, window, data):
         one, two = new_driver(window), new_driver(window)

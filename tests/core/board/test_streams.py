@@ -1,11 +1,12 @@
 """Tests for creating, restoring and listing streams."""
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.rows import StreamRow
 from bulletin.core.board.streams import NAME_OVERHEAD_BYTES, StreamIndex
+from tests.support.properties import given
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 
@@ -83,7 +84,6 @@ class ListingTests(SynchronousTestCase):
         self.assertEqual(streams.names(INBOX, None, 0), (("ana",), True))
         self.assertEqual(streams.names(INBOX, "ana", 0), (("bia",), False))
 
-    @settings(deadline=None, derandomize=True, max_examples=100)
     @given(st.lists(st.text("aé€", min_size=1, max_size=8), unique=True, max_size=12), st.integers(0, 60))
     def test_consecutive_pages_list_every_name_once(self, names, bytes_max):
         streams = streams_of(*names, kind=CHANNEL)

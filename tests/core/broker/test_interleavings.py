@@ -4,7 +4,7 @@ The invariants: every request is answered exactly once and by its deadline, the 
 attempt numbers increase, and a request that is reported as definitely failed never takes effect.
 """
 
-from hypothesis import settings, strategies as st
+from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
     initialize,
@@ -19,6 +19,7 @@ from bulletin.core.broker import REQUEST_TIMEOUT_SECONDS, Dispatcher, QueueLimit
 from bulletin.core.clocks import Instant
 from bulletin.core.wire import broker as wire
 from tests.support.fake_broker_peers import PREFIX, WALL, outer_map_of, request_body
+from tests.support.properties import settings
 
 BOUNDS = QueueLimits(requests=12)
 SERVERS = [b"A", b"B", b"C"]
@@ -240,6 +241,7 @@ class InterleavingTests(SynchronousTestCase):
         run_state_machine_as_test(
             Interleavings,
             settings=settings(
-                max_examples=80, stateful_step_count=40, deadline=None, derandomize=True, database=None
+                max_examples=80,
+                stateful_step_count=40,
             ),
         )

@@ -3,7 +3,7 @@
 import itertools
 
 import attrs
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.client.caller import CALLS_MAX, RESEND_TIMEOUT_SECONDS, Caller, FinishedCall, Unreachable
@@ -14,6 +14,7 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import operations, replies, request_codec, requests
 from bulletin.core.wire.replies import ChannelCreated, LoggedIn
 from bulletin.core.wire.requests import CreateChannel, Login, Publish
+from tests.support.properties import given
 
 WALL = 1_700_000_000.0
 TIMEOUT_SECONDS = 5.0
@@ -404,7 +405,6 @@ class InvalidReplyTests(SynchronousTestCase):
         harness.caller.receive(0, [replies.write(header, LoggedIn(existing=False), 7, WALL), b""])
         self.assertEqual(harness.finished, [])
 
-    @settings(deadline=None, max_examples=100, derandomize=True)
     @given(st.binary(max_size=100))
     def test_random_bytes_do_not_finish_a_call(self, body):
         harness = Harness()

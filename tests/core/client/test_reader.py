@@ -1,6 +1,6 @@
 """Tests that the reader delivers every post once and in order, despite lost, repeated, reordered or forged publications."""
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
@@ -32,6 +32,7 @@ from bulletin.core.wire.publications import (
     write_post,
 )
 from bulletin.core.wire.replies import PublishedPage
+from tests.support.properties import given, settings
 
 WALL = 1_700_000_000.0
 GERAL = Stream(StreamKind.CHANNEL, "geral")
@@ -336,7 +337,6 @@ class FailureTests(SynchronousTestCase):
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.seqs()[-1], 6)
 
-    @settings(deadline=None, max_examples=100, derandomize=True)
     @given(st.sampled_from([b"geral", HEADS_TOPIC]), st.binary(max_size=60))
     def test_random_bytes_produce_no_post(self, topic, body):
         harness = Harness()
@@ -466,7 +466,7 @@ class ResetTests(SynchronousTestCase):
 
 
 class PropertyTests(SynchronousTestCase):
-    @settings(deadline=None, max_examples=150, derandomize=True)
+    @settings(max_examples=150)
     @given(st.data())
     def test_every_post_is_delivered_once_and_in_order_under_random_faults(self, data):
         """The faults are lost, repeated and reordered publications, lost beacons, and failed or late pages."""

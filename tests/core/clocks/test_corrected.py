@@ -1,6 +1,6 @@
 from math import isfinite
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import (
@@ -15,6 +15,7 @@ from bulletin.core.clocks import (
     Measurement,
     SyncState,
 )
+from tests.support.properties import given, settings
 
 WALL = 1.7e9
 
@@ -119,7 +120,7 @@ class AdjustmentTests(SynchronousTestCase):
 
 
 class PropertyTests(SynchronousTestCase):
-    @settings(deadline=None, max_examples=200, derandomize=True)
+    @settings(max_examples=200)
     @given(
         st.floats(-200, 200),
         st.floats(-10, 10),
@@ -138,7 +139,7 @@ class PropertyTests(SynchronousTestCase):
             clock.adjust(Measurement(seconds, now.wall + share * error, error), now)
             self.assertLessEqual(abs(clock.correction(now)), clock.error_bound(now) + 1e-6)
 
-    @settings(deadline=None, max_examples=300, derandomize=True)
+    @settings(max_examples=300)
     @given(
         st.floats(-500, 500),
         st.lists(

@@ -1,10 +1,11 @@
 """Tests for the Lamport clock."""
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import LamportClock
 from bulletin.core.limits import CLOCK_JUMP_MAX, CLOCK_MAX
+from tests.support.properties import given
 
 
 class LamportClockTests(SynchronousTestCase):
@@ -64,7 +65,6 @@ class LamportClockTests(SynchronousTestCase):
         self.assertEqual(clock.value, 3)
 
     @given(st.lists(st.none() | st.integers(0, 200), max_size=30))
-    @settings(deadline=None, max_examples=100, derandomize=True, database=None)
     def test_sent_clock_exceeds_all_clocks_seen_before(self, clocks):
         clock = LamportClock()
         seen = [0]

@@ -1,16 +1,17 @@
 """Tests for the encoding of commands in log entries."""
 
 import msgpack
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.interface import ENTRY_COMMANDS_MAX, decode_batch, encode_batch, split_batch
+from tests.support.properties import given, settings
 
 COMMANDS = st.lists(st.binary(max_size=300), min_size=1, max_size=100)
 
 
 class BatchTests(SynchronousTestCase):
-    @settings(deadline=None, max_examples=50, derandomize=True)
+    @settings(max_examples=50)
     @given(COMMANDS, st.integers(1, 1000))
     def test_split_batches_keep_the_command_order_and_respect_the_limits(
         self, commands: list[bytes], bytes_max: int

@@ -1,9 +1,10 @@
 """Tests for log positions."""
 
-from hypothesis import given, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.interface import OFFSET_BITS, index_of, position_of
+from tests.support.properties import given
 
 
 class PositionTests(SynchronousTestCase):

@@ -1,10 +1,11 @@
 """Tests for membership changes and the encoding of a membership."""
 
 import msgpack
-from hypothesis import given, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.membership import BootstrapDocument, Member, Membership
+from tests.support.properties import given
 
 THREE = BootstrapDocument(
     b"c" * 16, tuple(Member(bytes([n]) * 16, f"s{n}", f"tcp://127.0.0.1:{n}", n) for n in (1, 2, 3))

@@ -2,11 +2,12 @@
 
 from random import Random
 
-from hypothesis import given, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.raft.write_ahead_log import LogDamaged, WriteAheadLog, pack_record
 from bulletin.simulation.disk import SimulatedFiles
+from tests.support.properties import given
 
 START_INDEX = 7
 

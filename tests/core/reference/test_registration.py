@@ -1,8 +1,9 @@
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord
+from tests.support.properties import given, settings
 
 CLUSTER = bytes(range(16))
 
@@ -31,7 +32,7 @@ class RecordTests(SynchronousTestCase):
         record = ReferenceRecord(pairs, document(*members), CLUSTER)
         self.assertEqual(ReferenceRecord.decode(record.encode()), record)
 
-    @settings(deadline=None, max_examples=200, derandomize=True)
+    @settings(max_examples=200)
     @given(st.integers(0, 200), st.integers(1, 255), st.booleans())
     def test_damaged_record_raises_only_value_error(self, offset, flip, truncate):
         data = bytearray(ReferenceRecord((("a", 1), ("b", 2)), document(member("a", 1)), CLUSTER).encode())

@@ -7,6 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
+from tests.support.board_size import server_count
 from tests.support.memory_cluster import MemoryCluster
 
 PHOTO, PLAN = "a" * 32, "0123456789abcdef" * 2
@@ -51,7 +52,7 @@ class CatchUpCase(BoardTestCase):
 
 class AccountsTestCase(SynchronousTestCase):
     def setUp(self):
-        self.cluster = MemoryCluster(7)
+        self.cluster = MemoryCluster(7, size=server_count(self))
         self.cluster.form()
         for user in ("ana", "bia", "caio"):
             self.ask("login", user=user)

@@ -4,7 +4,7 @@ from random import Random
 from typing import Any
 
 import msgpack
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import Command, IdScope, OperationId, decode
@@ -26,6 +26,7 @@ from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.requests import History, ListUsers
 from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, create, login
+from tests.support.properties import given, settings
 
 NOW = Instant(50.0, 1_700_000_000.0)
 BROKER_ID = bytes(range(16))
@@ -152,7 +153,7 @@ class RequestsTests(SynchronousTestCase):
         self.assertFalse(first.refusal(Code.NO_LEADER, had_no_effect=False).definite)
         self.assertFalse(second.refusal(Code.NO_LEADER).definite)
 
-    @settings(deadline=None, max_examples=150, derandomize=True)
+    @settings(max_examples=150)
     @given(
         st.sampled_from(["publish", "message", "login", "channel"]),
         st.dictionaries(

@@ -8,8 +8,10 @@ from bulletin.core.server import retention
 from tests.core.server.case import (
     AccountsTestCase,
 )
+from tests.support.board_size import on_three_servers
 
 
+@on_three_servers
 class RetentionTests(AccountsTestCase):
     def setUp(self):
         super().setUp()

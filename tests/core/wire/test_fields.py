@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from hypothesis import given, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import codec
@@ -11,6 +11,7 @@ from bulletin.core.server.cluster import membership
 from bulletin.core.wire import broker
 from bulletin.core.wire.fields import MessageCodec, fields_of
 from tests.core.wire.strategies import messages
+from tests.support.properties import given
 
 PROTOCOLS: dict[str, MessageCodec[Any]] = {
     "administration, questions": membership.QUESTIONS,

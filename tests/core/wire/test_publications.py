@@ -1,7 +1,7 @@
 """Tests for the topics and bodies of publications."""
 
 import msgpack
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import File, Post, StreamKind
@@ -21,9 +21,10 @@ from bulletin.core.wire.publications import (
     write_heads,
     write_post,
 )
+from tests.support.properties import given, settings
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
-DETERMINISTIC = settings(deadline=None, max_examples=150, derandomize=True, database=None)
+PROPERTY_SETTINGS = settings(max_examples=150)
 
 
 def post(kind=CHANNEL, **changes):
@@ -308,7 +309,7 @@ POSTS = st.builds(
 
 class PropertyTests(SynchronousTestCase):
     @given(POSTS, st.booleans())
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_post_survives_a_round_trip(self, post, flat_only):
         self.assertEqual(read(*write_post(post, flat_only=flat_only)), post)
 
@@ -321,7 +322,7 @@ class PropertyTests(SynchronousTestCase):
         st.integers(0, CLOCK_MAX),
         TIMES,
     )
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_stream_heads_survive_a_round_trip(self, streams, clock, timestamp):
         heads = [Head(kind, stream, seq) for (kind, stream), seq in sorted(streams.items())]
         frames = list(write_heads(heads, clock, timestamp))
@@ -332,7 +333,7 @@ class PropertyTests(SynchronousTestCase):
         st.binary(max_size=80),
         st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255)), min_size=1, max_size=3),
     )
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_corrupted_publication_raises_only_refusals(self, topic, junk, edits):
         bodies = [junk]
         for _, body in (

@@ -1,7 +1,7 @@
 import contextlib
 
 import attrs
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import codec
@@ -36,6 +36,7 @@ from bulletin.core.wire.reference import (
     encode,
     read_request,
 )
+from tests.support.properties import given, settings
 
 MEMBER = bytes(range(16))
 CLUSTER = bytes(range(16, 32))
@@ -272,13 +273,13 @@ NAMES = st.sampled_from(["rank", "list", "heartbeat", "clock", "sonda", "rodada"
 
 
 class FuzzTests(SynchronousTestCase):
-    @settings(deadline=None, max_examples=150, derandomize=True)
+    @settings(max_examples=150)
     @given(NAMES, st.dictionaries(st.sampled_from(FIELDS), PLAIN, max_size=6), st.sampled_from(Dialect))
     def test_decoding_arbitrary_maps_raises_no_exception_other_than_refusal(self, name, inner, dialect):
         operation, data = dialect.value
         self.assert_decodes_safely(codec.pack({operation: name, data: inner}))
 
-    @settings(deadline=None, max_examples=150, derandomize=True)
+    @settings(max_examples=150)
     @given(
         st.binary(max_size=64), st.sampled_from(REQUESTS + REPLIES), st.sampled_from(COMBINATIONS), st.data()
     )

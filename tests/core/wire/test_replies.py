@@ -6,7 +6,7 @@ import re
 
 import msgpack
 from attrs import evolve
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access.grants import GrantKind
@@ -82,9 +82,10 @@ from bulletin.core.wire.sso_requests import ProviderChecked, ProviderShown, SsoR
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
+from tests.support.properties import given, settings
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
-DETERMINISTIC = settings(deadline=None, max_examples=150, derandomize=True, database=None)
+PROPERTY_SETTINGS = settings(max_examples=150)
 RECEIPT = Receipt(7, 2, bytes(range(32)))
 EXAMPLES = {
     LoggedIn: LoggedIn(True),
@@ -530,7 +531,7 @@ class PropertyTests(SynchronousTestCase):
     @given(
         CASES, st.sampled_from(COMBINATIONS), st.integers(0, 3), st.integers(0, CLOCK_MAX), st.floats(0, 1e11)
     )
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_reply_survives_a_round_trip(self, case, combination, which, clock, timestamp):
         operation, result = case
         names = OPERATIONS_BY_NAME[operation].names
@@ -545,7 +546,7 @@ class PropertyTests(SynchronousTestCase):
         st.sampled_from(COMBINATIONS),
         st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255)), min_size=1, max_size=3),
     )
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_corrupted_reply_raises_only_refusals(self, junk, case, combination, edits):
         operation, result = case
         body = write(Header(*combination, operation, "k:1"), result, 9, 1.5)

@@ -3,7 +3,7 @@
 import gc
 
 import msgpack
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
@@ -14,9 +14,10 @@ from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.request_codec import DecodedRequest, operation_of, read, write
 from bulletin.core.wire.requests import CreateChannel, History, ListChannels, ListUsers, Login, Publish, Send
+from tests.support.properties import given, settings
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
-DETERMINISTIC = settings(deadline=None, max_examples=150, derandomize=True, database=None)
+PROPERTY_SETTINGS = settings(max_examples=150)
 
 NAMES = (
     st.text(st.characters(exclude_categories=["Cc", "Cs"]), min_size=1, max_size=15)
@@ -119,12 +120,12 @@ class ArbitraryInputTests(SynchronousTestCase):
             self.assertEqual(again.request, incoming.request)
 
     @given(st.binary(max_size=120) | st.binary(max_size=60).map(lambda junk: b"{" + junk))
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_arbitrary_bytes_yield_a_refusal_or_a_valid_request(self, body):
         self.assert_decodes_safely(body)
 
     @given(BODIES)
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_arbitrary_fields_yield_a_refusal_or_a_valid_request(self, body):
         self.assert_decodes_safely(body)
 
@@ -134,7 +135,7 @@ class ArbitraryInputTests(SynchronousTestCase):
         st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255)), min_size=1, max_size=3),
         st.integers(0, 10_000),
     )
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_corrupted_request_yields_a_refusal_or_a_valid_request(self, request, combination, edits, size):
         dialect, encoding = combination
         body = bytearray(write(request, clock=1, timestamp=1.5, id="7", dialect=dialect, encoding=encoding))
@@ -191,7 +192,7 @@ class RoundTripTests(SynchronousTestCase):
         st.integers(0, CLOCK_MAX),
         st.floats(0, 1e11),
     )
-    @DETERMINISTIC
+    @PROPERTY_SETTINGS
     def test_request_survives_a_round_trip(self, request, combination, id_, clock, timestamp):
         dialect, encoding = combination
         body = write(request, clock=clock, timestamp=timestamp, id=id_, dialect=dialect, encoding=encoding)

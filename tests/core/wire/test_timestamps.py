@@ -2,10 +2,11 @@
 
 from datetime import UTC, datetime
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.wire.timestamps import parse_first_timestamp, parse_timestamp
+from tests.support.properties import given, settings
 
 NOON = 1_704_110_400.0
 """The timestamp of 2024-01-01 12:00 UTC."""
@@ -77,7 +78,7 @@ class FirstTimestampTests(SynchronousTestCase):
         | st.binary()
         | st.datetimes().map(str)
     )
-    @settings(deadline=None, max_examples=200, derandomize=True, database=None)
+    @settings(max_examples=200)
     def test_every_parsed_timestamp_converts_to_a_datetime(self, value):
         seconds, sent = parse_first_timestamp(value)
         if seconds is None:
@@ -87,7 +88,6 @@ class FirstTimestampTests(SynchronousTestCase):
             self.assertTrue(sent is None or sent is value)
 
     @given(st.datetimes(timezones=st.just(UTC)))
-    @settings(deadline=None, max_examples=100, derandomize=True, database=None)
     def test_iso_8601_timestamp_survives_a_round_trip(self, moment):
         self.assertEqual(
             parse_timestamp(moment.isoformat()), (moment - datetime(1970, 1, 1, tzinfo=UTC)).total_seconds()

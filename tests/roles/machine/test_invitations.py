@@ -17,7 +17,7 @@ from bulletin.roles.machine.invitations import (
 )
 from bulletin.roles.machine.roster import MACHINES_MAX, Machine, Roster, Stage
 from bulletin.roles.machine.roster_file import ROSTER_FILE, load_roster, save_roster, save_shared_options
-from bulletin.runtime.key_options import create_key_file
+from tests.support.key_files import any_key_file
 
 FIRST = Machine("first", 1, "10.0.0.1", 5555, (1, 2, 3), Stage.SETTLED)
 
@@ -26,7 +26,7 @@ class InvitationTests(SynchronousTestCase):
     def setUp(self):
         self.data = Path(self.mktemp())
         self.data.mkdir()
-        self.keys = create_key_file(self.data / "keys")
+        self.keys = any_key_file(self.data / "keys")
         save_roster(self.data, Roster("board", FIRST.id, (FIRST,)))
         self.secret = invite(self.data, self.keys.public, 4, expires=100.0)
 

@@ -13,8 +13,10 @@ from bulletin.roles.server.self_check import BUCKET_INTERVAL_SECONDS, INTERVAL_S
 from bulletin.storage.blobs.s3_bucket import Failure
 from tests.core.server.blobs.test_blobs import BlobTestCase, blobs_of
 from tests.core.server.case import PHOTO
+from tests.support.board_size import on_three_servers
 
 
+@on_three_servers
 class SelfCheckTests(BlobTestCase):
     def setUp(self):
         super().setUp()

@@ -26,7 +26,6 @@ from bulletin.roles.supervisor.layout import (
 )
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
-from bulletin.runtime.key_options import create_key_file
 from bulletin.runtime.reservations import is_port_free
 from bulletin.storage.disk import filesystem
 from bulletin.storage.disk.directory_lock import lock_file
@@ -34,6 +33,7 @@ from bulletin.storage.recovery.rescue import inspect_server, rescue
 from bulletin.storage.reference_state import ReferenceStore
 from bulletin.torture.cluster import free_base_port
 from tests.storage.harness import SqliteHarness
+from tests.support.key_files import any_key_file
 
 TIMEOUT_SECONDS = 60
 
@@ -85,7 +85,7 @@ class OptionsTests(SynchronousTestCase):
     def test_key_file_in_the_data_directory_is_used(self):
         self.assertIn(" keys", self.usage_error("--base-port", self.base, "--encrypted-only"))
         self.directory.mkdir(exist_ok=True)
-        keys = create_key_file(self.directory / "keys")
+        keys = any_key_file(self.directory / "keys")
         self.assertEqual(self.parse_with_base_port("--encrypted-only")["keys"], keys)
 
     def test_clock_offset_option_maps_server_numbers_to_seconds_and_rejects_invalid_pairs(self):
@@ -103,7 +103,7 @@ class OptionsTests(SynchronousTestCase):
         self.parse_with_base_port(*arguments).release()
         own = Machine("own", 1, "127.0.0.1", self.base, (1,))
         save_roster(self.directory, Roster("board", own.id, (own,)))
-        return create_key_file(self.directory / "keys")
+        return any_key_file(self.directory / "keys")
 
     def test_board_on_several_machines_remembers_its_shared_options_until_they_are_given_again(self):
         self.grow("--open", "--hostnames=a.example", "--retain-seconds=9")

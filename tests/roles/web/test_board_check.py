@@ -3,6 +3,7 @@
 from bulletin.core.wire.feed import ListChanges
 from bulletin.roles.web.feed import board_of
 from tests.roles.web.test_feed import FeedTestCase
+from tests.support.board_size import on_three_servers
 
 
 class BoardCheckTests(FeedTestCase):
@@ -28,6 +29,7 @@ class BoardCheckTests(FeedTestCase):
         self.assertNotIn(ListChanges, self.board.operations)
         self.assertEqual(self.publish_on("old", self.ana), 412)
 
+    @on_three_servers
     def test_local_read_is_checked_without_a_quorum(self):
         for server in list(self.cluster.alive):
             if not server.is_leader:

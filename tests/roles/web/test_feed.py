@@ -14,6 +14,7 @@ from bulletin.roles.web import feed, presence, streams
 from bulletin.roles.web.feed import CURSOR_SECONDS, IDLE_POLL_SECONDS, MERGE_SECONDS
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 from tests.support.fake_browser import WebTestCase
 
 
@@ -106,6 +107,7 @@ class DeliveryTests(FeedTestCase):
         self.assertLessEqual(len(events), 3)
         self.assertEqual([name for event in events for name in event["added"]["👍"]], names)
 
+    @on_three_servers
     def test_flood_is_reported_as_one_stale_channel(self):
         page = self.open(self.bia)
         self.relay(MERGE_SECONDS)
@@ -211,6 +213,7 @@ class CursorTests(FeedTestCase):
         batches = self.batches(page)
         self.assertEqual([one["since"] for one in batches[1:]], [one["cursor"] for one in batches[:-1]])
 
+    @on_three_servers
     def test_page_that_slept_asks_for_what_it_missed_at_any_server(self):
         seq = self.say(self.ana, "engano")
         cursor = self.done("changes", **self.bia)["cursor"]
@@ -267,6 +270,7 @@ class CursorTests(FeedTestCase):
         [delivery] = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
         self.assertEqual(delivery["events"], [{"event": "stale"}])
 
+    @on_three_servers
     def test_slow_operations_do_not_share_a_reactor_turn(self):
         """Heartbeats are sent between turns. The replies of one turn leave in one message."""
         cursor, turns = self.done("changes", **self.bia)["cursor"], []
@@ -301,6 +305,7 @@ class CursorTests(FeedTestCase):
 
 
 class AccessTests(FeedTestCase):
+    @on_three_servers
     def test_no_text_posted_after_a_loss_of_access_arrives(self):
         """Writes, polls and lost publications race. Each text says whether bia had access when it was written."""
         self.change(self.ana, "politica", "convite")
@@ -345,6 +350,7 @@ class AccessTests(FeedTestCase):
         self.change(self.ana, "politica", "convite")
         self.assertEqual(self.open(self.caio).status, 401)
 
+    @on_three_servers
     def test_cluster_status_of_an_invite_only_board_needs_a_login(self):
         self.change(self.ana, "politica", "convite")
         self.cluster.settle()

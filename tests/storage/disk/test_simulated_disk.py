@@ -5,11 +5,12 @@ import os
 from pathlib import Path
 from random import Random
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreBusy
 from bulletin.storage.disk.filesystem import replace_durably
+from tests.support.properties import given, settings
 from tests.support.simulated_disk.disk import SimulatedDisk
 from tests.support.simulated_disk.power_loss import SECTOR_BYTES, everything, nothing, some
 
@@ -82,7 +83,7 @@ class PowerCutTests(SimulatedDiskTestCase):
         outcomes = {tuple(self.content(some(Random(seed)))) for seed in range(50)}
         self.assertEqual(outcomes, {(str(FILE),), (str(DIRECTORY / "other"),)})
 
-    @settings(deadline=None, max_examples=60, derandomize=True)
+    @settings(max_examples=60)
     @given(st.integers(0, 20), st.integers(0, 10_000))
     def test_durably_replaced_file_has_the_old_or_the_new_content(self, operations, seed):
         disk = SimulatedDisk(Random(seed))

@@ -16,6 +16,7 @@ from bulletin.cli.output import Console, Printer
 from bulletin.i18n import Language
 from tests.core.server.case import AccountsTestCase
 from tests.runtime.test_process import NO_SOCKETS
+from tests.support.board_size import on_three_servers
 
 USERS = [
     {"id": "U1", "name": "dora.lima", "profile": {"real_name": "Dora Lima"}},
@@ -48,6 +49,7 @@ def encoded(content):
     return (content if isinstance(content, str) else json.dumps(content, ensure_ascii=False)).encode()
 
 
+@on_three_servers
 class ImportCase(AccountsTestCase):
     """The board has the users ana, bia and caio, and the channel geral."""
 

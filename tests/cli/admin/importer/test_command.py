@@ -19,10 +19,12 @@ from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat
 from bulletin.i18n import Language, UserError
 from tests.cli.admin.importer.case import START, USERS, ImportCase, said, ts, workspace
+from tests.support.board_size import on_three_servers
 
 NUMBERS = [str(number) for number in range(30)]
 
 
+@on_three_servers
 class WritingTests(ImportCase):
     def counting(self, name="export.zip", prefix=""):
         self.patch(control_client, "BATCH_REQUESTS_MAX", 10)
@@ -138,6 +140,7 @@ class WritingTests(ImportCase):
         self.assertEqual((self.omitted(), self.lines()), ({"large_files": 1}, ["dora.lima: a.pdf"]))
 
 
+@on_three_servers
 class NameTests(ImportCase):
     def chat(self, *authors):
         return self.write("turma.txt", "".join(f"25/12/2023 19:02 - {author}: oi\n" for author in authors))
@@ -350,6 +353,7 @@ class NameTests(ImportCase):
         self.assertNotIn("importados", self.done("settings", **bia)["settings"])
 
 
+@on_three_servers
 class RefusalTests(ImportCase):
     def test_what_is_no_export_is_refused_with_the_cause(self):
         export = self.zip(workspace(said(0, "oi")))

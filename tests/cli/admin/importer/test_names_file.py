@@ -3,8 +3,10 @@
 from bulletin.cli.admin.importer.names_file import read_names_file
 from bulletin.i18n import UserError
 from tests.cli.admin.importer.case import ImportCase
+from tests.support.board_size import on_three_servers
 
 
+@on_three_servers
 class NamesFileTests(ImportCase):
     def test_titles_headers_and_further_columns_are_skipped(self):
         for text in (

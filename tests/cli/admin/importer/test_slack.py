@@ -4,12 +4,14 @@ import json
 import unicodedata
 
 from tests.cli.admin.importer.case import USERS, ImportCase, said, ts, workspace
+from tests.support.board_size import on_three_servers
 
 
 def rich_text(*elements):
     return [{"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": list(elements)}]}]
 
 
+@on_three_servers
 class SlackTests(ImportCase):
     def test_text_is_converted_once_with_names_for_ids(self):
         mention = rich_text({"type": "user", "user_id": "U2"}, {"type": "text", "text": " oi"})

@@ -7,6 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.admin.importer.whatsapp_dates import parse_stamp, possible_orders
 from bulletin.i18n import UserError
 from tests.cli.admin.importer.case import ImportCase
+from tests.support.board_size import on_three_servers
 
 ANDROID = """\
 25/12/2023 19:00 - As mensagens são protegidas com a criptografia de ponta a ponta.
@@ -33,6 +34,7 @@ IPHONE = """\
 """
 
 
+@on_three_servers
 class ChatTests(ImportCase):
     def test_android(self):
         files = {"Conversa do WhatsApp com Turma A.txt": ANDROID, "IMG-20231225-WA0001.jpg": b"jpeg"}

@@ -1,7 +1,6 @@
 """Tests that the hash chain detects any change to a stream's past, but survives the deletion of a text."""
 
 from attrs import evolve
-from hypothesis import given, settings
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import AuthMethod
@@ -9,6 +8,7 @@ from bulletin.core.board.content.hash_chain import chain_after, chain_start, tex
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.command_builders import KINDS, NAMES, Driver, create, drawn_entries, publish, send
+from tests.support.properties import given, settings
 
 CHANGES = {
     "seq": 9,
@@ -114,7 +114,7 @@ class HashChainTests(SynchronousTestCase):
             three_posts()[2].chain.hex(), "068ca46ca9d46aeaa6c01870f1a22463ea7f3501a8ebd8148cd81bba4f42130b"
         )
 
-    @settings(deadline=None, derandomize=True, max_examples=50)
+    @settings(max_examples=50)
     @given(drawn_entries)
     def test_every_stream_verifies_after_random_commands(self, entries):
         driver = Driver(StateMachine.empty(3, 3), 0)

@@ -1,7 +1,7 @@
 """Tests for pagination: which posts a page holds, and that no post is lost between pages."""
 
 from attrs import evolve
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import Post, StreamKind
@@ -18,6 +18,7 @@ from bulletin.core.board.reading.history import (
     take_within_size,
 )
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PAGE_BYTES_MAX, PAGE_POSTS_MAX
+from tests.support.properties import given, settings
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 
@@ -197,14 +198,14 @@ class SizeLimitTests(SynchronousTestCase):
 
 
 class PropertyTests(SynchronousTestCase):
-    @settings(deadline=None, derandomize=True, max_examples=120)
+    @settings(max_examples=120)
     @given(st.lists(texts, max_size=20), cursors, cursors, limits, budgets)
     def test_stream_page_matches_a_brute_force_computation(self, messages, since, before, limit, budget):
         posts = [post(seq, message) for seq, message in enumerate(messages, 1)]
         query = channel(since, before, limit)
         self.assertEqual(read(posts, query, budget), expected(posts, query, lambda post: post.seq, budget))
 
-    @settings(deadline=None, derandomize=True, max_examples=120)
+    @settings(max_examples=120)
     @given(
         st.lists(st.tuples(st.sampled_from(("ana", "bia", "caio")), st.booleans(), texts), max_size=25),
         cursors,
@@ -226,7 +227,7 @@ class PropertyTests(SynchronousTestCase):
             read_conversation(inboxes, query, budget), expected(both, query, lambda post: post.clock, budget)
         )
 
-    @settings(deadline=None, derandomize=True, max_examples=60)
+    @settings(max_examples=60)
     @given(st.lists(texts, max_size=20), limits, budgets, st.booleans())
     def test_consecutive_pages_contain_every_post_once(self, messages, limit, budget, forward):
         posts = [post(seq, message) for seq, message in enumerate(messages, 1)]

@@ -1,9 +1,10 @@
 """Tests for splitting texts into words, and for matching queries against them."""
 
-from hypothesis import given, settings, strategies as some
+from hypothesis import strategies as some
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.reading.search import QUERY_WORDS_MAX, parse_phrases, split_words, text_matches
+from tests.support.properties import given, settings
 
 
 class WordsTests(SynchronousTestCase):

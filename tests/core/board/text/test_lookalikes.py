@@ -3,13 +3,14 @@
 import string
 from itertools import combinations
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.text.chosen_text import check_name, is_emoji
 from bulletin.core.board.text.confusables import load_prototypes, skeleton
 from bulletin.core.board.text.lookalikes import LookalikeIndex, imitates
 from bulletin.core.formatting.names import delimited
+from tests.support.properties import given, settings
 
 COMMON_NAMES = [
     "Lara",
@@ -152,7 +153,7 @@ class LookalikeTests(SynchronousTestCase):
             index.remove(original, "owner")
             self.assertEqual(list(index.imitated_by(original)), [])
 
-    @settings(max_examples=300, deadline=None, derandomize=True)
+    @settings(max_examples=300)
     @given(st.lists(LETTERS, max_size=30, unique=True), LETTERS)
     def test_index_finds_what_a_scan_finds(self, names, new):
         index = LookalikeIndex()

@@ -1,11 +1,12 @@
 """Tests for the validation of names, texts and ids."""
 
-from hypothesis import given, settings, strategies as st
+from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ID_BYTES_MAX, MESSAGE_BYTES_MAX, NAME_BYTES_MAX
+from tests.support.properties import given, settings
 
 CONTROLS = [chr(code) for code in (*range(0x20), *range(0x7F, 0xA0))]
 
@@ -89,7 +90,7 @@ VALUES = st.none() | st.booleans() | st.integers() | st.binary() | st.text(max_s
 
 class PropertyTests(SynchronousTestCase):
     @given(VALUES | st.text(alphabet=st.characters(categories=["Cc", "Cs", "Lu", "So"])))
-    @settings(deadline=None, max_examples=200, derandomize=True, database=None)
+    @settings(max_examples=200)
     def test_accepted_value_is_unchanged_and_safe_to_store(self, value):
         for rule in (validation.name, validation.writable_name, validation.message, validation.operation_id):
             try:

@@ -13,6 +13,7 @@ from bulletin.core.wire.requests import CreateChannel, Login, Publish, React
 from tests.core.board.command_builders import Driver, create, login, publish
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.set_up_case import SETUP, SETUP_KEY, SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 KEY = "bib_" + "k" * 32
 
@@ -21,6 +22,7 @@ class BadgeTests(SetUpBoardTestCase):
     def badges(self, **where):
         return [post.get("administrator", False) for post in self.done("history", **where)["messages"]]
 
+    @on_three_servers
     def test_badge_shows_the_role_at_the_time_of_posting(self):
         for user in (self.ana, self.bia, self.caio):
             self.say(user, "before")

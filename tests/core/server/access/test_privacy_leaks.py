@@ -2,6 +2,7 @@
 
 from bulletin.core.server.reading import read_access
 from tests.core.server.case import PHOTO, AccountsTestCase, AttachmentTestCase
+from tests.support.board_size import on_three_servers
 
 
 class PrivateChannelCase(AttachmentTestCase):
@@ -15,6 +16,7 @@ class PrivateChannelCase(AttachmentTestCase):
         self.done("set", setting=setting, value=value, **self.owner, **fields)
 
 
+@on_three_servers
 class LaggingTablesTests(PrivateChannelCase):
     def setUp(self):
         super().setUp()

@@ -1,9 +1,11 @@
 """Tests of access to private messages and private channels."""
 
 from tests.core.server.case import AccountsTestCase
+from tests.support.board_size import on_three_servers
 
 
 class PrivacyTests(AccountsTestCase):
+    @on_three_servers
     def test_private_messages_are_readable_only_by_sender_and_receiver(self):
         bia = self.token("bia")
         for server in self.cluster.servers:

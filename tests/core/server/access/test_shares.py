@@ -15,6 +15,7 @@ from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.command_builders import Driver, create
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.set_up_case import OTHER_KEY, THIRD_KEY, SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 EMOJIS = [chr(0x1F600 + number) for number in range(EMOJIS_MAX + 1)]
 
@@ -48,6 +49,7 @@ class ChannelShareTests(SetUpBoardTestCase):
         self.refused("cota_esgotada", "channel", channel="outra")
         self.done("channel", **self.bia, channel="outra")
 
+    @on_three_servers
     def test_usage_survives_a_restart(self):
         for name in ("um", "dois"):
             self.done("channel", **self.bia, channel=name)
@@ -205,6 +207,7 @@ class ReactionTests(SetUpBoardTestCase):
         self.refused("cheio", "react", user="outro", **self.first, emoji="👍")
         self.done("react", **self.bia, **self.first, emoji="👍")
 
+    @on_three_servers
     def test_history_can_be_read_however_many_reactions_a_board_has(self):
         seqs = [self.first["seq"], *(self.say(self.ana, "x" * 65_000) for _ in range(5))]
         for server in self.cluster.servers:

@@ -2,6 +2,7 @@
 
 from bulletin.core.server.admission.capacity import measure_limits
 from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
+from tests.support.board_size import on_three_servers
 
 
 class BoardLimitTests(AttachmentTestCase):
@@ -60,6 +61,7 @@ class BoardLimitTests(AttachmentTestCase):
         self.change("limite_itens", 100)
         self.done("react", **post, emoji="👍")
 
+    @on_three_servers
     def test_retry_gets_the_original_reason_after_a_restart(self):
         self.change("limite_canais", 1)
         self.assert_full("canais_demais", "channel", channel="novo", id="first")

@@ -11,10 +11,12 @@ from bulletin.core.server.admission import rate_limit
 from bulletin.storage.sql import author_scans
 from tests.core.server.auth.test_bots import BotCase, key
 from tests.core.server.case import CatchUpCase
+from tests.support.board_size import on_three_servers
 
 LONG = "enchente " * 100
 
 
+@on_three_servers
 class ClaimTests(BotCase):
     def delay(self, server, method, seconds):
         original = getattr(server.store, method)
@@ -49,6 +51,7 @@ class ClaimTests(BotCase):
         self.assertEqual([call.data["status"] for call in calls], ["sucesso"] * 3)
 
 
+@on_three_servers
 class RefusedTextTests(BotCase):
     log_of = CatchUpCase.log_of
 
@@ -164,12 +167,14 @@ class CleanupTests(BotCase):
             server.input(server.core.update_disk_space, free * MIB, 0)
         self.cluster.run(3)
 
+    @on_three_servers
     def test_full_disk_gives_no_verdict_on_a_name_without_the_log(self):
         self.done("create_webhook", **self.ana, channel="geral", name="alertas", key="bib_" + "k" * 32)
         self.refused("nome_em_uso", "login", user="alertas")
         self.set_disks(60)
         self.refused("disco_cheio", "login", user="alertas")
 
+    @on_three_servers
     def test_staff_clean_up_a_full_disk_and_posting_resumes(self):
         self.change(self.ana, "papel", "moderador", channel="geral", which="bia")
         self.token("dora")
@@ -189,6 +194,7 @@ class CleanupTests(BotCase):
         self.done("publish", **self.ana, **post)
 
 
+@on_three_servers
 class RateLimitTests(BotCase):
     def setUp(self):
         super().setUp()

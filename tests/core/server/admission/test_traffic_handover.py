@@ -2,8 +2,10 @@
 
 from bulletin.core.limits import MIB
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 
+@on_three_servers
 class HandoverTests(SetUpBoardTestCase):
     def busiest(self):
         first = self.done("busiest", **self.ana)["accounts"][0]

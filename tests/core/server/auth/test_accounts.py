@@ -11,6 +11,7 @@ from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.auth.passwords import derive_at_once, token_of
 from tests.core.server.case import AccountsTestCase
+from tests.support.board_size import on_three_servers
 from tests.support.memory_cluster import MemoryCluster
 
 
@@ -30,6 +31,7 @@ class PasswordTests(AccountsTestCase):
         self.done("login", user="ana", token=token)
         self.assertEqual(self.texts(channel="geral"), ["sou eu", "sem senha"])
 
+    @on_three_servers
     def test_password_change_revokes_existing_tokens(self):
         old = self.token("ana")
         other = self.token("ana", device="celular")
@@ -65,6 +67,7 @@ class PasswordTests(AccountsTestCase):
                 self.token(user, typed, new_password=chosen)
             self.refused("senha_errada", "login", user=user, password="coracao de leao")
 
+    @on_three_servers
     def test_unnormalized_passwords_from_earlier_versions_still_work(self):
         composed, decomposed = (unicodedata.normalize(form, "maçã") for form in ("NFC", "NFD"))
         devices = {"ana": composed, "bia": decomposed, "caio": "duas\xa0maçãs"}
@@ -91,6 +94,7 @@ class PasswordTests(AccountsTestCase):
             allowed = 3 if wrong else 5  # the new password is a guess, too
             self.assertEqual(codes, ["senha_errada"] * allowed + ["muitas_tentativas"] * (6 - allowed))
 
+    @on_three_servers
     def test_revoking_a_token_leaves_the_other_tokens_valid(self):
         lost = self.token("ana", device="celular")
         kept = self.token("ana")
@@ -120,6 +124,7 @@ class PasswordTests(AccountsTestCase):
         self.assertEqual(token_of(key, *login, 7203.0), token_of(key, *login, 7200.0))
         self.assertNotEqual(token_of(key, *login, 7203.0), token_of(key, *login, 10_800.0))
 
+    @on_three_servers
     def test_revoked_token_cannot_write_even_through_a_server_that_has_not_seen_the_revocation(self):
         """The server proposes the post, and the state machine refuses it."""
         lost, kept = self.token("ana"), self.token("ana")
@@ -146,6 +151,7 @@ class PasswordTests(AccountsTestCase):
         ):
             self.refused("nao_autorizado", service, user="ana", token="bib_ninguem", **data)
 
+    @on_three_servers
     def test_login_beyond_the_maximum_number_of_tokens_per_user_revokes_only_the_oldest_token(self):
         tokens = [self.token("ana") for _ in range(TOKENS_MAX)]
         self.done("login", user="ana", token=tokens[0])
@@ -154,6 +160,7 @@ class PasswordTests(AccountsTestCase):
         self.refused("nao_autorizado", "login", user="ana", token=tokens[0])
         self.done("login", user="ana", token=tokens[1])
 
+    @on_three_servers
     def test_first_of_two_concurrent_logins_sets_the_password_and_gets_a_valid_token(self):
         keys = []
         self.cluster.derive = lambda *arguments: keys.append(arguments)
@@ -179,6 +186,7 @@ class PasswordTests(AccountsTestCase):
         self.cluster.run(61)
         self.token("ana")
 
+    @on_three_servers
     def test_administrator_can_remove_and_set_passwords(self):
         token = self.token("ana")
         self.refused("sem_permissao", "set", user="bia", setting="senha", which="ana")
@@ -189,6 +197,7 @@ class PasswordTests(AccountsTestCase):
         self.assertEqual(self.administer("login", user="bia", new_password="provisoria")["status"], "sucesso")
         self.token("bia", "provisoria")
 
+    @on_three_servers
     def test_next_owner_of_a_released_name_inherits_no_permissions(self):
         token = self.token("ana")
         self.done("channel", user="ana", channel="chefia", token=token)
@@ -211,6 +220,7 @@ class PasswordTests(AccountsTestCase):
         token = self.token("ana")
         self.refused("sem_permissao", "set", user="ana", setting="politica", value="contas", token=token)
 
+    @on_three_servers
     def test_only_administrators_see_who_has_a_password(self):
         self.assertNotIn("contas", self.administer("users"))
         ana, bia = self.token("ana"), self.token("bia")
@@ -232,6 +242,7 @@ class PolicyTests(AccountsTestCase):
         self.done("publish", user="bia", channel="geral", message="agora", token=token)
         self.assertEqual(self.texts(channel="geral"), ["agora"])
 
+    @on_three_servers
     def test_invite_policy_requires_an_invitation_to_read_or_register(self):
         self.administer("set", setting="politica", value="convite")
         self.administer("set", setting="convite", value="abacaxi")

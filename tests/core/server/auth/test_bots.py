@@ -2,6 +2,7 @@
 
 from bulletin.core.limits import BOTS_PER_OWNER_MAX
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 
 def key(name):
@@ -98,6 +99,7 @@ class UpdateTests(BotCase):
             texts += [post["message"] for post in page["messages"]]
         return texts, page["cursor"]
 
+    @on_three_servers
     def test_readable_posts_of_others_come_in_order_also_after_a_restart(self):
         self.private_channel("nosso", "bia", "robo")
         self.private_channel("alheio", "bia")

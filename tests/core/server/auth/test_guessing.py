@@ -8,6 +8,7 @@ from bulletin.core.server.auth.login import FAILED_INVITATIONS_MAX
 from bulletin.core.server.auth.passwords import derive_at_once
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, LOCKOUT_SECONDS
 from tests.core.server.case import AccountsTestCase
+from tests.support.board_size import on_three_servers
 
 
 class GuessingTests(AccountsTestCase):
@@ -44,6 +45,7 @@ class GuessingTests(AccountsTestCase):
             self.refused("senha_errada", "login", user="ana", password="typo", id="same")
         self.token("ana")
 
+    @on_three_servers
     def test_concurrent_guesses_get_no_more_answers_than_consecutive_ones(self):
         self.derive_in(0.05)
         calls = [self.cluster.send("login", user="ana", password=f"guess {n}") for n in range(30)]
@@ -75,6 +77,7 @@ class GuessingTests(AccountsTestCase):
             self.refused("convite_errado", "login", user="eva", password="segredo", **fields)
         self.assertEqual(self.derived, 0)
 
+    @on_three_servers
     def test_flood_of_new_accounts_does_not_delay_a_member(self):
         self.derive_in(0.2)
         for number in range(2 * PENDING_DERIVATIONS_MAX):
@@ -104,6 +107,7 @@ class GuessingTests(AccountsTestCase):
                 self.refused("sem_permissao", "edit", **edit, segredo=str(number))
             self.assertEqual(self.ask("edit", **edit, segredo=secret).get("erro"), outcome)
 
+    @on_three_servers
     def test_cached_key_does_not_tell_the_right_guess_from_those_refused_as_overloaded(self):
         self.cluster.derive = lambda *arguments: self.cluster.after(0.1, derive_at_once, *arguments)
         self.token("caio")

@@ -4,8 +4,10 @@ import attrs
 
 from bulletin.core.server.reporting import security_log
 from tests.core.server.set_up_case import OTHER_KEY, SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 
+@on_three_servers
 class SecurityLogTests(SetUpBoardTestCase):
     def setUp(self):
         super().setUp()

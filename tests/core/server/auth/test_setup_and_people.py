@@ -5,6 +5,7 @@ from bulletin.core.board.commands import token_id
 from bulletin.core.wire import publications
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.set_up_case import OTHER_KEY, SETUP, SETUP_KEY, THIRD_KEY, SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 DAY = 86_400
 
@@ -14,6 +15,7 @@ class SetupTests(AccountsTestCase):
         super().setUp()
         self.administer("create_link", kind="setup", key=SETUP_KEY)
 
+    @on_three_servers
     def test_founder_administers_the_board_and_owns_a_channel_that_already_existed(self):
         self.assertEqual(self.done("about")["has_administrator"], False)
         self.assertEqual(self.done("check_link", key=SETUP_KEY)["kind"], "setup")

@@ -6,6 +6,7 @@ from bulletin.core.server.reading import queries
 from bulletin.core.store.records import post_key
 from bulletin.storage.sql.tables import read_posts
 from tests.core.server.case import AccountsTestCase
+from tests.support.board_size import on_three_servers
 
 KEY, OTHER_KEY = "bib_" + "k" * 32, "bib_" + "o" * 32
 
@@ -82,6 +83,7 @@ class WebhookTests(WebhookTestCase):
         self.assertEqual(self.post(), "nao_autorizado")
         self.done("login", user="alertas")
 
+    @on_three_servers
     def test_webhook_survives_the_removal_of_its_creator_and_a_restart(self):
         self.create()
         self.administer("set", setting="senha", which="ana")

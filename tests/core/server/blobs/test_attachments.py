@@ -4,6 +4,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.server import retention
 from bulletin.core.server.reading import reads
 from tests.core.server.case import BYTES, PHOTO, PLAN, AttachmentTestCase
+from tests.support.board_size import on_three_servers
 
 
 class FileTests(AttachmentTestCase):
@@ -13,6 +14,7 @@ class FileTests(AttachmentTestCase):
         self.upload(PHOTO)
         self.refused("arquivo_inexistente", "upload", **self.piece(PHOTO, 2, b"x" * len(BYTES)))
 
+    @on_three_servers
     def test_attachments_can_be_downloaded_only_while_their_post_exists(self):
         self.upload(PHOTO)
         self.upload(PLAN, b"")
@@ -67,6 +69,7 @@ class FileTests(AttachmentTestCase):
         self.refused("campo_invalido", "upload", **{**self.piece(PHOTO, 2), "data": "AAAA"})
         self.refused("campo_invalido", "upload", **self.piece("../etc", 1))
 
+    @on_three_servers
     def test_local_read_of_a_just_posted_attachment_returns_all_its_pieces(self):
         """A server may know about the file before it has written the file's last pieces to its database."""
         for file in (PHOTO, PLAN):

@@ -17,6 +17,7 @@ from bulletin.core.server.cluster.membership_messages import (
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.wire.pacing import CHUNK_PIECES_MAX
 from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
+from tests.support.board_size import on_three_servers
 from tests.support.memory_cluster import MemoryCluster
 from tests.support.memory_etcd_cluster import EtcdCluster
 
@@ -83,6 +84,7 @@ class ScanAgeTests(BlobTestCase):
         self.assertLess(scanner.scan_age, 11)
 
 
+@on_three_servers
 class UploadTests(BlobTestCase):
     def test_log_and_tables_hold_only_hashes(self):
         self.attach(PHOTO)
@@ -162,6 +164,7 @@ class UploadTests(BlobTestCase):
         self.assertEqual(self.read(PLAN), reference.encode())
 
 
+@on_three_servers
 class RepairTests(BlobTestCase):
     def test_returning_server_fetches_exactly_what_it_missed(self):
         self.attach(PLAN, DATA[::-1])
@@ -208,6 +211,7 @@ class RepairTests(BlobTestCase):
         self.assertEqual([row.files_missing for row in self.question(ListServers()).rows], [0, 0, 0])
 
 
+@on_three_servers
 class DeletionTests(BlobTestCase):
     def test_blob_stays_until_its_last_post_is_deleted(self):
         first, second = self.attach(PHOTO), self.attach(PLAN)
@@ -261,6 +265,7 @@ class DeletionTests(BlobTestCase):
         self.assertEqual(blobs_of(promising).keys(), HASHES)
 
 
+@on_three_servers
 class VoteTests(BlobTestCase):
     def test_server_gets_a_vote_only_when_it_has_all_files(self):
         self.attach(PHOTO)

@@ -2,6 +2,7 @@
 
 from bulletin.core.board.handlers import uploads
 from tests.core.server.case import BYTES, AttachmentTestCase
+from tests.support.board_size import on_three_servers
 
 FIRST, SECOND, THIRD, NEW = (digit * 32 for digit in "cba0")
 IDLE = 2.0
@@ -44,6 +45,7 @@ class UploadTests(AttachmentTestCase):
         self.done("download", file=FIRST)
         self.assertTrue(self.resumes(SECOND, user="bia", token=bia))
 
+    @on_three_servers
     def test_longest_idle_upload_is_evicted_and_the_others_can_resume(self):
         self.begin(FIRST, SECOND, THIRD)
         self.cluster.run(IDLE + 0.5)

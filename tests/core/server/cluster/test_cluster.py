@@ -9,6 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import FRAME_BYTES_MAX, MIB
 from bulletin.core.server import replica
+from bulletin.core.wire import publications
 from bulletin.core.wire.broker import (
     SUCCESS,
     TO_BROKER,
@@ -533,14 +534,19 @@ class FailureTests(SynchronousTestCase):
 
     def test_new_leader_continues_to_publish_the_latest_sequence_number_of_each_stream(self) -> None:
         cluster = self.form(120)
-        self.load(cluster, 0.1)
+        cluster.ask("login", user="bia")
+        for _ in range(3):
+            cluster.ask("publish", user="ana", channel="geral", message="oi")
+        for _ in range(2):
+            cluster.ask("message", user="ana", to="bia", message="oi")
+        latest = {"geral": 3, "bia": 2}
         first = cluster.leader
         assert first is not None
         first.kill()
         cluster.until(lambda: cluster.leader is not None)
         cluster.run(1.2)
-        heads = [topic for topic, _ in cluster.leader.published if topic == HEADS_TOPIC]
-        self.assertGreater(len(heads), 0)
+        beacons = [publications.read(*each) for each in cluster.leader.published if each[0] == HEADS_TOPIC]
+        self.assertEqual({head.stream: head.seq for each in beacons for head in each.heads}, latest)
 
     def test_same_seed_gives_the_same_run(self) -> None:
         digests = []

@@ -4,12 +4,13 @@ The board guarantees nothing against forged messages (docs/reference/guarantees.
 dropped, or stop the server with an error message.
 """
 
-from hypothesis import HealthCheck, Phase, given, settings, strategies as st
+from hypothesis import HealthCheck, Phase, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.raft.write_ahead_log import pack_record
 from bulletin.core.wire import peers
 from tests.support.memory_cluster import MemoryCluster, MemoryServer
+from tests.support.properties import given, settings
 
 NUMBERS = st.integers(0, 40) | st.integers(0, peers.NUMBER_MAX)
 RECORDS = st.builds(pack_record, NUMBERS, NUMBERS, st.binary(max_size=40)) | st.binary(max_size=40)
@@ -32,10 +33,7 @@ STEPS = st.lists(
 
 class ForgedPeerMessageTests(SynchronousTestCase):
     @settings(
-        deadline=None,
         max_examples=25,
-        derandomize=True,
-        database=None,
         phases=[Phase.generate],
         suppress_health_check=list(HealthCheck),
     )

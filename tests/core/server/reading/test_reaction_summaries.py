@@ -2,6 +2,7 @@
 
 from bulletin.core.board.content import reaction_index, reactions
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 CROWD = ["dora", "edu", "fabi", "gil", "hugo"]
 
@@ -34,6 +35,7 @@ class ReactionSummaryTests(SetUpBoardTestCase):
         self.patch(reactions, "LISTED_BYTES_MAX", 40)
         self.assertEqual(self.read(summary_for="hugo"), ({"👍": [*CROWD[:3], "hugo"]}, {"👍": 5}))
 
+    @on_three_servers
     def test_every_server_shows_a_change_after_earlier_reads(self) -> None:
         for _ in self.cluster.servers:
             self.read()

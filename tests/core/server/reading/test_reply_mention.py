@@ -8,6 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.text.reply_mention import reply_mention
 from bulletin.core.wire.publications import read, read_flat
 from tests.core.server.auth.test_bots import BotCase
+from tests.support.board_size import on_three_servers
 
 TABLE = json.loads((Path(__file__).parents[3] / "support/reply_mention_cases.json").read_bytes())
 
@@ -24,6 +25,7 @@ class ServerTests(BotCase):
     def shown(self, service, **fields):
         return [read_flat(post).text for post in self.done(service, **self.robo, **fields)["messages"]]
 
+    @on_three_servers
     def test_every_read_hides_it_also_after_an_edit_and_an_erasure(self):
         self.say(self.caio, "quem?")
         cursor = self.done("updates", **self.robo)["cursor"]

@@ -4,6 +4,7 @@ from bulletin.core.errors import Code
 from bulletin.core.group_commit import CONTENTION_SECONDS, LOOP_SECONDS, PENDING_MAX
 from bulletin.core.server.replica import SMALL_WRITE_DELAY_SECONDS
 from tests.core.server.case import AccountsTestCase
+from tests.support.board_size import on_three_servers
 
 COMMIT_SECONDS = 0.045
 """An upper bound for an undelayed write on the in-memory board."""
@@ -15,6 +16,7 @@ VOTE = "vote", {"channel": "geral", "seq": 1, "options": [1]}
 POST = "publish", {"channel": "geral", "message": "oi"}
 
 
+@on_three_servers
 class GroupCommitTests(AccountsTestCase):
     def setUp(self):
         super().setUp()

@@ -6,6 +6,7 @@ from bulletin.core.server.reading import queries
 from bulletin.core.server.writing import post_inspection
 from tests.core.server.push.test_push import PushCase
 from tests.core.server.set_up_case import OTHER_KEY, SETUP, SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 
 class ConversationCase(SetUpBoardTestCase):
@@ -39,6 +40,7 @@ class GroupConversationTests(ConversationCase):
             self.done("settings", **self.edu)["settings"]["grupos"][name], ["bia", "dora", "edu"]
         )
 
+    @on_three_servers
     def test_removing_their_creator_frees_the_limit_and_deletes_the_groups_without_posts(self):
         for server in self.cluster.alive:
             server.replica.board.streams.channels_max = 4
@@ -138,6 +140,7 @@ class GroupConversationTests(ConversationCase):
             self.leave(who, name)
         self.refused("nome_em_uso", "channel", **self.ana, channel=name)
 
+    @on_three_servers
     def test_they_leave_room_for_channels(self):
         for server in self.cluster.servers:
             server.replica.board.streams.channels_max = 4
@@ -193,6 +196,7 @@ class DeleteRecentTests(ConversationCase):
         )
         self.assertEqual(self.audited()[-1], ("ana", "apagar_recentes", "bia", 3))
 
+    @on_three_servers
     def test_appointment_that_overtakes_the_request_does_not_make_it_report_nothing_left(self):
         self.say(self.bia, "spam")
         for server in self.cluster.servers:

@@ -2,6 +2,7 @@
 
 from bulletin.core.board.content import polls
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 
 class PollTests(SetUpBoardTestCase):
@@ -41,6 +42,7 @@ class PollTests(SetUpBoardTestCase):
         )
         self.assertEqual(self.listed("search", self.bia, text="sabado"), self.listed("mentions", self.bia))
 
+    @on_three_servers
     def test_votes_change_and_survive_a_restart_in_an_announcement_channel(self):
         self.change(self.ana, "anuncios", True, channel="geral")
         self.poll(multiple=True)

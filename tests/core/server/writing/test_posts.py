@@ -3,6 +3,7 @@
 from bulletin.core.server.writing import post_inspection
 from bulletin.core.wire.publications import ChangeNotice, read
 from tests.core.server.case import AccountsTestCase, AttachmentTestCase
+from tests.support.board_size import on_three_servers
 
 
 class PostTests(AccountsTestCase):
@@ -12,6 +13,7 @@ class PostTests(AccountsTestCase):
         for text in ("um", "dois", "três"):
             self.done("publish", user="ana", channel="geral", message=text, token=self.ana)
 
+    @on_three_servers
     def test_author_can_edit_and_delete_a_post_but_other_users_cannot(self):
         self.refused("sem_permissao", "delete", user="bia", channel="geral", seq=2, token=self.bia)
         self.refused("sem_permissao", "delete", user="caio", channel="geral", seq=2)
@@ -86,6 +88,7 @@ class PostTests(AccountsTestCase):
         self.done("set", user="ana", setting="lido", which="geral", value=2, token=self.ana)
         self.assertEqual(self.administer("set", setting="politica", value="contas")["status"], "sucesso")
 
+    @on_three_servers
     def test_only_successful_channel_setting_changes_are_published(self):
         self.cluster.settle()
         for server in self.cluster.servers:
@@ -185,6 +188,7 @@ class SearchTests(AccountsTestCase):
         self.assertEqual(self.found("secreta", token=ana), [])
 
 
+@on_three_servers
 class PresenceTests(AccountsTestCase):
     def test_presence_is_published_without_a_log_entry(self):
         ana = self.token("ana")

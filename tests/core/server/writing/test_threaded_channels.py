@@ -7,6 +7,7 @@ from bulletin.simulation.store import SimulatedStore
 from bulletin.storage.indexes import thread_index
 from tests.core.server.push.test_push import PushCase
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 
 class ThreadCase(SetUpBoardTestCase):
@@ -84,6 +85,7 @@ class ListTests(ThreadCase):
         self.say(caio, "com senha", reply=root)
         self.assertTrue(self.threads()["threads"][0]["answered"])
 
+    @on_three_servers
     def test_pages_of_open_threads_skip_resolved_and_deleted_ones(self):
         roots = [self.say(self.bia, f"pergunta {number}") for number in range(6)]
         reply = self.say(self.dora, "resposta", reply=roots[4])
@@ -105,6 +107,7 @@ class ListTests(ThreadCase):
         listed = [(post["seq"], post.get("resolved")) for post in self.threads()["messages"]]
         self.assertEqual(listed, [(6, None), (5, True), (4, None), (2, True), (1, None)])
 
+    @on_three_servers
     def test_reopened_thread_returns_to_the_open_ones(self):
         roots = [self.say(self.bia, "pergunta") for _ in range(2)]
         for remove in (False, True, False):
@@ -122,6 +125,7 @@ class ListTests(ThreadCase):
         self.patch(thread_index, "summarize", lambda *args: summarized.append(args) or summarize(*args))
         self.assertEqual(([one["seq"] for one in self.threads()["threads"]], len(summarized)), ([1], 1))
 
+    @on_three_servers
     def test_query_is_not_repeated_because_of_what_others_change_meanwhile(self):
         roots = [self.say(self.bia, "pergunta") for _ in range(2)]
         held, search = [], SimulatedStore.search
@@ -182,6 +186,7 @@ class UnstoredThreadTests(ThreadCase):
 
 
 class FollowTests(ThreadCase):
+    @on_three_servers
     def test_everybody_who_wrote_hears_of_later_replies_until_they_stop(self):
         root = self.say(self.bia, "pergunta")
         first = self.say(self.caio, "um", reply=root)
@@ -214,6 +219,7 @@ class FollowTests(ThreadCase):
         self.change(self.ana, "papel", None, channel="sala", which="bia")
         self.assertEqual((self.listed("mentions", self.bia), self.unread(self.bia)), ([], []))
 
+    @on_three_servers
     def test_index_of_followers_matches_their_settings(self):
         root = self.say(self.bia, "pergunta")
         key, users = f"geral {root}", {"ana", "bia", "dora"}
@@ -261,6 +267,7 @@ class FollowTests(ThreadCase):
         self.assertEqual(summaries, self.threads()["threads"])
         self.assertEqual([summary["participants"] for summary in summaries], [["ana", "dora"], ["dora"]])
 
+    @on_three_servers
     def test_event_lacks_only_its_summary_while_the_search_threads_are_blocked(self):
         self.change(self.ana, "fios", True, channel="geral")
         reply = self.say(self.ana, "resposta", reply=self.say(self.bia, "pergunta"))

@@ -3,10 +3,12 @@
 from bulletin.core.server import retention
 from bulletin.core.server.writing import post_inspection
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.board_size import on_three_servers
 
 YEAR = 365 * retention.DAY
 
 
+@on_three_servers
 class WrongDateTests(SetUpBoardTestCase):
     def setUp(self):
         super().setUp()
