@@ -220,7 +220,7 @@ class TerminalTests(SynchronousTestCase):
         bia.enter("geral")
         bia.until(lambda lines: "Seu nome: geral" in lines and lines[-1] == "Seu nome:", "the question again")
         bia.enter("caio")
-        bia.wait_for_prompt("caio@geral>")
+        bia.wait_for_prompt("caio>")
         bia.press("C-d")
         bia.wait_for_prompt(PROMPT)
         self.assertEqual(list(self.state.rglob("outbox-*")), [])
