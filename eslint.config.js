@@ -65,4 +65,5 @@ export default [
   },
   { files: [`${PAGE}/**/*.js`], ignores: UNTYPED, rules: { ...rules, 'local/require-ts-check': 'error' } },
   { files: [TESTS], languageOptions: { globals: globals.node }, rules },
+  { files: ['tests/browser/injected/*.js'], languageOptions: { globals: globals.browser }, rules },
 ];

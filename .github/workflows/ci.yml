@@ -58,4 +58,4 @@ jobs:
           python-version: "3.11"
       - name: Let root use the checkout
         run: sudo git config --global --add safe.directory '*'
-      - run: sudo env "PATH=$PATH" DOCKER_HOST=unix:///var/run/docker.sock .ci/run containers
+      - run: sudo env "PATH=$PATH" .ci/run containers

@@ -1,4 +1,4 @@
-"""The base class of the browser tests, and a script that several of them inject."""
+"""The base classes of the browser tests."""
 
 import os
 import tempfile
@@ -6,30 +6,45 @@ from pathlib import Path
 
 from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
+from tests.support.board_size import server_count
 from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 
 IS_DOWNLOADED = "return arguments[0].complete && arguments[0].currentSrc.startsWith('http')"
 """Whether a picture has replaced its placeholder."""
 
-MANUAL_TIMER = """
-    const every = setInterval;
-    const jobs = [];
-    window.setInterval = (job, interval) => (interval === 30000 ? jobs.push(job) : every(job, interval));
-    window.halfAMinutePasses = () => jobs.forEach((job) => job());
-"""
-"""Runs on demand what the page does every 30 s: it saves read positions, and retries pictures."""
+
+LOOK = "return [innerWidth, innerHeight, matchMedia('(prefers-color-scheme: dark)').matches]"
 
 
-class BrowserCase(PartialCase):
-    """Starts a board with a web role for each test."""
+class ScreenCase(PartialCase):
+    """A test that looks at screens in Chromium."""
 
     skip = skip_reason(CHROMIUM, CHROMEDRIVER)
     timeout = 300
 
+    def check_screen(self, person, name):
+        """Run axe-core. It is slow, so only one test should check a screen in a given theme and size.
+
+        If ``$SCREENSHOTS`` names a folder, save the screen there, light and dark.
+        """
+        if folder := os.environ.get("SCREENSHOTS"):
+            width, height, is_dark = person.run(LOOK)
+            for dark in (not is_dark, is_dark):
+                person.set_viewport(width, height, dark)
+                person.save_screenshot(
+                    Path(folder, f"{width}x{height}-{name}-{'dark' if dark else 'light'}.png")
+                )
+        if self.can_use(AXE_CORE):
+            self.assertEqual(person.accessibility_violations(), {}, name)
+
+
+class BrowserCase(ScreenCase):
+    """Starts a board with a web role for each test. It has one server, unless marked `on_three_servers`."""
+
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
         self.addCleanup(folder.cleanup)
-        self.board = ProcessCluster(Path(folder.name))
+        self.board = ProcessCluster(Path(folder.name), server_count(self))
         self.addCleanup(self.board.destroy)
         self.page = WebRole(self.board)
         self.board.start()
@@ -38,13 +53,3 @@ class BrowserCase(PartialCase):
         person = Person(self.page, name, **options)
         self.addCleanup(person.quit)
         return person
-
-    def check_screen(self, person, name):
-        """Run axe-core. If ``$SCREENSHOTS`` names a folder, save the screen there, light and dark."""
-        if folder := os.environ.get("SCREENSHOTS"):
-            size = person.run("return [innerWidth, innerHeight]")
-            for scheme in ("dark", "light"):
-                person.set_viewport(*size, dark=scheme == "dark")
-                person.save_screenshot(Path(folder) / f"{size[0]}x{size[1]}-{name}-{scheme}.png")
-        if self.can_use(AXE_CORE):
-            self.assertEqual(person.accessibility_violations(), {}, name)

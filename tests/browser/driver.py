@@ -9,7 +9,6 @@ from pathlib import Path
 
 from selenium import webdriver
 from selenium.common.exceptions import StaleElementReferenceException, WebDriverException
-from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
@@ -17,13 +16,16 @@ from selenium.webdriver.remote.webelement import WebElement
 
 from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.waiting import until
-from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, HEADLESS_SHELL
+from tests.browser import chromium
+from tests.browser.expectation import Expectation
+from tests.support.optional import AXE_CORE
 
 WAIT_TIMEOUT_SECONDS = 60.0
 
 POLL_SECONDS = 0.1
 """Each poll costs the browser about 10 ms, which it then lacks for the work that the test waits for."""
 
+INJECTED = Path(__file__).with_name("injected")
 IS_DISPLAYED = files("selenium.webdriver.remote").joinpath("isDisplayed.js").read_text()
 FIRST_DISPLAYED = """
     if (!window.isDisplayed) return false;
@@ -76,55 +78,67 @@ class LocatedElement(WebElement):
 
 
 class Person:
-    """A user with a Chromium process and profile of their own.
+    """A user with an isolated context in the shared Chromium.
 
     :param language: the browser's preferred language.
-    :param full_browser: whether the test needs what `HEADLESS_SHELL` lacks: preferences, the installation
-        of apps, permission for notifications, the back/forward cache, or tabs that are hidden while another
-        is in front.
+    :param full_browser: whether the test needs a whole Chromium of its own: for a profile on disk, the
+        installation of apps, permission for notifications, the back/forward cache, or tabs that are hidden
+        while another is in front.
     """
 
     def __init__(self, page, name, language="pt-BR", size=(1200, 800), full_browser=False):
         self.full_browser = full_browser
         self.page = page
         self.name = name
+        self.language, self.size = language, size
         self.profile = tempfile.mkdtemp(prefix="bulletin-browser-")
-        self.driver = self.start_browser(language)
-        self.set_viewport(*size)
+        self.start()
+
+    def start(self):
+        self.driver = self.start_browser(self.language)
+        self.set_viewport(*self.size)
+        self._track_work()
 
     def start_browser(self, language):
         """Start the browser and return its WebDriver."""
-        options = webdriver.ChromeOptions()
-        if HEADLESS_SHELL.found and not self.full_browser:
-            options.binary_location = HEADLESS_SHELL.path
-            options.set_capability("browserName", "chrome-headless-shell")
-        else:
-            options.binary_location = CHROMIUM.path
-            options.add_argument("--headless=new")
-        for option in (
-            "no-sandbox",  # tests may run as root
-            "disable-gpu",
-            "disable-quic",
-            "disable-dev-shm-usage",
-            "disable-background-networking",
-            "disable-component-update",
-            "disable-sync",
-            "no-first-run",
-            "disable-extensions",
-            "use-fake-device-for-media-stream",
-            "use-fake-ui-for-media-stream",
-            # These start renderers for the browser's own interface, which take a quarter of its startup time.
-            "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
-            f"accept-lang={language}",
-            f"user-data-dir={self.profile}",
-        ):
-            options.add_argument(f"--{option}")
-        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-        return webdriver.Chrome(options, Service(CHROMEDRIVER.path))
+        return chromium.launch(self.profile, language) if self.full_browser else chromium.Context(language)
 
     def quit(self):
         self.driver.quit()
         shutil.rmtree(self.profile, ignore_errors=True)
+
+    def inject(self, script):
+        """Run a script at the start of each page that the current tab loads from now on."""
+        self.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": script})
+
+    def install_fake_clock(self):
+        """From the next page on, the jobs of ``setInterval`` run only at a `tick`. Timeouts stay real."""
+        self.inject((INJECTED / "clock.js").read_text())
+
+    def tick(self, minutes=0):
+        """Move the fake clock ahead, and run each periodic job once, such as the saving of read positions."""
+        self.run("tickFakeClock(arguments[0])", 60 * minutes)
+
+    def _track_work(self):
+        if isinstance(self.driver, webdriver.Chrome):
+            self.inject((INJECTED / "idle.js").read_text())
+
+    def wait_until_idle(self):
+        """Wait until no request and no redraw is pending. This needs Chromium."""
+        self.wait_until(lambda: self.run("return isIdle()"), "an idle page")
+
+    def expect(self, read):
+        """Begin an assertion about the value that a function reads from the page."""
+        return Expectation(self, read)
+
+    def expect_text(self, selector):
+        return self.expect(lambda: self.find(selector).text)
+
+    def expect_value(self, selector):
+        return self.expect(lambda: self.find(selector).get_property("value"))
+
+    def expect_all(self, selector):
+        return self.expect(lambda: self.find_all(selector))
 
     def set_viewport(self, width, height, dark=False, scale=1):
         """Set the viewport's size and colour scheme, and turn animations off."""
@@ -158,12 +172,11 @@ class Person:
                     raise
                 return None  # the page changed while the condition was evaluated
 
-        return until(
-            check,
-            lambda: f"{self.name}: {description}. The page shows:\n{self.page_text()}\n{self.console_log()}",
-            WAIT_TIMEOUT_SECONDS,
-            every=every,
-        )
+        def explain():
+            awaited = description() if callable(description) else description
+            return f"{self.name}: {awaited}. The page shows:\n{self.page_text()}\n{self.console_log()}"
+
+        return until(check, explain, WAIT_TIMEOUT_SECONDS, every=every)
 
     def page_text(self):
         """Return the URL fragment and all visible text, for failure messages."""
@@ -197,8 +210,15 @@ class Person:
 
     def open_tab(self) -> None:
         """Open an empty tab and switch to it, which hides the current one."""
-        assert self.full_browser, "the headless shell never hides a tab: pass full_browser=True"
+        assert self.full_browser, "a shared browser never hides a tab: pass full_browser=True"
         self.driver.switch_to.new_window("tab")
+        self._track_work()
+
+    def open_window(self):
+        """Open an empty window in the shared browser and switch to it. The current one stays visible."""
+        self.driver.open_window()
+        self.set_viewport(*self.size)
+        self._track_work()
 
     def log_in(self, path="/"):
         self.open(path)

@@ -12,8 +12,7 @@ from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
 
-from tests.browser.base import IS_DOWNLOADED, MANUAL_TIMER, BrowserCase
-from tests.support.optional import AXE_CORE
+from tests.browser.base import IS_DOWNLOADED, BrowserCase
 
 PICTURE = """
     const canvas = document.createElement('canvas');
@@ -65,7 +64,7 @@ class AttachmentTests(BrowserCase):
         """The steps share one board and one browser, because starting them takes longer than any step."""
         self.page.write("channel", channel="geral")
         self.ana = self.person("ana")
-        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
+        self.ana.install_fake_clock()
         self.ana.log_in("/#geral")
         self.ana.find("#text")
         self.ana.run(RECORD_UPLOADS)
@@ -108,18 +107,14 @@ class AttachmentTests(BrowserCase):
         with urllib.request.urlopen(f"{self.page.address}/api/file/{file['id']}/x") as response:
             return response.read()
 
-    def assert_accessible(self):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(self.ana.accessibility_violations(), {})
-
     def check_photo_with_unremovable_metadata_needs_consent(self):
         ana = self.ana
         self.choose_files({"a.heic": HEIC, "misnamed.jpg": HEIC, "raw.dng": b"II*\0" + POSITION})
         ana.wait_until(lambda: len(ana.find_all("#attached .asking")) == 3, "three questions")
         ana.send_posts("Holiday")
         ana.find("#attached-state")
-        self.assert_accessible()
-        self.assertEqual((ana.run("return uploads"), ana.find_all(".post")), ([], []))
+        self.check_screen(ana, "metadata-question")
+        ana.expect(lambda: (ana.run("return uploads"), ana.find_all(".post"))).to_remain(([], []))
         for _ in range(2):
             ana.find("#attached li:last-child .icon").click()
         ana.find("#attached .consent").click()
@@ -140,7 +135,7 @@ class AttachmentTests(BrowserCase):
             self.assertEqual((file["largura"], file["altura"]), size)
             ana.find(".post:last-child .picture").click()
             ana.wait_until(lambda: min(ana.find("dialog.large img").size.values()) > 500, "a readable size")
-            self.assert_accessible()
+            self.check_screen(ana, "large-picture")
             ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
             ana.wait_until_gone("dialog.large")
 
@@ -184,11 +179,11 @@ class AttachmentTests(BrowserCase):
         """Attachments survive an edit that removes all text, and old clients still get a line for each."""
         ana = self.ana
         ana.press_action(ana.find(".post:last-child"), "edit")
-        self.assertEqual(ana.find("#text").get_property("value"), "Notes")
+        ana.expect_value("#text").to_equal("Notes")
         ana.send_posts(Keys.BACKSPACE * len("Notes"))
         ana.wait_until(lambda: self.newest_post().get("editada"), "the board has the edit")
         ana.find(".post:last-child .edited")
-        self.assertIn("notes.bin", ana.find(".post:last-child .file").text)
+        ana.expect_text(".post:last-child .file").to_contain("notes.bin")
         self.assertRegex(self.newest_post()["message"], r"\Anotes\.bin http\S+\Z")
 
     def check_resent_post_keeps_attachments_after_a_dropped_upload(self):
@@ -230,7 +225,7 @@ class AttachmentTests(BrowserCase):
         self.send("Late")
         ana.find(".post:last-child .file")
         ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": []})
-        ana.run("halfAMinutePasses()")
+        ana.tick()
         ana.find(".post:last-child .picture")
 
     def check_viewer_closes_when_its_post_is_deleted(self):
@@ -247,7 +242,7 @@ class AttachmentTests(BrowserCase):
         """A browser treats a video whose codec it lacks as audio only."""
         self.post_by_script("clip.webm", silent_wav())
         self.ana.find(".post:last-child .player")
-        self.assertIn("clip.webm", self.ana.find(".post:last-child .file").text)
+        self.ana.expect_text(".post:last-child .file").to_contain("clip.webm")
 
     def check_reaction_does_not_detach_the_player(self):
         """A player that is briefly detached from the DOM would lose the focus and leave full screen."""

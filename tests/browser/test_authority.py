@@ -6,16 +6,14 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.select import Select
 
+from tests.browser.base import ScreenCase
 from tests.browser.driver import Person, WebRole
 from tests.browser.test_running_a_class import CONFIRM, StartedBoard, fill, wait_for_text
-from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 
 PASSWORD = "chalk and talk"
 
 
-class AuthorityTests(PartialCase):
-    skip = skip_reason(CHROMIUM, CHROMEDRIVER)
-    timeout = 300
+class AuthorityTests(ScreenCase):
     language = "en"
 
     def setUp(self):
@@ -32,10 +30,6 @@ class AuthorityTests(PartialCase):
             self.tokens[user] = WebRole.write(self.board, "login", user=user, password=PASSWORD)["token"]
         return WebRole.write(self.board, operation, user=user, token=self.tokens[user], **fields)
 
-    def check_screen(self, screen):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(self.teacher.accessibility_violations(), {}, screen)
-
     def test_badge_and_card_tell_the_teacher_from_an_imitator(self):
         self.set_up_board()
         self.compare_posts()
@@ -49,7 +43,7 @@ class AuthorityTests(PartialCase):
         fill(teacher, "#setup-board", "7B")
         fill(teacher, "#setup-name", teacher.name)
         teacher.find("#setup [value=contas]").click()
-        self.assertEqual(teacher.find("#setup-channels").get_attribute("value"), "sem_anuncios")
+        teacher.expect_value("#setup-channels").to_equal("sem_anuncios")
         fill(teacher, "#setup-password", PASSWORD, Keys.ENTER)
         teacher.find("#text")
         [self.channel] = self.write("prof", "channels")["channels"]
@@ -63,12 +57,12 @@ class AuthorityTests(PartialCase):
             self.write(user, "set", setting="apelido", value=shown)
             self.write(user, "publish", channel=self.channel, message=text)
         teacher.wait_for_posts(["Exam on Monday", "No exam!"])
-        self.assertEqual(
-            [len(teacher.find_all(f"[data-key='post {seq}'] .admin-badge")) for seq in (1, 2)], [1, 0]
-        )
+        teacher.expect(
+            lambda: [len(teacher.find_all(f"[data-key='post {seq}'] .admin-badge")) for seq in (1, 2)]
+        ).to_equal([1, 0])
         teacher.find(".who[data-user=prof]").click()
         teacher.find("#person-card .admin-badge")
-        self.check_screen("card")
+        self.check_screen(self.teacher, "card")
         teacher.find("#person-card header button").click()
         teacher.wait_until_gone("#person-card")
 
@@ -79,7 +73,7 @@ class AuthorityTests(PartialCase):
         teacher.find("#people-list [data-key=eva] button").click()
         teacher.find("#remove-person").click()
         wait_for_text(teacher, "#removed-webhooks li", "alerts")
-        self.check_screen("removal")
+        self.check_screen(self.teacher, "removal")
         teacher.find(CONFIRM).click()
         teacher.find("#person .badge.danger")
         self.assertEqual(self.write("prof", "webhooks")["webhooks"], [])
@@ -94,7 +88,7 @@ class AuthorityTests(PartialCase):
         self.remove_with_webhook()
         teacher.find(".who[data-user=eva]").click()
         teacher.find("#person-card .error")
-        self.assertEqual(teacher.find("#person-card dd").text, "eva")
+        teacher.expect_text("#person-card dd").to_equal("eva")
         teacher.find("#person-card header button").click()
 
         teacher.find("#menu").click()
@@ -106,13 +100,13 @@ class AuthorityTests(PartialCase):
         wait_for_text(teacher, "#person h3", "Eva S.")
 
         teacher.find("#tab-board").click()
-        self.assertEqual(teacher.find("#channel-policy").get_attribute("value"), "sem_anuncios")
+        teacher.expect_value("#channel-policy").to_equal("sem_anuncios")
         Select(teacher.find("#channel-policy")).select_by_value("nenhum")
         teacher.find("#board-form .controls button").click()
         teacher.wait_until(lambda: teacher.find("#board-form .controls span").text, "the confirmation")
         self.assertEqual(self.write("bia", "settings")["settings"]["criar_canais"], "nenhum")
         teacher.find("#ownerless input").send_keys("bia\n")
-        self.check_screen("board")
+        self.check_screen(self.teacher, "board")
         teacher.find("#ownerless form > button").click()
         teacher.wait_until_gone("#ownerless li")
         self.assertEqual(self.write("bia", "settings", channel="group")["settings"]["papel"], {"bia": "dono"})
@@ -128,7 +122,7 @@ class AuthorityTests(PartialCase):
 
     def confirm_change(self, screen, is_changed):
         button = self.teacher.find(CONFIRM)
-        self.check_screen(screen)
+        self.check_screen(self.teacher, screen)
         self.assertFalse(is_changed())
         button.click()
         self.teacher.wait_until(is_changed, screen)

@@ -18,7 +18,7 @@ class BlockingTests(BrowserCase):
         reader.log_in_with_password("segredos", "/#geral")
         reader.find("[data-key='thread 2'] .news")
         self.check_screen(reader, "blocked-thread")
-        self.assertEqual(reader.find_all("[data-key='thread 1'] .news"), [])
+        reader.expect_all("[data-key='thread 1'] .news").to_be_absent()
 
     def test_block_mute_and_quiet_hours(self):
         write = self.page.write
@@ -43,7 +43,7 @@ class BlockingTests(BrowserCase):
         ana.find(".folded-post")
         self.check_screen(ana, "block")
         click(close)
-        self.assertNotIn("ofensa", ana.page_text())
+        ana.expect(ana.page_text).not_to_contain("ofensa")
         click(".folded-post button")
         write("publish", channel="geral", message="outra", **logins["bia"])
         ana.find(".folded-post")

@@ -18,7 +18,7 @@ class BotTests(BrowserCase):
         ana.find("#bot-name").send_keys("robo\n")
         token = ana.find("#bot-token").get_property("value")
         program = SNIPPET_FILE.read_text().format(arguments=f'"{self.page.address}", token="{token}"')
-        self.assertEqual(ana.find("#bots pre").get_property("textContent"), program.strip())
+        ana.expect(lambda: ana.find("#bots pre").get_property("textContent")).to_equal(program.strip())
         ana.find("#bots .rows button")
         ana.find("#bots header button").click()
 

@@ -76,11 +76,11 @@ class ChannelTests(BrowserCase):
         link = owner.run("return copied")
         self.assertEqual(link, f"{self.page.address}/#sala%203/2")
         reader.log_in(link.removeprefix(self.page.address))
-        self.assertEqual(reader.find(".found .text").text, "Who wants pizza?")
+        reader.expect_text(".found .text").to_equal("Who wants pizza?")
 
         reader.run("location.hash = '#sala%203/99'")
         reader.find("#toast:not(:empty)")
-        self.assertEqual(reader.post_numbers(), [1, 2, 3, 4, 5])
+        reader.expect(reader.post_numbers).to_equal([1, 2, 3, 4, 5])
 
     def check_reply_chain(self):
         """A chain has indirect replies too, gets new ones live, and receives what is written in it."""
@@ -88,7 +88,7 @@ class ChannelTests(BrowserCase):
         wait_for_texts(
             reader, f"{post(3)} :is(.quote span, .text)", ["Is the exam on Friday?", "Yes, see #avisos"]
         )
-        self.assertIn("2", reader.find(f"{post(1)} .replies").text)
+        reader.expect_text(f"{post(1)} .replies").to_contain("2")
         self.check_screen(reader, "replies")
         reader.find(f"{post(1)} .replies").click()
         reader.wait_until(lambda: reader.post_numbers() == [1, 3, 5], "only the chain")
@@ -99,7 +99,7 @@ class ChannelTests(BrowserCase):
         self.check_screen(reader, "chain")
         reader.find("#text").send_keys(Keys.ESCAPE)
         reader.wait_until(lambda: "4" in reader.find(f"{post(1)} .replies").text, "four replies")
-        self.assertEqual(reader.post_numbers(), list(range(1, 9)))
+        reader.expect(reader.post_numbers).to_equal(list(range(1, 9)))
 
     def check_display_names_and_completion(self):
         reader = self.reader
@@ -133,17 +133,17 @@ class ChannelTests(BrowserCase):
         reader.find("#only-reads")
         reader.wait_until_gone("#text")
         reader.run(DROP_FILE)
-        self.assertEqual(texts(reader, "#attached li"), [])
+        reader.expect(lambda: texts(reader, "#attached li")).to_be_absent()
         wait_for_texts(reader, "#pinned .line", ["marta The exam is on Friday"])
-        self.assertEqual(
-            {"react", "reply", "unpin"} & set(reader.post_actions(reader.find(post(1)))), {"react"}
-        )
+        reader.expect(
+            lambda: {"react", "reply", "unpin"} & set(reader.post_actions(reader.find(post(1))))
+        ).to_equal({"react"})
         self.check_screen(reader, "announcements")
         self.as_owner("edit", channel="avisos", seq=2, message="Bring a pen")
         reader.find("#pinned").click()
         wait_for_texts(reader, "#pins .excerpt", ["The exam is on Friday", "Bring a pen"])
         reader.find("#pins li:last-child .preview").click()
-        self.assertEqual(reader.find(".found .text").text, "Bring a pen")
+        reader.expect_text(".found .text").to_equal("Bring a pen")
 
         owner.find("#pinned").click()
         self.check_screen(owner, "pins")
@@ -162,7 +162,7 @@ class ChannelTests(BrowserCase):
         request = Request(owner.find("#webhook-url").get_property("value"), b'{"text": "Room 12 is booked"}')
         urlopen(request, timeout=WAIT_TIMEOUT_SECONDS).close()
         reader.find(f"{post(3)} .bot")
-        self.assertEqual(reader.find_all("[href='#@calendar']"), [])
+        reader.expect_all("[href='#@calendar']").to_be_absent()
         owner.find("#webhooks li")
         self.check_screen(owner, "about-owner")
         owner.find("#webhooks li button").click()
@@ -174,11 +174,13 @@ class ChannelTests(BrowserCase):
     def check_about_for_readers(self):
         reader = self.reader
         reader.find("#topic").click()
-        self.assertEqual(reader.find(".whole-topic").text, "Dates and rules. Questions go to #sala 3")
-        self.assertIn("exam-topics.txt", reader.find(".channel-files li").text)
-        self.assertEqual(texts(reader, "#settings .excerpt"), ["Bring a pen"])
-        self.assertEqual(texts(reader, "#members bdi"), ["marta", "ana", "bia", "João Pedro"])
-        self.assertEqual([field for field in reader.find_all("#settings input") if field.is_displayed()], [])
+        reader.expect_text(".whole-topic").to_equal("Dates and rules. Questions go to #sala 3")
+        reader.expect_text(".channel-files li").to_contain("exam-topics.txt")
+        reader.expect(lambda: texts(reader, "#settings .excerpt")).to_equal(["Bring a pen"])
+        reader.expect(lambda: texts(reader, "#members bdi")).to_equal(["marta", "ana", "bia", "João Pedro"])
+        reader.expect(
+            lambda: [field for field in reader.find_all("#settings input") if field.is_displayed()]
+        ).to_be_absent()
         self.check_screen(reader, "about")
         reader.find(".whole-topic a").click()
         reader.wait_for_posts(["Who wants pizza?"])
@@ -224,12 +226,12 @@ class ChannelTests(BrowserCase):
 
         touch(f"{post(2)} .reactions button")
         lift()
-        self.assertEqual(reader.find(".sheet .reactors p").text, "bia, João Pedro")
+        reader.expect_text(".sheet .reactors p").to_equal("bia, João Pedro")
         reader.find(".sheet .cancel").click()
         touch(f"{post(2)} .text")
         reader.find(".sheet")
         lift()
-        self.assertEqual(reader.find(".sheet .reactors p").text, "bia, João Pedro")
+        reader.expect_text(".sheet .reactors p").to_equal("bia, João Pedro")
         self.check_screen(reader, "sheet")
         reader.find(".sheet .reactors button").click()
         wait_for_texts(reader, f"{post(2)} .reactions [aria-pressed=true] span", ["3"])
@@ -240,7 +242,7 @@ class ChannelTests(BrowserCase):
         wait_for_texts(reader, f"{own} span", ["33"])
         self.page.write("react", user="aluno9", channel="sala 3", seq=2, emoji="👍", remove=True)
         wait_for_texts(reader, f"{own} span", ["32"])
-        self.assertNotIn("aluno29", reader.find(own).get_attribute("title"))
+        reader.expect(lambda: reader.find(own).get_attribute("title")).not_to_contain("aluno29")
         reader.run("arguments[0].dispatchEvent(new PointerEvent('pointermove'))", reader.find(own))
         reader.wait_until(lambda: "aluno29" in reader.find(own).get_attribute("title"), "the whole tooltip")
         touch(own)

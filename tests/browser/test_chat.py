@@ -8,9 +8,11 @@ from selenium.webdriver.common.keys import Keys
 from bulletin.torture.cluster import parse_metrics
 from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.support.board_size import on_three_servers
 from tests.support.optional import AXE_CORE
 
 
+@on_three_servers
 class FaultTests(BrowserCase):
     def test_users_see_every_post_once_and_in_order_while_roles_are_killed(self):
         ana, bia = self.person("ana"), self.person("bia", language="en")
@@ -31,8 +33,8 @@ class FaultTests(BrowserCase):
             role.wait_ready()
             for person in (ana, bia):
                 person.wait_for_posts(expected)
-        self.assertEqual(sorted(ana.post_texts()), sorted(expected))
-        self.assertEqual(ana.post_texts(), bia.post_texts())
+        ana.expect(lambda: sorted(ana.post_texts())).to_equal(sorted(expected))
+        ana.expect(ana.post_texts).to_equal(bia.post_texts())
         for person in (ana, bia):
             own = [text for text in expected if text.startswith(person.name)]
             self.assertEqual([text for text in ana.post_texts() if text.startswith(person.name)], own)
@@ -65,6 +67,7 @@ class TabTests(BrowserCase):
         bia.wait_for_posts(["Quantas abas!"])
 
 
+@on_three_servers
 class WalkthroughTests(BrowserCase):
     def test_main_features_work_in_one_session(self):
         """The steps share one board and one browser, because starting them takes longer than any step."""
@@ -91,10 +94,9 @@ class WalkthroughTests(BrowserCase):
 
     def assert_accessible(self, person, screen):
         """Assert that axe-core finds no violation, in a wide light window and in a narrow dark one."""
-        if self.can_use(AXE_CORE):
-            for size, dark in (((1200, 800), False), ((360, 740), True)):
-                person.set_viewport(*size, dark)
-                self.assertEqual(person.accessibility_violations(), {}, (screen, size, dark))
+        for size, dark in (((1200, 800), False), ((360, 740), True)):
+            person.set_viewport(*size, dark)
+            self.check_screen(person, screen)
         person.set_viewport(1200, 800)
 
     def check_login_and_empty_board(self, bia):
@@ -115,8 +117,8 @@ class WalkthroughTests(BrowserCase):
         link = bia.find("#list .text a")
         self.assertEqual(link.get_attribute("href"), "https://example.org/a_(b)")
         self.assertEqual(link.get_attribute("rel"), "noopener noreferrer nofollow")
-        self.assertEqual(bia.find("#list mark").text, "@bia")
-        self.assertEqual(bia.find_all("#list img, #list b, #side b"), [])
+        bia.expect_text("#list mark").to_equal("@bia")
+        bia.expect_all("#list img, #list b, #side b").to_be_absent()
         program = "  <b>um</b>\n\n\tdois\n  três  "
         self.page.write(
             "publish", user=user, channel=channel, message=f"> *Oi*\n- a\n```html\n{program}\n```"
@@ -124,10 +126,10 @@ class WalkthroughTests(BrowserCase):
         bia.find("#list figure button").click()
         field = bia.find("#text")
         field.send_keys(Keys.CONTROL, "v")
-        self.assertEqual(field.get_property("value"), program)
+        bia.expect(lambda: field.get_property("value")).to_equal(program)
         self.assert_accessible(bia, "a channel")
         bia.find("#block").click()
-        self.assertEqual(field.get_property("value"), f"```\n{program}\n```\n")
+        bia.expect(lambda: field.get_property("value")).to_equal(f"```\n{program}\n```\n")
         field.clear()
 
     def check_shortcuts_and_drawer(self, bia):
@@ -139,7 +141,7 @@ class WalkthroughTests(BrowserCase):
         if self.can_use(AXE_CORE):
             self.assertEqual(bia.accessibility_violations(), {})
         bia.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
-        self.assertEqual(bia.driver.switch_to.active_element, bia.find("#menu"))
+        bia.expect(lambda: bia.driver.switch_to.active_element).to_equal(bia.find("#menu"))
         bia.set_viewport(1200, 800)
         self.assertEqual(bia.console_errors(), [])
 
@@ -186,9 +188,9 @@ class WalkthroughTests(BrowserCase):
         bia.wait_for_posts(["Oi, bia"])
         field = bia.find("#text")
         field.send_keys("Oi, @An", Keys.SHIFT, Keys.ENTER)
-        self.assertEqual(field.get_property("value"), "Oi, @An\n")
+        bia.expect(lambda: field.get_property("value")).to_equal("Oi, @An\n")
         field.send_keys(Keys.BACKSPACE, Keys.TAB)
-        self.assertEqual(field.get_property("value"), "Oi, @Ana ")
+        bia.expect(lambda: field.get_property("value")).to_equal("Oi, @Ana ")
         field.send_keys(Keys.CONTROL, "z")
         field.send_keys(Keys.END, "a")
         bia.find("#names li")
@@ -201,7 +203,7 @@ class WalkthroughTests(BrowserCase):
         bia.run("arguments[0].value = arguments[1]", bia.find("#text"), text)
         bia.find("#send").click()
         bia.find("#notice.problem")
-        self.assertEqual(bia.find("#text").get_property("value"), text)
+        bia.expect_value("#text").to_equal(text)
         bia.run("arguments[0].value = ''", bia.find("#text"))
         self.board.broker.kill()
         bia.send_posts("Até já", "Volto logo")
@@ -210,7 +212,7 @@ class WalkthroughTests(BrowserCase):
         bia.wait_until(lambda: len(bia.find_all(".waiting")) == 2, "two waiting posts")
         self.board.broker.start()
         bia.wait_for_posts(["Até já", "Volto logo"])
-        self.assertEqual(bia.post_texts(), ["Oi, bia", "Oi, @Ana", "Até já", "Volto logo"])
+        bia.expect(bia.post_texts).to_equal(["Oi, bia", "Oi, @Ana", "Até já", "Volto logo"])
 
     def check_password_login(self, bia):
         """Once a user has a password, logging in requires it. The page's scripts never see the token."""
@@ -226,9 +228,9 @@ class WalkthroughTests(BrowserCase):
         bia.wait_until(lambda: bia.menu_entry("#leave").text != before, "a way to log out")
         bia.send_posts("Sou eu")
         bia.wait_for_posts(["Sou eu"])
-        self.assertNotIn(
-            "bib_", bia.run("return document.cookie + JSON.stringify({...localStorage, ...sessionStorage})")
-        )
+        bia.expect(
+            lambda: bia.run("return document.cookie + JSON.stringify({...localStorage, ...sessionStorage})")
+        ).not_to_contain("bib_")
         bia.menu_entry("#leave").click()
         bia.find("#login-name").send_keys("BIA", Keys.ENTER)
         bia.find("#login-yes").click()
@@ -254,8 +256,8 @@ class WalkthroughTests(BrowserCase):
         bia.find("#text").send_keys(Keys.ARROW_UP)
         bia.find("#text").send_keys(" cedo", Keys.ENTER)
         self.ana.wait_for_posts(["Até amanhã cedo"])
-        self.assertNotIn("edit", self.ana.post_actions(self.ana.find_all(".post")[-1]))
-        self.assertIn("delete", bia.post_actions(bia.find_all(".post")[-1]))
+        self.ana.expect(lambda: self.ana.post_actions(self.ana.find_all(".post")[-1])).not_to_contain("edit")
+        bia.expect(lambda: bia.post_actions(bia.find_all(".post")[-1])).to_contain("delete")
         self.assert_accessible(bia, "buttons of a post")
         bia.press_action(bia.find_all(".post")[-1], "delete")
         bia.find("#question footer button:last-child").click()
@@ -280,7 +282,7 @@ class WalkthroughTests(BrowserCase):
         bia.find("#search-here").click()
         bia.wait_until(lambda: len(bia.find_all("#found button")) == everywhere, "those of this channel")
         bia.find("#found button").click()
-        self.assertEqual(bia.find(".found .text").text, "terceira aula")
+        bia.expect_text(".found .text").to_equal("terceira aula")
         bia.find("#topic").click()
         bia.driver.switch_to.active_element.send_keys("Conversa longa", Keys.ENTER)
         bia.wait_until_gone("#settings")
@@ -309,9 +311,9 @@ class WalkthroughTests(BrowserCase):
         dora("delete", dst="bia", seq=deleted["seq"])
         bia.wait_until(lambda: bia.find("#people .calls").text == "1", "one less")
         bia.driver.refresh()
-        self.assertEqual(bia.find("#people .calls").text, "1")
+        bia.expect_text("#people .calls").to_equal("1")
         self.ana.find("#channels [href='#longo']")
-        self.assertEqual(self.ana.find_all("#channels [href='#equipe']"), [])
+        self.ana.expect_all("#channels [href='#equipe']").to_be_absent()
 
     def check_channel_administration(self, bia):
         """Members see the owner's changes immediately, even with the page's timers turned off."""
@@ -321,8 +323,7 @@ class WalkthroughTests(BrowserCase):
             field.send_keys("segredos")
         ana.find("#question footer button:last-child").click()
         ana.wait_until_gone("#question")
-        no_timers = "setInterval = () => 0"
-        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": no_timers})
+        ana.install_fake_clock()
         ana.driver.refresh()
         ana.find("#channels a")
 
@@ -353,9 +354,11 @@ class WalkthroughTests(BrowserCase):
         ana.send_posts("Posso?")
         ana.find("#notice.problem")
         ana.find("#settings-open").click()
-        self.assertFalse(ana.find_all("#settings-form")[0].is_displayed())
-        self.assertEqual(len(ana.find_all("#members li")), 2)
-        self.assertEqual([each for each in ana.find_all("#settings .add") if each.is_displayed()], [])
+        ana.expect(lambda: ana.find_all("#settings-form")[0].is_displayed()).to_be_absent()
+        ana.expect(lambda: len(ana.find_all("#members li"))).to_equal(2)
+        ana.expect(
+            lambda: [each for each in ana.find_all("#settings .add") if each.is_displayed()]
+        ).to_be_absent()
         ana.find("#settings header button").click()
 
         bia.find("#muted li button:not(.person)").click()
@@ -381,7 +384,7 @@ class WalkthroughTests(BrowserCase):
         ana.wait_for_posts(["Qual lemos?"])
 
         bia.find("#settings-open").click()
-        self.assertEqual(bia.find("#settings-days").get_property("value"), "30")
+        bia.expect_value("#settings-days").to_equal("30")
         bia.find("#members li select + button").click()
         bia.confirm()
         ana.wait_until_gone(clube)
@@ -418,8 +421,8 @@ class WalkthroughTests(BrowserCase):
         )
         phone.find("#menu").click()
         phone.find("#people .here[href='#@Ana']")
-        self.assertEqual(phone.find_all("#people .unread"), [])
-        self.assertEqual(phone.find("#channels [href='#novidades'] .count").text, "1")
+        phone.expect_all("#people .unread").to_be_absent()
+        phone.expect_text("#channels [href='#novidades'] .count").to_equal("1")
         phone.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
 
         bia.menu_entry("#devices-open").click()  # revoke the phone's login

@@ -1,7 +1,7 @@
 """Tests of the page that shows the cluster's status."""
 
 from tests.browser.base import BrowserCase
-from tests.support.optional import AXE_CORE
+from tests.support.board_size import on_three_servers
 
 
 class ClusterTests(BrowserCase):
@@ -15,10 +15,7 @@ class ClusterTests(BrowserCase):
     def await_servers(self, person, expected):
         person.wait_until(lambda: self.server_roles(person) == expected, expected)
 
-    def assert_accessible(self, person, screen):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(person.accessibility_violations(), {}, screen)
-
+    @on_three_servers
     def test_status_page_tracks_failures_and_recovery(self):
         """The steps share one board and one browser, because starting them takes longer than any step."""
         ana = self.person("ana")
@@ -35,7 +32,7 @@ class ClusterTests(BrowserCase):
     def check_narrow_and_wide_layouts(self, ana):
         for width, dark in ((360, True), (1920, False)):
             ana.set_viewport(width, 800, dark)
-            self.assert_accessible(ana, (width, dark))
+            self.check_screen(ana, "cluster")
             self.assertLessEqual(ana.run("return document.documentElement.scrollWidth"), width)
 
     def check_leader_failure_and_recovery(self, ana):
@@ -47,8 +44,8 @@ class ClusterTests(BrowserCase):
         ana.wait_until(
             lambda: sorted(self.server_roles(ana).values()) == ["follower", "leader", "silent"], "a new one"
         )
-        self.assertEqual(ana.find("#headline").get_attribute("data-tone"), "warning")
-        self.assert_accessible(ana, "with a dead server")
+        ana.expect(lambda: ana.find("#headline").get_attribute("data-tone")).to_equal("warning")
+        self.check_screen(ana, "with a dead server")
         self.page.write("login", user="ana")  # a write that the dead server misses
         first.start()
         ana.wait_until(
@@ -60,7 +57,7 @@ class ClusterTests(BrowserCase):
     def check_reference_failure(self, ana):
         self.board.reference.kill()
         ana.find(".old #servers")
-        self.assert_accessible(ana, "without the reference")
+        self.check_screen(ana, "without the reference")
 
     def check_headlines_and_events(self, ana):
         def interpret(*answers):

@@ -10,7 +10,6 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import IS_DOWNLOADED, BrowserCase
-from tests.support.optional import AXE_CORE
 
 PHOTO = """
     const canvas = document.createElement('canvas');
@@ -60,10 +59,6 @@ class ConversationTests(BrowserCase):
             step(ana)
         self.assertEqual([each for each in ana.console_errors() if "/api/" not in each], [])
 
-    def assert_accessible(self, person):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(person.accessibility_violations(), {})
-
     def newest_post(self):
         return self.page.write("history", channel="geral", limit=1)["messages"][0]
 
@@ -79,7 +74,7 @@ class ConversationTests(BrowserCase):
     def check_pasting_spreadsheet_cells(self, ana):
         """Copied cells come with a picture, but only the text is pasted. A picture alone is attached."""
         self.assertFalse(ana.run(PASTE, "10\t20"))
-        self.assertEqual(ana.find_all("#attached li"), [])
+        ana.expect_all("#attached li").to_be_absent()
         self.assertTrue(ana.run(PASTE, ""))
         ana.find("#attached li button").click()
         ana.wait_until_gone("#attached")
@@ -92,28 +87,29 @@ class ConversationTests(BrowserCase):
         self.choose_files(
             ana, **{"quadro.jpg": photo, "lição #1 100%.svg": svg, "vazio.txt": b"", long: b"x"}
         )
-        self.assert_accessible(ana)
+        self.check_screen(ana, "attached")
         ana.send_posts("O quadro")
         image = ana.find(".post:not(.waiting) .picture img")
         ana.wait_until(lambda: ana.run(IS_DOWNLOADED, image), "the photo")
-        self.assertEqual(image.get_property("naturalHeight"), 2048, "the photo is upright")
-        self.assertEqual(ana.post_texts(), ["O quadro"])
-        self.assertEqual(
-            [each.text.split("\n")[0] for each in ana.find_all(".file")],
-            ["lição #1 100%.svg", "vazio.txt", long],
+        ana.expect(lambda: image.get_property("naturalHeight")).to_equal(2048)
+        ana.expect(ana.post_texts).to_equal(["O quadro"])
+        ana.expect(lambda: [each.text.split("\n")[0] for each in ana.find_all(".file")]).to_equal(
+            ["lição #1 100%.svg", "vazio.txt", long]
         )
         ana.set_viewport(390, 800)
         wide = "const { scrollWidth, clientWidth } = document.getElementById('scroller'); return scrollWidth > clientWidth"
-        self.assertFalse(ana.run(wide))  # no horizontal scrolling on a phone, even with a long file name
+        ana.expect(
+            lambda: ana.run(wide)
+        ).to_be_absent()  # no horizontal scrolling on a phone, even with a long file name
         ana.set_viewport(1200, 800)
-        self.assert_accessible(ana)
+        self.check_screen(ana, "attachments")
         with urllib.request.urlopen(image.get_property("src")) as response:
             self.assertNotIn(b"Exif", response.read())
         with urllib.request.urlopen(ana.find(".file").get_property("href")) as response:
             self.assertEqual(response.read(), svg)
         image.click()
         ana.find("dialog.large img")
-        self.assert_accessible(ana)
+        self.check_screen(ana, "large-picture")
         ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         ana.wait_until_gone("dialog.large")
 
@@ -127,7 +123,7 @@ class ConversationTests(BrowserCase):
         ana.find("#text").send_keys("e depois")
         self.board.broker.start()
         ana.wait_for_posts(["A aula"])
-        self.assertEqual(ana.find("#text").get_property("value"), "e depois")
+        ana.expect_value("#text").to_equal("e depois")
         ana.find("#text").send_keys(Keys.BACKSPACE * len("e depois"))
         (file,) = self.newest_post()["arquivos"]
         with urllib.request.urlopen(f"{self.page.address}/api/file/{file['id']}/aula.bin") as response:
@@ -140,21 +136,21 @@ class ConversationTests(BrowserCase):
         )["seq"]
         ana.wait_for_posts(["Quem vem?"])
         ana.press_action(ana.find(f"[data-key='post {seq}']"), "reply")
-        self.assert_accessible(ana)
+        self.check_screen(ana, "replying")
         ana.send_posts("Eu!")
         ana.wait_for_posts(["Eu!"])
         self.assertEqual(self.newest_post()["message"], "@bia Eu!")  # for clients that show no replies
         self.assertEqual(self.newest_post()["responde"], seq)
-        self.assertIn("Quem vem?", ana.find(".quote").text)
+        ana.expect_text(".quote").to_contain("Quem vem?")
         ana.find(".quote").click()
-        self.assertEqual(ana.find(".found .text").text, "Quem vem?")
+        ana.expect_text(".found .text").to_equal("Quem vem?")
         self.page.write("delete", user="bia", channel="geral", seq=seq, token=self.bia_token)
         ana.wait_until(lambda: "Quem vem?" not in ana.find("#list").text, "nothing of the deleted post")
 
     def check_reactions(self, ana):
         """A click adds or removes a reaction. Reactions do not count as unread."""
         ana.press_action(ana.find_all(".post")[-1], "react")
-        self.assert_accessible(ana)
+        self.check_screen(ana, "emoji")
         ana.find(".emojis .grid button").click()
         seq = self.newest_post()["seq"]
         ana.find("#channels [href='#outro']").click()
@@ -172,7 +168,7 @@ class ConversationTests(BrowserCase):
         ana.press_action(post, "edit")
         ana.send_posts(" de hoje")
         ana.wait_for_posts(["O quadro de hoje"])
-        self.assertEqual(len(ana.find_all(".picture")), 1)
+        ana.expect(lambda: len(ana.find_all(".picture"))).to_equal(1)
         ana.press_action(post, "delete")
         ana.find("#question footer button:last-child").click()
         ana.wait_until(lambda: not ana.find_all(".picture"), "no picture")
@@ -201,7 +197,7 @@ class ConversationTests(BrowserCase):
         ana.find("#question footer button:last-child").click()
         ana.wait_until_gone("#question")
         ana.find("#text").send_keys("Fim", Keys.ENTER, Keys.ARROW_UP)
-        self.assertEqual(ana.find("#text").get_property("value"), "")  # not the post before it
+        ana.expect_value("#text").to_equal("")  # not the post before it
         ana.driver.refresh()
         ana.wait_for_posts(["Engano", "Prova às 9 em ponto"])
         ana.find(".option[aria-pressed=true]")
@@ -240,7 +236,7 @@ class ConversationTests(BrowserCase):
         ana.run("getSelection().selectAllChildren(arguments[0])", ana.find(".post:last-child .text"))
         self.page.write("react", **bia, seq=seq, emoji="🎉")
         ana.find(".post:last-child .reactions")
-        self.assertEqual(ana.run("return String(getSelection())"), text)
+        ana.expect(lambda: ana.run("return String(getSelection())")).to_remain(text)
         self.page.write("publish", **bia, message="```\na```" * 800)
         ana.find(".post:last-child .text > button")
         self.assertLess(ana.run("return document.querySelectorAll('.post:last-child *').length"), 800)
@@ -269,4 +265,4 @@ class ConversationTests(BrowserCase):
         self.page.write("publish", user="bia", channel="outro", message="Aqui", token=self.bia_token)
         set_("removido", True)
         ana.wait_until(lambda: not ana.find_all(turma), "the channel is gone")
-        self.assertEqual(ana.find("#channels [href='#outro'] .count").text, "1")
+        ana.expect_text("#channels [href='#outro'] .count").to_equal("1")

@@ -59,7 +59,7 @@ class DailyUseTests(BrowserCase):
 
     def open(self, script="", **options):
         self.marta = marta = self.person("marta", **options)
-        marta.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": script})
+        marta.inject(script)
         marta.log_in_with_password(PASSWORD, "/#geral")
         marta.find("#settings-open")
         return marta
@@ -109,12 +109,12 @@ class DailyUseTests(BrowserCase):
         marta.press("Yes", Keys.ENTER, "And")
         self.reach("#for-me-open")
         marta.press(Keys.ENTER)
-        self.assertIn("chapter 4", marta.find("#for-me.beside .byline").text)
+        marta.expect_text("#for-me.beside .byline").to_contain("chapter 4")
         marta.press(Keys.ARROW_DOWN, Keys.ENTER)
         marta.find(".post.found")
         marta.wait_until_gone("#for-me-open .count")
         marta.find("[href='#@sam'] .draft")
-        self.assertIn("Yes", marta.find("[href='#@sam'] .last-line").text)
+        marta.expect_text("[href='#@sam'] .last-line").to_contain("Yes")
         self.check_screen(marta, "for-me")
         marta.press("It is.", Keys.ENTER, Keys.ESCAPE)
         marta.wait_for_posts(["It is."])
@@ -162,7 +162,7 @@ class DailyUseTests(BrowserCase):
         marta.driver.refresh()  # saves whatever the list has read
         marta.find("[data-key='thread 1'] .news")
         self.assertEqual(unread(), [1, 2])
-        self.assertIsNone(marta.first_visible("#notification-offer"))
+        marta.expect(lambda: marta.first_visible("#notification-offer")).to_be_absent()
 
     def test_first_day_with_a_mouse(self):
         command("--data", self.board.data(self.board.servers[0]), "user", "marta", "admin", program=RUN_SHORT)
@@ -173,7 +173,7 @@ class DailyUseTests(BrowserCase):
         marta.find("#notification-offer")
         for link in ("mailto:office@example.org", "https://example.org/room"):
             marta.find(f".post a[href='{link}']")
-        self.assertEqual(marta.find(".text b").text, "@Helena Prado")
+        marta.expect_text(".text b").to_equal("@Helena Prado")
         self.check_screen(marta, "notifications")
         marta.find("#notification-offer .plain").click()
         marta.driver.refresh()
@@ -182,7 +182,7 @@ class DailyUseTests(BrowserCase):
         marta.press(" Friday works", Keys.ENTER)
         marta.wait_for_posts(["Friday works"])
         self.assertEqual(self.post(2)["enquete"]["contagens"], [1, 0])
-        self.assertIsNone(marta.first_visible("#notification-offer"))
+        marta.expect(lambda: marta.first_visible("#notification-offer")).to_be_absent()
         marta.find("#search-open").click()
         marta.find("#search header button").click()
         marta.wait_until_gone("#search")
@@ -210,7 +210,7 @@ class DailyUseTests(BrowserCase):
         marta.find("#settings header button").click()
         for is_private in (True, False):
             marta.find("#settings-open").click()
-            self.assertEqual(len(marta.find_all("#members .rows li")), 9 if is_private else 1)
+            marta.expect(lambda: len(marta.find_all("#members .rows li"))).to_equal(9 if is_private else 1)
             self.check_screen(marta, f"details-{is_private}")
             marta.find("#settings-private").click()
             marta.find("#settings-form footer button").click()
@@ -228,7 +228,7 @@ class DailyUseTests(BrowserCase):
         marta.find("#search-open").click()
         marta.find("#search-here").click()
         marta.press("grades")
-        self.assertEqual(marta.find("#search-text").get_attribute("value"), "grades")
+        marta.expect_value("#search-text").to_equal("grades")
         self.check_questions_stay_unread_until_seen()
 
     def check_questions_stay_unread_until_seen(self):
@@ -241,7 +241,7 @@ class DailyUseTests(BrowserCase):
         marta.find(badge).click()
         marta.wait_until(lambda: len(marta.find_all("#threads .previews a")) == 17, "the list")
         self.check_screen(marta, "questions")
-        self.assertEqual(marta.find(badge).text, "16")
+        marta.expect_text(badge).to_equal("16")
         marta.run("arguments[0].scrollIntoView()", marta.find_all("#threads .previews a")[-1])
         marta.wait_until_gone(badge)
 
@@ -276,13 +276,13 @@ class DailyUseTests(BrowserCase):
         ):
             for button in buttons:
                 marta.run("arguments[0].focus(); arguments[0].click()", marta.find(button))
-            self.assertTrue(marta.run(FITS, marta.find(overlay)), overlay)
+            marta.expect(lambda: marta.run(FITS, marta.find(overlay))).to_be_true()
             self.check_screen(marta, "".join(filter(str.isalpha, "".join(buttons))))
             marta.driver.back()
             marta.wait_until_gone(overlay)
-            self.assertEqual(marta.run("return location.hash"), "#geral")
+            marta.expect(lambda: marta.run("return location.hash")).to_remain("#geral")
         marta.find("#text").send_keys("one\ntwo\nthree\n:sm")
-        self.assertTrue(marta.run(FITS, marta.find("#names")))
+        marta.expect(lambda: marta.run(FITS, marta.find("#names"))).to_be_true()
         self.check_viewer_swipes()
 
     def check_back_keeps_the_place(self):
@@ -297,7 +297,7 @@ class DailyUseTests(BrowserCase):
         marta.find("#menu").click()
         marta.driver.back()
         marta.wait_until_gone("#side")
-        self.assertEqual(marta.run("return location.hash"), "#geral")
+        marta.expect(lambda: marta.run("return location.hash")).to_remain("#geral")
 
     def check_viewer_swipes(self):
         marta = self.marta

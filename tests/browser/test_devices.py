@@ -2,7 +2,7 @@
 
 from selenium.webdriver.common.keys import Keys
 
-from tests.browser.base import MANUAL_TIMER, BrowserCase
+from tests.browser.base import BrowserCase
 from tests.browser.test_unread import IN_VIEW
 
 
@@ -14,7 +14,7 @@ class DeviceTests(BrowserCase):
         self.post(3)
         self.tokens["ana"] = self.page.write("login", user="ana", password="segredos")["token"]
         self.ana = ana = self.person("ana")
-        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
+        ana.install_fake_clock()
         ana.open("/#geral")
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#login-password").send_keys("segredos", Keys.ENTER)
@@ -33,7 +33,7 @@ class DeviceTests(BrowserCase):
 
     def wait_until_saved(self, seq):
         def is_saved():
-            self.ana.run("halfAMinutePasses()")
+            self.ana.tick()
             return self.write("ana", "settings")["settings"]["lido"].get("geral") == seq
 
         self.ana.wait_until(is_saved, f"the read position {seq}")
@@ -46,7 +46,7 @@ class DeviceTests(BrowserCase):
 
     def check_starting_position_is_not_saved(self):
         self.ana.wait_for_posts(["post 2"])
-        self.ana.run("halfAMinutePasses()")
+        self.ana.tick()
         self.assertEqual(self.write("ana", "settings")["settings"]["lido"], {})
 
     def check_page_opens_where_another_device_stopped(self):
@@ -66,7 +66,7 @@ class DeviceTests(BrowserCase):
         ana.wait_until(lambda: "post 0" in ana.run(IN_VIEW), "the first of them")
         ana.find("#text").send_keys(Keys.CONTROL, "k")
         ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
-        self.assertIn("post 0", ana.run(IN_VIEW))
+        ana.expect(lambda: ana.run(IN_VIEW)).to_contain("post 0")
         ana.find("#text").send_keys(Keys.ESCAPE)
         self.wait_until_saved(113)
 
@@ -81,7 +81,7 @@ class DeviceTests(BrowserCase):
 
     def check_draft_of_a_closed_tab_is_not_sent(self):
         ana, first = self.ana, self.ana.driver.current_window_handle
-        ana.driver.switch_to.new_window("tab")
+        ana.open_window()
         ana.open("/#geral")
         ana.find("#text").send_keys("rascunho")
         ana.driver.close()

@@ -47,7 +47,7 @@ class DisplayTests(BrowserCase):
         self.page.write("publish", user="مریم", channel="عام", message=text)
         self.ana = self.person("ana", full_browser=True)
         remove_apis = "delete AbortSignal.timeout; delete Array.prototype.findLast; delete Intl.Segmenter"
-        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": remove_apis})
+        self.ana.inject(remove_apis)
         self.ana.log_in("/#عام")
         self.ana.wait_for_posts([text])
         self.ana.find("#search-open").click()
@@ -106,7 +106,7 @@ class DisplayTests(BrowserCase):
         for text in ("@ana maria luz", "@ana"):
             self.page.write("publish", user="bia", channel="avisos", message=text)
         self.ana.wait_until(lambda: self.ana.run("return localStorage.told"), "a notification")
-        self.assertEqual(self.ana.run("return localStorage.told"), "@ana")
+        self.ana.expect(lambda: self.ana.run("return localStorage.told")).to_equal("@ana")
         browser.close()
         browser.switch_to.window(here)
         self.ana.wait_until(lambda: not self.ana.run("return localStorage.told"), "it is closed")
@@ -149,10 +149,10 @@ class DisplayTests(BrowserCase):
         self.ana.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": []})
         self.ana.find("#menu").click()
         focused = "return document.activeElement.matches(arguments[0])"
-        self.assertTrue(self.ana.run(focused, "#channels [aria-current]"))
+        self.ana.expect(lambda: self.ana.run(focused, "#channels [aria-current]")).to_be_true()
         self.ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         self.ana.find("#text").send_keys(Keys.CONTROL, "k")
-        self.assertTrue(self.ana.run(focused, "#filter"))
+        self.ana.expect(lambda: self.ana.run(focused, "#filter")).to_be_true()
         self.ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         self.ana.set_viewport(1200, 800)
 

@@ -3,26 +3,22 @@
 from tests.browser.base import BrowserCase
 from tests.browser.relay import Relay
 from tests.browser.test_offline import STORED
+from tests.browser.test_unread import IN_VIEW
 
 WATCH_FOR_INSULT = """
     new MutationObserver(() => {
         window.sawInsult ||= document.body?.innerText.includes('ofensa');
     }).observe(document, { childList: true, subtree: true });
-    const realFetch = fetch;
-    window.fetch = async (url, options) => {
-        if (String(url).includes('api/settings')) await new Promise((resolve) => setTimeout(resolve, 300));
-        return realFetch(url, options);
-    };
 """
-"""Notes whether the text was ever shown, and lets the history overtake the settings."""
-HOLD = """
+"""Notes whether the text was ever shown."""
+HOLD = """{
     const [send, released] = [fetch, new Promise((resolve) => (window.release = resolve))];
     window.fetch = async (url, options) => {
         if (String(url).includes('api/%s')) await released;
         return send(url, options);
     };
-"""
-"""Delays an operation until the test calls ``release()``."""
+}"""
+"""Delays an operation. ``release()`` lets the last one pass that was delayed in this way."""
 PLAIN_HTTP = "Object.defineProperty(window, 'isSecureContext', { value: false });"
 """Turns off the offline copy, as on a board without HTTPS."""
 
@@ -54,13 +50,31 @@ class EarlyReadTests(BrowserCase):
         ana.driver.get("about:blank")
 
     def come_back(self, script="", path="/#geral"):
-        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": script})
+        self.ana.inject(script)
         self.ana.open(path)
+
+    def release_after(self, operation):
+        has_reply = "return performance.getEntries().some(({ name }) => name.includes(arguments[0]))"
+        self.ana.wait_until(lambda: self.ana.run(has_reply, f"api/{operation}"), operation)
+        self.ana.wait_until_idle()
+        self.ana.run("release()")
+
+    def test_position_from_another_device_wins_although_it_overtakes_the_history(self):
+        self.visit()
+        for seq in range(3, 120):
+            self.write("bia", "publish", channel="geral", message=f"post {seq}")
+        self.write("ana", "set", setting="lido", which="geral", value=115)
+        self.come_back(PLAIN_HTTP + HOLD % "history")
+        self.release_after("unread")
+        self.ana.wait_until_idle()
+        self.ana.expect(lambda: self.ana.run(IN_VIEW)).to_contain("post 116")
 
     def test_block_from_another_device_folds_posts_at_once(self):
         self.visit()
         self.block()
-        self.come_back(PLAIN_HTTP + WATCH_FOR_INSULT + HOLD % "unread")  # posts don't need the counts
+        # Posts don't need the counts, so those never come.
+        self.come_back(PLAIN_HTTP + WATCH_FOR_INSULT + HOLD % "unread" + HOLD % "settings")
+        self.release_after("history")
         self.ana.find(".folded-post")
         self.assertIs(self.ana.run("return window.sawInsult"), False)
 
@@ -69,9 +83,7 @@ class EarlyReadTests(BrowserCase):
         self.block()
         self.write("bia", "report", channel="geral", seq=2, reason="ofensa")
         self.come_back(HOLD % "settings", "/#/reports")
-        has_reply = "return performance.getEntries().some(({ name }) => name.includes('api/reports'))"
-        self.ana.wait_until(lambda: self.ana.run(has_reply), "the reports")
-        self.ana.run("release()")
+        self.release_after("reports")
         self.ana.find("#reports summary")
 
     def test_offline_start_folds_posts_at_once(self):

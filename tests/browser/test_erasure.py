@@ -19,7 +19,7 @@ class ErasureTests(BrowserCase):
         ana.find('a[href*="erased"]')
         ana.wait_for_posts(["minha"])
         self.assertNotRegex(ana.page_text(), r"\b(bia|dela)\b")
-        self.assertNotIn("erased", ana.find("body").text, "the page is in Portuguese")
+        ana.expect_text("body").not_to_contain("erased")
         self.check_screen(ana, "erased")
         ana.set_viewport(390, 760)
         ana.driver.refresh()

@@ -150,7 +150,7 @@ class EngineTests(BrowserCase):
         button.send_keys(Keys.ENTER)
         self.assertEqual(bia.driver.switch_to.active_element, button)
         bia.find("#text").send_keys(Keys.CONTROL, "v")
-        self.assertEqual(bia.find("#text").get_property("value"), "  a\nb")
+        bia.expect_value("#text").to_equal("  a\nb")
         bia.run("document.execCommand = () => false")
         self.assertIn("Not copied", bia.run("arguments[0].click(); return arguments[0].textContent", button))
 
@@ -171,19 +171,19 @@ class EngineTests(BrowserCase):
         for person, other in ((ana, bia), (bia, ana)):
             person.send_posts(f"Oi, @{other.name}!", "👩‍👩‍👧")
             other.wait_for_posts([f"Oi, @{other.name}!", "👩‍👩‍👧"])
-            self.assertEqual(other.find("#list mark").text, f"@{other.name}")
+            other.expect_text("#list mark").to_equal(f"@{other.name}")
         self.page.write("publish", user="caio", channel="de bia", message="*Veja*:\n```\n  a\n```")
         for person in (ana, bia):
             person.find("#list strong")
             person.find("#list figure button").click()
             person.find("#text").clear()  # WebDriver leaves fragments of the emoji in the field
             person.find("#text").send_keys(Keys.CONTROL, "v")
-            self.assertEqual(person.find("#text").get_property("value"), "  a")
+            person.expect_value("#text").to_equal("  a")
             person.find("#text").clear()
             person.find("#text").send_keys("a :tada: :fir")
             person.find("#names li")  # the emoji table loads on demand
             person.find("#text").send_keys(Keys.TAB)
-            self.assertEqual(person.find("#text").get_property("value"), "a 🎉 🔥 ")
+            person.expect_value("#text").to_equal("a 🎉 🔥 ")
             person.find("#text").clear()
         for person, other in ((ana, bia), (bia, ana)):
             person.write_to(other.name)
@@ -210,4 +210,4 @@ class EngineTests(BrowserCase):
             )
             person.menu_entry("#leave").click()
             person.find("#login-name")
-            self.assertEqual(person.find_all("#text")[0].get_property("value"), "")
+            person.expect(lambda: person.find_all("#text")[0].get_property("value")).to_equal("")

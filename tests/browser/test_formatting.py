@@ -58,7 +58,6 @@ class TextTests(SynchronousTestCase):
         self.check_emphasis_and_code()
         self.check_markup_lookalikes_stay_plain()
         self.check_lists_quotes_and_code_blocks()
-        self.check_long_texts_render_quickly()
         self.check_links_exclude_trailing_punctuation()
         self.check_lines_break_as_in_the_terminal()
         self.check_longest_known_name_is_mentioned()
@@ -116,28 +115,6 @@ class TextTests(SynchronousTestCase):
             "```\na": "```\na",
         }
         self.assertEqual(dict(zip(cases, self.render(*cases), strict=True)), cases)
-
-    def check_long_texts_render_quickly(self):
-        """Texts of the maximum size that repeat an opening markup token must not take quadratic time."""
-        prefixes = ["*", "*a ", "*a* ", "*a _b ", "*_", "`", "`a ", "a`b", "```", "````", "- a\n", ">\n"]
-        prefixes += ["  \n", "http://[", "www.", "http://a(", "@ana "]
-        prefixes += ["~~a ", "[", "](http://a)", "[a](http://a) ", "[a](http://a", "[a.bc](http://a)"]
-        prefixes += ["[a](www.aあ"]
-        script = """([each]) => {
-          const long = each.repeat(65536 / each.length);
-          const begin = performance.now();
-          for (const block of text.blocks(long)) text.parts(block, 'ana');
-          text.timesCalled(`${long}@`, 'ana');
-          return performance.now() - begin;
-        }"""
-        slow = {
-            each: time
-            for each, time in zip(
-                prefixes, self.evaluate(script, *([each] for each in prefixes)), strict=True
-            )
-            if time > 2000  # a quadratic algorithm takes about a minute
-        }
-        self.assertEqual(slow, {})
 
     def check_links_exclude_trailing_punctuation(self):
         cases = {

@@ -5,9 +5,9 @@ from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
 
+from tests.browser.base import ScreenCase
 from tests.browser.driver import Person, WebRole
 from tests.browser.test_running_a_class import CONFIRM, StartedBoard, fill, wait_for_text
-from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 
 PASSWORD = "a long password"
 DISPLAY_NAMES = {"ana": "Ana Lima", "vr": "Vitória Ramos", "caio": "Caio Lima"}
@@ -17,11 +17,8 @@ def texts(person, selector):
     return [each.get_attribute("textContent") for each in person.find_all(selector)]
 
 
-class IncidentTests(PartialCase):
+class IncidentTests(ScreenCase):
     """Ana administers the board, and works on a computer. Vitória has a phone, and Caio a script."""
-
-    skip = skip_reason(CHROMIUM, CHROMEDRIVER)
-    timeout = 300
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
@@ -38,10 +35,6 @@ class IncidentTests(PartialCase):
         if user not in self.tokens:
             self.tokens[user] = WebRole.write(self.board, "login", user=user, password=PASSWORD)["token"]
         return WebRole.write(self.board, operation, user=user, token=self.tokens[user], **fields)
-
-    def check_screen(self, person, screen):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(person.accessibility_violations(), {}, screen)
 
     def test_three_colleagues_handle_an_incident(self):
         self.set_up_board()
@@ -70,14 +63,13 @@ class IncidentTests(PartialCase):
         phone.find("#login-name").send_keys(phone.name, Keys.ENTER)
         phone.find("#login-password").send_keys(PASSWORD, Keys.ENTER)
         phone.find("#text")
-        self.assertEqual(
-            [person.find_all("#cluster-link")[0].get_property("hidden") for person in (ana, phone)],
-            [False, True],
-        )
+        ana.expect(
+            lambda: [person.find_all("#cluster-link")[0].get_property("hidden") for person in (ana, phone)]
+        ).to_equal([False, True])
 
     def open_group(self):
         ana = self.ana
-        self.assertEqual(ana.find_all("#people li"), [])
+        ana.expect_all("#people li").to_be_absent()
         ana.find("#new-message-open").click()
         ana.find("#recipients").send_keys("vit")
         ana.find("#new-message [aria-selected=true][data-user=vr]")
@@ -85,17 +77,18 @@ class IncidentTests(PartialCase):
         ana.find("#recipients").send_keys(Keys.ENTER)
         ana.paste(ana.find("#recipients"), "CAIO LIMA;\r\nmonitor\nLima\nZeca\n")
         ana.find("#new-message .report .unknown")
-        self.assertEqual(
-            [texts(ana, f"#new-message {kind} button") for kind in (".unknown", ".partial", ".left-out")],
-            [["Zeca"], ["Lima"], ["monitor"]],
-        )
+        ana.expect(
+            lambda: [
+                texts(ana, f"#new-message {kind} button") for kind in (".unknown", ".partial", ".left-out")
+            ]
+        ).to_equal([["Zeca"], ["Lima"], ["monitor"]])
         self.check_screen(ana, "pasted")
         ana.find("#recipients").send_keys(Keys.ENTER)
         ana.find("#group-open")
         self.group = ana.run("return location.hash.slice(1)")
         self.assertEqual(self.write("caio", "group", members=["ana", "vr"])["channel"], self.group)
-        self.assertEqual(ana.find("#title").text, "Caio and Vitória")
-        self.assertEqual(self.phone.find_all("#people li"), [])
+        ana.expect_text("#title").to_equal("Caio and Vitória")
+        self.phone.expect_all("#people li").to_be_absent()
 
     def answer_on_the_phone(self):
         ana, phone = self.ana, self.phone
@@ -108,16 +101,22 @@ class IncidentTests(PartialCase):
         self.check_screen(phone, "sidebar")
         phone.find("#people a").click()
         phone.wait_for_posts(["The disk of db-2 is full"])
-        self.assertNotIn("Ana", phone.find("#text").get_attribute("placeholder"))  # it would not fit
+        phone.expect(lambda: phone.find("#text").get_attribute("placeholder")).not_to_contain(
+            "Ana"
+        )  # it would not fit
         phone.send_posts("Rotating the logs now")
         ana.wait_for_posts(["Rotating the logs now"])
         for person in (ana, phone):
-            self.assertNotIn(self.group, person.run("return document.title + document.body.innerText"))
-            self.assertEqual(len(person.find_all("#channels li")), 1)
-        self.assertEqual(
-            [each.is_displayed() for each in ana.find_all("#settings-open, #topic")], [False] * 2
+            person.expect(
+                lambda: person.run("return document.title + document.body.innerText")
+            ).not_to_contain(self.group)
+            person.expect(lambda: len(person.find_all("#channels li"))).to_equal(1)
+        ana.expect(lambda: [each.is_displayed() for each in ana.find_all("#settings-open, #topic")]).to_equal(
+            [False] * 2
         )
-        self.assertFalse({"pin", "delete"} & set(ana.post_actions(ana.find("[data-key='post 2']"))))
+        ana.expect(
+            lambda: {"pin", "delete"} & set(ana.post_actions(ana.find("[data-key='post 2']")))
+        ).to_be_absent()
 
     def saved_position(self, user, conversation):
         return self.write(user, "settings")["settings"]["lido"].get(conversation)
@@ -163,7 +162,7 @@ class IncidentTests(PartialCase):
     def leave_group(self):
         ana, phone = self.ana, self.phone
         phone.find("#group-open").click()
-        self.assertEqual(texts(phone, "#group li bdi"), sorted(DISPLAY_NAMES.values()))
+        phone.expect(lambda: texts(phone, "#group li bdi")).to_equal(sorted(DISPLAY_NAMES.values()))
         self.check_screen(phone, "members")
         phone.find("#group-leave").click()
         phone.find(CONFIRM).click()

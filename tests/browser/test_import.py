@@ -33,6 +33,8 @@ class ImportTests(BrowserCase):
         wait_for_one_unread_post()
         ana.find("#channels [href='#turma']").click()
         ana.wait_for_posts(["@ana, qual é a sala?", "A cinco", "Enviada com atraso", "Chegamos"])
-        self.assertEqual(ana.find(".post time").get_attribute("datetime"), "2019-12-25T19:02:00.000Z")
-        self.assertEqual(len(ana.find_all(".post .imported")), 3)
+        ana.expect(lambda: ana.find(".post time").get_attribute("datetime")).to_equal(
+            "2019-12-25T19:02:00.000Z"
+        )
+        ana.expect(lambda: len(ana.find_all(".post .imported"))).to_equal(3)
         self.assertEqual(ana.console_errors(), [])

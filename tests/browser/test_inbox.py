@@ -4,7 +4,7 @@ from urllib.parse import unquote
 
 from selenium.webdriver.common.keys import Keys
 
-from tests.browser.base import MANUAL_TIMER, BrowserCase
+from tests.browser.base import BrowserCase
 from tests.browser.overload import REFUSE
 from tests.support.optional import AXE_CORE
 
@@ -48,9 +48,8 @@ class InboxTests(BrowserCase):
         self.write("dora", "set", channel="news", setting="anuncios", value=True)
         self.question = self.publish("Who has the notes?", user="ana")
         self.ana = self.person("ana", language="en")
-        self.ana.driver.execute_cdp_cmd(
-            "Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER + OBSERVERS}
-        )
+        self.ana.install_fake_clock()
+        self.ana.inject(OBSERVERS)
         self.ana.log_in("/#home")
         for step in (
             self.check_badges_count_mentions_and_replies,
@@ -167,8 +166,10 @@ class InboxTests(BrowserCase):
         self.wait_for_texts("#for-me .excerpt", texts[1:])
         self.wait_for_total(21)
         self.ana.find(f"#for-me a[href='#busy/{self.everyone}']").send_keys(Keys.ENTER)
-        self.assertEqual(self.ana.find(".post.found mark").text, "@todos")
-        self.assertNotIn("@all", [each.text for each in self.ana.find_all(".post mark")])
+        self.ana.expect_text(".post.found mark").to_equal("@todos")
+        self.ana.expect(lambda: [each.text for each in self.ana.find_all(".post mark")]).not_to_contain(
+            "@all"
+        )
         self.ana.find("#text").send_keys(Keys.ESCAPE)
         self.ana.wait_until_gone("#for-me")
         self.ana.run("document.getElementById('scroller').scrollTop = 0")
@@ -190,7 +191,7 @@ class InboxTests(BrowserCase):
         self.ana.find("#muted-toggle").click()
         self.wait_for_texts("#muted-channels .count", ["0", "0"])
         self.wait_for_total(0)
-        self.assertTrue(self.favicon().endswith("icon.svg"))
+        self.ana.expect(lambda: self.favicon().endswith("icon.svg")).to_be_true()
         self.write("ana", "set", setting="avisos", which="busy")  # on another device
         self.wait_for_badges(0, 1)
 
@@ -214,13 +215,13 @@ class InboxTests(BrowserCase):
         self.ana.find("#text").send_keys("@")
         self.wait_for_texts("#names li bdi", ["dora", "bia"])
         self.ana.find("#text").send_keys(Keys.ENTER, "@bai @all!")
-        self.assertIn("moderators", self.ana.find("#mention-hint p").text)
+        self.ana.expect_text("#mention-hint p").to_contain("moderators")
         self.ana.find("#text").send_keys(Keys.ENTER)
         self.ana.wait_until(
             lambda: len(self.ana.find_all("#mention-hint p")) == 2, "told whom the post missed"
         )
         self.ana.wait_for_posts(["@dora @bai @all!"])
-        self.assertIn("@bai", self.ana.find("#mention-hint").text)
+        self.ana.expect_text("#mention-hint").to_contain("@bai")
         self.check_accessibility()
         self.ana.send_posts("@bia, sorry")
         self.ana.wait_until_gone("#mention-hint p")
@@ -253,6 +254,6 @@ class InboxTests(BrowserCase):
         self.ana.run(FAIL_NEXT_SET)
         last = self.publish("Read during an outage", "home")
         self.ana.wait_until(
-            lambda: self.ana.run("halfAMinutePasses()") or self.read_positions()["home"] == last,
+            lambda: self.ana.tick() or self.read_positions()["home"] == last,
             "the read position",
         )

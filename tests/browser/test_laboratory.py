@@ -47,9 +47,8 @@ class LessonTests(PartialCase):
         self.folder = Path(folder.name)
         self.board = LaboratoryBoard(self.folder / "class")
         self.addCleanup(self.board.stop)
-        with ThreadPoolExecutor() as pool:
-            names, languages, sizes = ("teacher", "student"), ("en", "pt-BR"), (PROJECTOR, PHONE)
-            self.teacher, self.student = pool.map(self.visitor, names, languages, sizes)
+        self.teacher = self.visitor("teacher", "en", PROJECTOR)
+        self.student = self.visitor("student", "pt-BR", PHONE)
         self.board.wait_until_ready()
 
     def visitor(self, name, language, size):
@@ -272,7 +271,7 @@ class LessonTests(PartialCase):
         self.look(teacher, "4-election")
         teacher.press("1/100")
         teacher.wait_until(lambda: "leader" in teacher.roles().values(), "the replay reaches the new leader")
-        self.assertEqual(teacher.roles()[first], "killed")
+        teacher.expect(lambda: teacher.roles()[first]).to_equal("killed")
         teacher.press("Start", first)
         self.await_story(("killed", first), ("caughtUp", first))
 
@@ -297,7 +296,7 @@ class LessonTests(PartialCase):
         self.look(teacher, "4-no-quorum", audit=True)
         teacher.press("Repair everything")
         teacher.settled()
-        self.assertEqual(teacher.find("#post").text, "Retry")
+        teacher.expect_text("#post").to_equal("Retry")
         teacher.post()
 
     def solve_leader_exercise(self):
@@ -353,7 +352,7 @@ class LessonTests(PartialCase):
             list(pool.map(lambda name: self.board.run_client(name, *clients[name][1:]), clients))
         for name, (rule, *_) in clients.items():
             student.find(f"[data-client={name}] [data-rule={rule}]")
-        self.assertEqual(len(student.find_all("#clients .verdict")), len(clients))
+        student.expect(lambda: len(student.find_all("#clients .verdict"))).to_equal(len(clients))
         student.run("document.getElementById('clients').scrollIntoView({ block: 'center' })")
         self.look(student, "6-clients")
         student.find("[data-client=caio] button").click()
@@ -367,8 +366,7 @@ class LessonTests(PartialCase):
 
     def part_7_the_end(self):
         teacher, downloads = self.teacher, self.folder / "downloads"
-        behaviour = {"behavior": "allow", "downloadPath": str(downloads)}
-        teacher.driver.execute_cdp_cmd("Browser.setDownloadBehavior", behaviour)
+        teacher.driver.download_into(downloads)
 
         def save(text, name):
             teacher.press("Save")

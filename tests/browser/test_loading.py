@@ -54,7 +54,7 @@ class LoadingTests(BrowserCase):
         self.assertIsNone(ana.first_visible("#text"))
         ana.run("release()")
         ana.find("#text")
-        self.assertTrue(entry.is_displayed())
+        ana.expect(entry.is_displayed).to_be_true()
 
 
 class InstallationTests(BrowserCase):

@@ -23,7 +23,7 @@ class NewBuildTests(BrowserCase):
         web, server = self.page.role, self.board.servers[0]
         self.page.write("channel", channel="geral")
         ana = self.person("ana")
-        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": COUNT_LOADS})
+        ana.inject(COUNT_LOADS)
         ana.log_in()
         ana.find("#text")
 
@@ -46,4 +46,4 @@ class NewBuildTests(BrowserCase):
         self.start_as(server, None)
         ana.wait_until(lambda: loads() == 3, "a reload for the rollback")
         ana.wait_for_posts(["na caixa de saída"])
-        self.assertEqual(ana.find("#text").get_property("value"), "um rascunho")
+        ana.expect_value("#text").to_equal("um rascunho")

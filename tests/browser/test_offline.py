@@ -48,7 +48,7 @@ class OfflineTests(BrowserCase):
         return self.page.write(operation, **self.bia, **fields)
 
     def log_in(self, script=""):
-        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": script})
+        self.ana.inject(script)
         self.ana.log_in_with_password("segredos", "/#geral")
         self.ana.wait_for_posts(["second in geral"])
 
@@ -98,11 +98,11 @@ class OfflineTests(BrowserCase):
 
         self.page.write("login", user="ana", password="segredos", new_password="outra senha")
         self.ana.find("#login-password")
-        self.assertNotIn("second in", self.ana.run(STORED))
+        self.ana.expect(lambda: self.ana.run(STORED)).not_to_contain("second in")
 
     def check_open_tab_sends_what_a_closed_one_has_left(self):
         driver, first = self.ana.driver, self.ana.driver.current_window_handle
-        driver.switch_to.new_window("tab")
+        self.ana.open_window()
         self.ana.open("/#geral")
         self.ana.wait_for_posts(["A photo"])
         self.relay.cut()
@@ -126,7 +126,7 @@ class OfflineTests(BrowserCase):
         self.relay.cut()
         ana.menu_entry("#leave").click()
         ana.find("#left")
-        self.assertIsNone(ana.first_visible("dialog"))
+        ana.expect(lambda: ana.first_visible("dialog")).to_be_absent()
         self.assertNotIn("geral", ana.driver.title)
         self.check_screen(ana, "left")
         self.wait_for_storage(lacks=["geral", "api/file"])
@@ -164,4 +164,4 @@ class OfflineTests(BrowserCase):
         self.relay.restore()
         ana.wait_for_posts(["A photo"])
         ana.wait_until(lambda: ana.run("return notes"), "a sound")
-        self.assertEqual(len(ana.run("return told.filter(Boolean)")), 1)
+        ana.expect(lambda: len(ana.run("return told.filter(Boolean)"))).to_remain(1)

@@ -41,7 +41,7 @@ class PasswordTests(BrowserCase):
         """A new password needs eight characters, but an existing one may be shorter. NFC and NFD both work."""
         composed, decomposed = (unicodedata.normalize(form, "corações") for form in ("NFC", "NFD"))
         ana = self.person("ana")
-        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": OVERLOADED})
+        ana.inject(OVERLOADED)
         ana.log_in()
         ana.menu_entry("#password").click()
         self.submit_passwords(ana, unicodedata.normalize("NFD", "coração"), decomposed)
@@ -50,7 +50,7 @@ class PasswordTests(BrowserCase):
         ana.wait_until_gone("#question")
 
         phone = self.person("phone", language="en")
-        phone.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": OVERLOADED})
+        phone.inject(OVERLOADED)
         phone.open()
         phone.find("#login-name").send_keys("ana", Keys.ENTER)
         phone.find("#login-password").send_keys(decomposed, Keys.ENTER)
@@ -80,7 +80,7 @@ class PasswordTests(BrowserCase):
         self.page.write("login", user="ana", password="segredos")
         run("bulletin-admin", "--data", self.board.folder, "policy", "accounts").check_returncode()
         ana = self.person("ana")
-        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": HOLD_LOGIN})
+        ana.inject(HOLD_LOGIN)
         ana.open()
         for early, late in (("segredos" + Keys.ENTER, ""), ("segr", "edos" + Keys.ENTER)):
             ana.find("#login-name").send_keys("ana", Keys.ENTER)

@@ -55,7 +55,7 @@ class ProxyTests(BrowserCase):
         ana.find(".waiting + .waiting .cancel").click()
         self.assertEqual(ana.run(TAKE_DRAFT), "never tried")
         ana.wait_until(lambda: len(ana.find_all(".waiting")) == 2, "two waiting posts")
-        self.assertEqual(ana.find_all("#notice.problem"), [])
+        ana.expect_all("#notice.problem").to_be_absent()
         ana.find(".waiting .cancel").click()
         ana.find("#notice.problem")
         self.assertEqual(ana.run(TAKE_DRAFT), SUSPECT)

@@ -106,7 +106,7 @@ class RefreshTests(BrowserCase):
         ana.find("#text").send_keys("erased", Keys.CONTROL, "a", Keys.NULL, Keys.BACKSPACE)
         self.open_channel("grades")
         ana.find("#text").send_keys(Keys.CONTROL, "z")
-        self.assertEqual(ana.find("#text").get_property("value"), "")
+        ana.expect_value("#text").to_equal("")
 
         self.open_channel("party")
         ana.find("#settings-open").click()
@@ -141,7 +141,7 @@ class RefreshTests(BrowserCase):
         ana.press_action(ana.find("[data-key='post 2']"), "edit")
         ana.find("#text").send_keys(" edited")
         ana.run(DROP_FILE)
-        self.assertEqual(ana.find_all("#attached li"), [])
+        ana.expect_all("#attached li").to_be_absent()
         ana.run(RENAME_STORED_BOARD, self.write("changes")["cursor"].partition(":")[0])
         ana.driver.refresh()
         ana.wait_until(lambda: ana.run("return document.querySelector('#channels a')"), "the channels")
@@ -172,7 +172,7 @@ class RefreshTests(BrowserCase):
         self.wait_for_texts(count, [])  # or else the channel would open at its first post
         self.open_channel(channel)
         self.wait_for_texts(".quote span", ["post 1"])
-        self.assertNotIn(1, ana.post_numbers())
+        ana.expect(ana.post_numbers).not_to_contain(1)
         ana.press_action(ana.find("[data-key='post 159']"), "reply")
         ana.find("#settings-open").click()
         with outage():
@@ -182,12 +182,12 @@ class RefreshTests(BrowserCase):
             self.write("react", channel=channel, seq=160, emoji="🎉")
             self.write("set", channel=channel, setting="topico", value="A new topic")
         ana.wait_for_posts(["corrected", "Esta mensagem foi apagada."])
-        self.assertNotIn("post 158", ana.post_texts())
+        ana.expect(ana.post_texts).not_to_contain("post 158")
         self.wait_for_texts(".quote span", ["quoted anew"])
         self.wait_for_texts("#answering span", ["corrected"])
         self.wait_for_texts(".reactions button", ["🎉1"])
         self.wait_for_texts("#topic", ["A new topic"])
-        self.assertEqual(ana.find("#settings .whole-topic").text, "A new topic")
+        ana.expect_text("#settings .whole-topic").to_equal("A new topic")
         ana.find("#settings header button").click()
 
     def check_search_results_and_channels(self, word, outage):

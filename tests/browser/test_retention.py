@@ -36,7 +36,7 @@ class RetentionTests(BrowserCase):
         self.page.write("publish", channel="geral", message="dois", **bia)
         ana.wait_until(lambda: ana.find("#channels [href='#geral'] .count").text == "1", "an unread post")
         marks = "return localStorage.getItem('bulletin / positions/ana')"
-        self.assertIn("#outro", ana.run(marks))
+        ana.expect(lambda: ana.run(marks)).to_contain("#outro")
         self.page.write("set", channel="geral", setting="guardar_dias", value=1, **bia)
         until(
             lambda: not self.page.write("history", channel="geral")["messages"],
@@ -56,5 +56,5 @@ class RetentionTests(BrowserCase):
         )
         self.page.write("publish", channel="geral", message="três", **bia)
         ana.wait_for_posts(["três"])
-        self.assertEqual(ana.post_texts(), ["três"])
+        ana.expect(ana.post_texts).to_equal(["três"])
         self.assertTrue(ana.run("return window.sameDocument"), "the page began anew")

@@ -13,8 +13,9 @@ from selenium.webdriver.common.keys import Keys
 from bulletin.roles.supervisor.layout import WEB_PORT_OFFSET
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.waiting import until
+from tests.browser.base import ScreenCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS, Person
-from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, ZBARIMG, PartialCase, skip_reason
+from tests.support.optional import ZBARIMG
 
 ROOT = Path(__file__).parents[2]
 BULLETIN = [sys.executable, "-c", "from bulletin.cli.main import main; main()"]
@@ -68,8 +69,7 @@ def wait_for_text(person, selector, text):
     person.wait_until(shown, f"{text!r} in {selector}")
 
 
-class ClassTests(PartialCase):
-    skip = skip_reason(CHROMIUM, CHROMEDRIVER)
+class ClassTests(ScreenCase):
     timeout = 600
     language = "en"
 
@@ -97,10 +97,6 @@ class ClassTests(PartialCase):
         self.check_channel_wins_over_link()
         self.check_audit_log()
         self.check_keys_are_not_on_disk()
-
-    def check_screen(self, person, screen):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(person.accessibility_violations(), {}, screen)
 
     def follow(self, person, link):
         """Open a link, and check that its key leaves the address bar."""
@@ -178,7 +174,7 @@ class ClassTests(PartialCase):
         wait_for_text(pupil, "#pinned", "Friday")
         pupil.find("#only-reads")
         pupil.menu_entry("#password")
-        self.assertFalse(pupil.find_all("#open-people")[0].is_displayed())
+        pupil.expect(lambda: pupil.find_all("#open-people")[0].is_displayed()).to_be_absent()
 
         teacher.find("#invitations button").click()
         teacher.confirm()
@@ -210,7 +206,7 @@ class ClassTests(PartialCase):
         pupil.write_to("Marta")
         pupil.send_posts("boring!")
         pupil.find("#notice.problem")
-        self.assertEqual(pupil.post_texts(), [])
+        pupil.expect(pupil.post_texts).to_be_absent()
         teacher.find("#all-people").click()
         teacher.find("#people-list .badge.warning")
         self.check_screen(teacher, "people")

@@ -9,12 +9,6 @@ from tests.browser.base import BrowserCase
 
 PASSWORD = "segredo longo"
 
-PASS_MINUTES = """
-    const now = Date.now;
-    Date.now = () => now() + arguments[0] * 60_000;
-    document.dispatchEvent(new Event('visibilitychange'));
-"""
-
 BLOCK_POSTS = """
     const send = fetch;
     fetch = (path, request) => /api.(message|send|upload)/.test(path) ? new Promise(() => {}) : send(path, request);
@@ -67,23 +61,23 @@ class SharedComputerTests(BrowserCase):
         self.check_screen(ana, "shared-login")
         self.assertEqual(self.use_and_close_browser(ana), {})
 
-        ana.driver = ana.start_browser("pt-BR")
-        ana.set_viewport(1200, 800)
+        ana.start()
+        ana.install_fake_clock()
         ana.open()
-        self.assertTrue(ana.find("#login .shared input").is_selected())
-        self.assertEqual(ana.find("#login-name").get_attribute("value"), "")
+        ana.expect(lambda: ana.find("#login .shared input").is_selected()).to_be_true()
+        ana.expect_value("#login-name").to_equal("")
         status = "return fetch('api/grants?user=ana').then((response) => response.status)"
         self.assertEqual(ana.run(status), 401)
 
         ana.log_in_with_password(PASSWORD)
         ana.wait_for_channels()
-        ana.run(PASS_MINUTES, 29)
+        ana.tick(minutes=29)
         ana.wait_until(self.was_extended, "the extension of the token")
         self.check_screen(ana, "idle")
         ana.find("#idle footer button").click()
-        ana.run(PASS_MINUTES, 20)
+        ana.tick(minutes=20)
         self.assertTrue(ana.first_visible("#chat"))
-        ana.run(PASS_MINUTES, 11)
+        ana.tick(minutes=11)
         ana.find("#login .shared input").click()
         ana.wait_until(lambda: ana.run(status) == 401, "the token's revocation")
 

@@ -176,7 +176,7 @@ class TermTests(BrowserCase):
         teacher = self.teacher
         self.write("zeca", "message", to="marta", message="Posso entregar amanhã?")
         click(teacher, "#menu:has(#elsewhere:not([hidden]))")
-        self.assertEqual(len(teacher.find_all("#side [data-key^='#']")), 11)
+        teacher.expect(lambda: len(teacher.find_all("#side [data-key^='#']"))).to_equal(11)
         row, lists = teacher.find("#side [data-key='@zeca']").rect, teacher.find("#lists").rect
         self.assertTrue(0 <= row["y"] - lists["y"] <= lists["height"] - row["height"], (row, lists))
         click(teacher, ".space[data-key='7B'] .fold")

@@ -71,8 +71,8 @@ class SsoCase(BrowserCase):
 
     def assert_logged_in(self, person, name):
         person.wait_for_channels()
-        self.assertEqual(person.find_all("#me bdi")[0].get_property("textContent"), name)
-        self.assertEqual(person.run("return location.search"), "")
+        person.expect(lambda: person.find_all("#me bdi")[0].get_property("textContent")).to_equal(name)
+        person.expect(lambda: person.run("return location.search")).to_equal("")
 
 
 class SsoTests(SsoCase):
@@ -93,7 +93,7 @@ class SsoTests(SsoCase):
         self.check_screen(joao, "sso-first")
         joao.find("#sso-name").send_keys("\n")
         self.assert_logged_in(joao, "João Lima")
-        self.assertIn("7A", joao.find("#space-open").text)
+        joao.expect_text("#space-open").to_contain("7A")
         self.check_renewal(joao)
         self.check_reset(joao)
 
@@ -110,7 +110,7 @@ class SsoTests(SsoCase):
         ana.find("#sso-user").send_keys("ana")
         ana.find("#sso-secret").send_keys("segredo", Keys.ENTER)
         self.assert_logged_in(ana, "ana")
-        self.assertEqual(ana.run("return location.hash"), "#@root")
+        ana.expect(lambda: ana.run("return location.hash")).to_equal("#@root")
         self.provider.kill()
         ana.send_posts("o provedor caiu")
         ana.wait_for_posts(["o provedor caiu"])
@@ -130,11 +130,11 @@ class SsoTests(SsoCase):
         self.api.write("create_link", token=self.root, kind="reset", which="João Lima", key=RESET_KEY)
         person.open(f"/?reload#reset={RESET_KEY}")
         person.find("#reset .shared input").click()
-        self.assertIn("Escola", person.find("#sso-session").text)
+        person.expect_text("#sso-session").to_contain("Escola")
         self.check_screen(person, "sso-shared")
         person.find("#sso-login").click()
         self.at_provider(person, "joao")
-        self.assertIn("joao", person.find("#sso-first .muted").text)
+        person.expect_text("#sso-first .muted").to_contain("joao")
         self.check_screen(person, "sso-reset")
         person.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})
         person.find("#sso-first button").click()
@@ -158,4 +158,4 @@ class SsoTests(SsoCase):
         self.page.restore()
         person.find("#sso-login").click()
         person.wait_for_posts(["na fila"])
-        self.assertEqual(person.find("#text").get_property("value"), "rascunho")
+        person.expect_value("#text").to_equal("rascunho")

@@ -102,19 +102,19 @@ class DraftTests(WritingCase):
         ana.open_tab()
         ana.open("/#geral")
         ana.find("#text")
-        self.assertEqual(self.draft(), "")
+        self.ana.expect(self.draft).to_remain("")
         ana.send_posts("Rápido")
         ana.wait_for_posts(["Rápido"])
         second = ana.driver.current_window_handle
 
         ana.driver.switch_to.window(first)
-        self.assertEqual(self.draft(), long)
+        self.ana.expect(self.draft).to_equal(long)
         self.open_channel("jogos")
-        self.assertEqual(self.draft(), "")
+        self.ana.expect(self.draft).to_remain("")
         self.open_channel("geral")
-        self.assertEqual(self.draft(), long)
+        self.ana.expect(self.draft).to_equal(long)
         ana.driver.refresh()
-        self.assertEqual(self.draft(), long)
+        self.ana.expect(self.draft).to_equal(long)
 
         ana.driver.close()  # the other tab inherits it
         ana.driver.switch_to.window(second)
@@ -124,7 +124,7 @@ class DraftTests(WritingCase):
         ana.find("#text").send_keys(Keys.ENTER)
         ana.wait_for_posts([long])
         ana.driver.refresh()
-        self.assertEqual(self.draft(), "")
+        self.ana.expect(self.draft).to_remain("")
 
 
 class WritingTests(WritingCase):
@@ -143,10 +143,10 @@ class WritingTests(WritingCase):
         field.send_keys("こんにちは")
         for confirmed in ({"keyCode": 229}, {"isComposing": True}):  # in Safari, and in other browsers
             ana.run(PRESS_ENTER, field, confirmed)
-            self.assertEqual(self.draft(), "こんにちは")
+            self.ana.expect(self.draft).to_equal("こんにちは")
         ana.run(PRESS_ENTER, field, {"keyCode": 13})
         ana.wait_for_posts(["こんにちは"])
-        self.assertEqual(ana.post_texts(), [shown, "こんにちは"])
+        ana.expect(ana.post_texts).to_equal([shown, "こんにちは"])
 
     def test_posting_works_when_storage_is_full(self):
         """Posts are also queued while the board is down."""
@@ -217,7 +217,7 @@ class LogoutTests(BrowserCase):
         ana.find("#question")
         ana.find("#question .plain").click()  # stay
         ana.wait_until_gone("#question")
-        self.assertEqual(ana.find("#text").get_property("value"), "Um segredo pela met")
+        ana.expect_value("#text").to_equal("Um segredo pela met")
         ana.menu_entry("#leave").click()
         ana.find("#question footer button:last-child").click()
         for tab in (first, second):
@@ -258,7 +258,7 @@ class LogoutTests(BrowserCase):
         ana.open("/#outro")
         ana.wait_until(lambda: ana.find("#channels [href='#avisos'] .count").text == "3", "three new posts")
         ana.wait_until(lambda: not ana.find_all("#people .unread"), "the private message counts as read")
-        self.assertEqual(ana.find("#me bdi").text, "ana")
+        ana.expect_text("#me bdi").to_equal("ana")
 
 
 class TwoBoardsTests(SynchronousTestCase):
@@ -318,8 +318,8 @@ class TwoBoardsTests(SynchronousTestCase):
         ana.wait_until(
             lambda: ana.find("#title").text == "#geral", "the conversation of the post that waited"
         )
-        self.assertEqual(ana.find("#text").get_property("value"), "esperava\nmeio escrito")
-        self.assertEqual(ana.post_texts(), [])
+        ana.expect_value("#text").to_equal("esperava\nmeio escrito")
+        ana.expect(ana.post_texts).to_be_absent()
         ana.find("#text").clear()
         ana.find("#text").send_keys(" ", Keys.BACKSPACE)
 
@@ -338,11 +338,11 @@ class TwoBoardsTests(SynchronousTestCase):
         ana.driver.switch_to.window(second)
         ana.send_posts("também na B")
         ana.wait_for_posts(["só na B", "também na B"])
-        self.assertEqual(len(ana.post_texts()), 2)
+        ana.expect(lambda: len(ana.post_texts())).to_equal(2)
         on_a.role.start()
         ana.driver.switch_to.window(first)
         ana.wait_for_posts(["só na A"])
-        self.assertEqual(ana.post_texts(), ["só na A"])
+        ana.expect(ana.post_texts).to_equal(["só na A"])
 
         for tab, password in ((first, "segredo A"), (second, "segredo B")):
             ana.driver.switch_to.window(tab)
@@ -373,8 +373,8 @@ class TwoBoardsTests(SynchronousTestCase):
         field = ana.find("#text")
         ana.run("arguments[0].value = arguments[1]", field, text)
         field.send_keys(Keys.ENTER)
-        self.assertIn("proxy", ana.find("#notice.problem").text)
-        self.assertEqual(field.get_property("value"), text)
+        ana.expect_text("#notice.problem").to_contain("proxy")
+        ana.expect(lambda: field.get_property("value")).to_equal(text)
         field.clear()
         ana.send_posts("Mais curta")
         ana.wait_for_posts(["Mais curta"])

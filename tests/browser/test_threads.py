@@ -3,7 +3,7 @@
 from selenium.webdriver.common.keys import Keys
 
 from bulletin.core.board.content.polls import FEW_VOTERS_MAX
-from tests.browser.base import MANUAL_TIMER, BrowserCase
+from tests.browser.base import BrowserCase
 from tests.browser.test_channel import DROP_FILE, post, texts, wait_for_texts
 
 COMPUTER, PHONE = (1280, 800), (390, 780)
@@ -48,7 +48,7 @@ class ThreadTests(BrowserCase):
         self.token = self.page.write("login", user="marta", password="segredo1")["token"]
         self.as_teacher("channel", channel="geral")
         self.teacher = self.person("marta", language=self.language, size=COMPUTER)
-        self.teacher.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
+        self.teacher.install_fake_clock()
         self.teacher.open("/#geral")
         self.teacher.find("#login-name").send_keys("marta", Keys.ENTER)
         self.teacher.find("#login-password").send_keys("segredo1", Keys.ENTER)
@@ -106,9 +106,9 @@ class ThreadTests(BrowserCase):
                 self.page.write("resolve", user=user, channel="duvidas", seq=seq)
         teacher.find(f"{card(9)} .resolved")
         wait_for_threads(teacher, range(10, 0, -1))
-        self.assertEqual(teacher.run(API_REQUESTS), [])
-        self.assertIn("2", teacher.find(f"{card(1)} .tally").text)
-        self.assertEqual(texts(teacher, f"{card(1)} .faces .face"), ["Ca", "Ma"])
+        teacher.expect(lambda: teacher.run(API_REQUESTS)).to_be_absent()
+        teacher.expect_text(f"{card(1)} .tally").to_contain("2")
+        teacher.expect(lambda: texts(teacher, f"{card(1)} .faces .face")).to_equal(["Ca", "Ma"])
         self.assertEqual(len(teacher.find_all(f"{card(1)} .answered")), len(teacher.find_all(".answered")))
         teacher.find(f"{card(1)} .answered")
         self.check_screen(teacher, "list")
@@ -130,7 +130,7 @@ class ThreadTests(BrowserCase):
         self.check_screen(teacher, "thread")
         teacher.find("#chain-back").click()
         teacher.wait_until_gone("#scroller")
-        self.assertEqual(teacher.find("#text").get_attribute("value"), "A draft for the list")
+        teacher.expect_value("#text").to_equal("A draft for the list")
 
     def read_the_answer_on_a_phone(self):
         """The pupil has no password, so only her browser knows what she has read."""
@@ -156,7 +156,7 @@ class ThreadTests(BrowserCase):
         self.publish("bia", "@ana, do you know?", reply=4)
         pupil.find(f"{card(4)} .news")
         wait_for_calls(pupil, 1)
-        self.assertEqual(pupil.find_all(f"{card(10)} .news"), [])
+        pupil.expect_all(f"{card(10)} .news").to_be_absent()
 
     def stop_following_and_resume(self):
         teacher = self.teacher
@@ -188,7 +188,7 @@ class ThreadTests(BrowserCase):
         self.teacher.find("#chain-back").click()
         self.teacher.find("#threads-replies .dot").click()
         self.teacher.wait_until_gone("#channels [href='#duvidas'] .count")
-        self.teacher.run("halfAMinutePasses()")
+        self.teacher.tick()
         expected = {"duvidas 0": 19, "duvidas 10": 19}
         self.teacher.wait_until(
             lambda: self.as_teacher("settings")["settings"]["lido_fios"] == expected, expected
@@ -198,7 +198,7 @@ class ThreadTests(BrowserCase):
     def change_the_kind(self):
         teacher, pupil = self.teacher, self.pupil
         teacher.find("#settings-open").click()
-        self.assertTrue(teacher.find("#settings-threads").is_selected())
+        teacher.expect(lambda: teacher.find("#settings-threads").is_selected()).to_be_true()
         self.check_screen(teacher, "settings")
         teacher.find("#settings-discussion").click()
         teacher.find("#settings-mention-all").click()
@@ -234,7 +234,7 @@ class ThreadTests(BrowserCase):
         )
         teacher.find("#question footer button:last-child").click()
         wait_for_texts(pupil, ".poll .option bdi", ["Friday", "Friday <b>after</b> the holiday", "Saturday"])
-        self.assertNotIn("edit", teacher.post_actions(teacher.find(post(1))))
+        teacher.expect(lambda: teacher.post_actions(teacher.find(post(1)))).not_to_contain("edit")
 
         options = pupil.find_all(".poll .option")
         options[0].click()

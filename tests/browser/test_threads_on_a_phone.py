@@ -21,7 +21,7 @@ class NarrowPhoneTests(BrowserCase):
         for text in ("Quando?", "sexta", "sábado", ""):
             ana.driver.switch_to.active_element.send_keys(text, Keys.ENTER)
         ana.find(f"{THREAD} .has-poll")
-        self.assertEqual(texts(ana, f"{THREAD} .excerpt"), ["Quando?"])
+        ana.expect(lambda: texts(ana, f"{THREAD} .excerpt")).to_equal(["Quando?"])
 
         # A reply is queued, although its thread can't be loaded.
         ana.driver.execute_cdp_cmd("Network.enable", {})
@@ -43,7 +43,7 @@ class NarrowPhoneTests(BrowserCase):
 
         ana.find("#thread-resolve").click()
         ana.wait_until(lambda: ana.find_all("#chain .resolved:not([hidden])"), "the resolved thread")
-        self.assertEqual(ana.run("return document.documentElement.scrollWidth"), 320)
+        ana.expect(lambda: ana.run("return document.documentElement.scrollWidth")).to_equal(320)
 
         ana.press_action(ana.find(post(2)), "reply")
         ana.wait_until_gone("#new-poll")  # the poll would not answer that post
@@ -55,7 +55,7 @@ class NarrowPhoneTests(BrowserCase):
         ana.find("#threads .calls").click()
         ana.find(post(3))
         ana.wait_until_gone("#elsewhere")
-        self.assertEqual(ana.run("return document.getElementById('scroller').scrollTop"), 0)
+        ana.expect(lambda: ana.run("return document.getElementById('scroller').scrollTop")).to_equal(0)
 
         ana.find("#menu").click()
         ana.find("#new-message-open").click()

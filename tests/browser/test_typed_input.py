@@ -8,9 +8,9 @@ from urllib.request import Request, urlopen
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
+from tests.browser.base import ScreenCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS, Person, WebRole
 from tests.browser.test_running_a_class import StartedBoard, fill, wait_for_text
-from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 
 MEMBER = "Vitória Conceição"
 PASSWORD = "bolo de fubá"
@@ -18,9 +18,7 @@ INVITATION = "i" * 22
 WEBHOOK_KEY = "bib_" + "k" * 32
 
 
-class TypedInputTests(PartialCase):
-    skip = skip_reason(CHROMIUM, CHROMEDRIVER)
-    timeout = 300
+class TypedInputTests(ScreenCase):
     language = "pt-BR"
 
     def setUp(self):
@@ -37,10 +35,6 @@ class TypedInputTests(PartialCase):
     def write(self, operation, **fields):
         return WebRole.write(self.board, operation, user=MEMBER, token=self.token, **fields)
 
-    def check_screen(self, screen):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(self.person.accessibility_violations(), {}, screen)
-
     def refused_login(self, name, password):
         """Try to log in on a fresh page, and return all that the form then shows."""
         person = self.person
@@ -55,13 +49,13 @@ class TypedInputTests(PartialCase):
         person = self.person
         shown = {self.refused_login(*each) for each in ((MEMBER, "not this one"), ("vitoria", PASSWORD))}
         self.assertEqual(len(shown), 1)
-        self.assertFalse(person.find_all("#login-invite")[0].is_displayed())
-        self.check_screen("login")
+        person.expect(lambda: person.find_all("#login-invite")[0].is_displayed()).to_be_absent()
+        self.check_screen(self.person, "login")
         self.write("create_link", kind="invite", key=INVITATION)
         person.find("#login-invited").click()
         fill(person, "#login-invite", "expired", Keys.ENTER)
         person.find("#login-problem")
-        self.check_screen("login-invitation")
+        self.check_screen(self.person, "login-invitation")
         fill(person, "#login-invite", f"{self.board.address}/#invite={INVITATION}", Keys.ENTER)
         wait_for_text(person, "#me", "vitoria")
         self.check_no_login_stays_hidden()
@@ -115,8 +109,10 @@ class TypedInputTests(PartialCase):
             request = Request(f"{self.board.address}/hooks/geral/ci/{WEBHOOK_KEY}", body)
             urlopen(request, timeout=WAIT_TIMEOUT_SECONDS).close()
         self.person.wait_for_posts(["🟢 Build 11", "🔴 Build 12"])
-        self.assertEqual([face.is_displayed() for face in self.person.find_all(".post > .face")], [True] * 3)
-        self.check_screen("webhooks")
+        self.person.expect(
+            lambda: [face.is_displayed() for face in self.person.find_all(".post > .face")]
+        ).to_equal([True] * 3)
+        self.check_screen(self.person, "webhooks")
 
     def check_search_filters(self):
         person = self.person
@@ -127,7 +123,7 @@ class TypedInputTests(PartialCase):
         )
         fill(person, "#search-text", "bolo em:praia", Keys.ENTER)
         wait_for_text(person, "#search-state", "em:praia")
-        self.check_screen("search")
+        self.check_screen(self.person, "search")
         person.run("arguments[0].value = 'é'.repeat(40000)", person.find("#search-text"))
         person.find("#search-text").send_keys(Keys.ENTER)
         wait_for_text(person, "#search-state", "768")
@@ -138,12 +134,12 @@ class TypedInputTests(PartialCase):
         person.find("#new-channel").click()
         fill(person, "#channel-name", "dúvidas", Keys.ENTER)
         person.find("#question .error")
-        self.assertEqual(person.run("return location.hash"), "#geral")
-        self.check_screen("archived")
+        person.expect(lambda: person.run("return location.hash")).to_remain("#geral")
+        self.check_screen(self.person, "archived")
         fill(person, "#channel-name", "festa", Keys.ENTER)
         person.find("#toast:not(:empty)")
         wait_for_text(person, "#title", "festa")
-        self.check_screen("existing")
+        self.check_screen(self.person, "existing")
 
     def check_unsaved_edit(self):
         person = self.person
@@ -153,7 +149,7 @@ class TypedInputTests(PartialCase):
             person.press_action(person.find(".post"), "reply")
             person.find(f"#question footer {button}").click()
             person.wait_until_gone("#question")
-            self.assertEqual(person.find("#text").get_property("value"), text)
+            person.expect_value("#text").to_equal(text)
         person.find("#answering-cancel").click()
 
     def check_partly_refused_settings(self):
@@ -178,11 +174,11 @@ class TypedInputTests(PartialCase):
     def check_long_values(self):
         """No field cuts a value short, and the board says how much of it fits."""
         person = self.person
-        self.assertEqual(person.find_all("[maxlength]"), [])
+        person.expect_all("[maxlength]").to_be_absent()
         person.find("#new-channel").click()
         fill(person, "#channel-name", "a" * 70, Keys.ENTER)
         wait_for_text(person, "#question .error", "64")
-        self.check_screen("long-name")
+        self.check_screen(self.person, "long-name")
         person.press(Keys.ESCAPE)
         person.set_viewport(390, 640)
         person.find("#settings-open").click()
@@ -191,5 +187,5 @@ class TypedInputTests(PartialCase):
         wait_for_text(person, "#settings-form .error", "32")
         script = """const {x, bottom} = arguments[0].getBoundingClientRect();
             return document.elementFromPoint(x + 5, bottom - 5) === arguments[0]"""
-        self.assertTrue(person.run(script, person.find("#settings-form .error")), "the reason is out of view")
-        self.check_screen("long-title")
+        person.expect(lambda: person.run(script, person.find("#settings-form .error"))).to_be_true()
+        self.check_screen(self.person, "long-title")

@@ -64,14 +64,14 @@ class UnreadTests(BrowserCase):
         self.wait_for_view("n250")
         button, posts = ana.find("#newest.up").rect, ana.find("#scroller").rect
         self.assertGreaterEqual(button["y"] + 1, posts["y"] + posts["height"])
-        self.assertEqual(self.unread("#prova"), before)
+        self.ana.expect(lambda: self.unread("#prova")).to_remain(before)
         ana.find("#newest").click()
         self.wait_for_view(f"n{261 - before}")
 
         last = ana.post_numbers()[-1]
         ana.run("document.getElementById('scroller').scrollTop = 1e6")
         ana.wait_until(lambda: ana.post_numbers()[-1] > last, "the next page")
-        self.assertIn(f"n{last}", ana.run(IN_VIEW))
+        ana.expect(lambda: ana.run(IN_VIEW)).to_contain(f"n{last}")
         ana.find("#text").send_keys(Keys.ESCAPE)
         self.wait_for_unread("#prova", 0)
 
@@ -81,7 +81,7 @@ class UnreadTests(BrowserCase):
         def enter(address, numbers, draft):
             self.go(address)
             ana.wait_until(lambda: ana.post_numbers() == numbers, address)
-            self.assertEqual(ana.find("#text").get_property("value"), draft)
+            ana.expect_value("#text").to_equal(draft)
 
         self.publish("geral", (1, 2))
         self.page.write("publish", **self.bia, channel="geral", message="n3", reply=1)
@@ -109,7 +109,7 @@ class UnreadTests(BrowserCase):
         top = self.ana.run(IN_VIEW)[0]
         for size in ((760, 390), (390, 780)):
             self.resize(*size)
-            self.assertEqual(self.ana.run(IN_VIEW)[0], top)
+            self.ana.expect(lambda: self.ana.run(IN_VIEW)[0]).to_remain(top)
             self.assertGreater(self.unread("#avisos"), 0)
 
     def search(self, text):
@@ -135,7 +135,7 @@ class UnreadTests(BrowserCase):
             self.wait_for_view(f"n{number}")
             self.ana.find(link).click()
             self.ana.wait_until(lambda: self.ana.find_all("[href='#prova'][aria-current]"), "the channel")
-            self.assertEqual(self.unread("#geral"), 1)
+            self.ana.expect(lambda: self.unread("#geral")).to_equal(1)
         self.check_search_result_wins_over_posts_that_came_meanwhile()
 
     def check_search_result_wins_over_posts_that_came_meanwhile(self):
@@ -149,8 +149,8 @@ class UnreadTests(BrowserCase):
         self.wait_for_view("n290")
         self.publish("prova", [371])
         self.wait_for_unread("#prova", 41)
-        self.assertIn("n290", self.ana.run(IN_VIEW))
-        self.assertEqual(self.ana.run("return location.hash"), "#prova/20")
+        self.ana.expect(lambda: self.ana.run(IN_VIEW)).to_contain("n290")
+        self.ana.expect(lambda: self.ana.run("return location.hash")).to_equal("#prova/20")
         self.ana.send_posts("obrigada")
         self.ana.wait_until(lambda: self.ana.run("return location.hash") == "#prova", "the channel's address")
 
@@ -203,7 +203,7 @@ class SeenByTests(BrowserCase):
         teacher.log_in_with_password("segredos", "/#7A")
         teacher.wait_until(lambda: write("seen_by", **prof, channel="7A", seq=9)["seen"], "ana's position")
         teacher.press_action(teacher.find(".post:last-child"), "seenBy")
-        self.assertIn("1 de 2", teacher.find("#seen-by strong").text)
+        teacher.expect_text("#seen-by strong").to_contain("1 de 2")
         listed = [
             teacher.find(f"#seen-by-{kind} .person").get_attribute("data-user")
             for kind in ("unseen", "later")

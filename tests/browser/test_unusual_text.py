@@ -30,10 +30,10 @@ class UnusualTextTests(BrowserCase):
         seq = publish("the constructor of my_class")
         publish("~~old~~ [plan](https://a.example/b)")
         reader.wait_for_posts(["the constructor of my_class", "old plan (a.example)"])
-        self.assertEqual([each.text for each in reader.find_all("#channels bdi")], channels)
-        self.assertEqual(reader.find("#title").text, "#constructor")
-        self.assertEqual(reader.find(".text s").text, "old")
-        self.assertEqual(reader.find(".text a").get_property("href"), "https://a.example/b")
+        reader.expect(lambda: [each.text for each in reader.find_all("#channels bdi")]).to_equal(channels)
+        reader.expect_text("#title").to_equal("#constructor")
+        reader.expect_text(".text s").to_equal("old")
+        reader.expect(lambda: reader.find(".text a").get_property("href")).to_equal("https://a.example/b")
 
         for user, emoji in (("toString", "❤"), ("valueOf", "❤\ufe0f")):
             self.page.write("react", user=user, channel="constructor", seq=seq, emoji=emoji)
@@ -53,13 +53,15 @@ class UnusualTextTests(BrowserCase):
         self.page.write("publish", user="newcomer", channel="constructor", message="hello")
         reader.find("#filter").send_keys("e")
         reader.find("#people [href='#@newcomer']")
-        self.assertEqual(
-            reader.find_all("#people [href='#@alerts']"), []
-        )  # webhooks cannot receive private messages
+        reader.expect_all(
+            "#people [href='#@alerts']"
+        ).to_be_absent()  # webhooks cannot receive private messages
 
         reader.send_posts("@valueOf שלום :thinking_face:")  # sent before the emoji table has loaded
         reader.wait_for_posts(["@valueOf שלום 🤔"])
-        self.assertEqual(reader.find_all(".post .text")[-1].value_of_css_property("direction"), "rtl")
+        reader.expect(lambda: reader.find_all(".post .text")[-1].value_of_css_property("direction")).to_equal(
+            "rtl"
+        )
 
         reader.run(BREAK_ELEMENT, "s")
         seq = publish("~~fails to render~~")

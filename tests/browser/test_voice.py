@@ -47,7 +47,7 @@ class VoiceTests(BrowserCase):
         self.check_screen(ana, "voice-recording")
         ana.run("location.hash = '#outro'")
         ana.wait_until_gone("#voice *")
-        self.assertTrue(ana.run(IS_RELEASED))
+        ana.expect(lambda: ana.run(IS_RELEASED)).to_be_true()
         ana.run("location.hash = '#geral'")
         self.play(ana, "#voice")
         self.check_screen(ana, "voice-recorded")
@@ -56,12 +56,12 @@ class VoiceTests(BrowserCase):
 
         self.record(ana)
         ana.send_posts("ouçam")
-        self.assertTrue(ana.run(IS_RELEASED))
-        self.assertRegex(ana.find(".post .player").text, r"0:00 / 0:(?!00)\d\d")
-        self.assertNotIn("api/file/", ana.run(REQUESTED_URLS))
+        ana.expect(lambda: ana.run(IS_RELEASED)).to_be_true()
+        ana.expect_text(".post .player").to_match(r"0:00 / 0:(?!00)\d\d")
+        ana.expect(lambda: ana.run(REQUESTED_URLS)).not_to_contain("api/file/")
         (post,) = self.page.write("history", channel="geral")["messages"]
         self.assertEqual([file["tipo"] for file in post["arquivos"]], ["audio/webm"])
-        self.assertEqual(ana.post_texts(), ["ouçam"])
+        ana.expect(ana.post_texts).to_equal(["ouçam"])
         ana.driver.set_network_conditions(offline=True, latency=0, throughput=-1)
         ana.find(".post .toggle").click()
         ana.wait_until(lambda: "0:00" not in ana.find(".post .player").text, "the player's error")
@@ -69,12 +69,14 @@ class VoiceTests(BrowserCase):
         ana.driver.delete_network_conditions()
         ana.find(".post .speed").click()
         self.play(ana, ".post")
-        self.assertEqual(ana.run("return document.querySelector('audio').playbackRate"), 1.5)
+        ana.expect(lambda: ana.run("return document.querySelector('audio').playbackRate")).to_equal(1.5)
 
         self.record(ana)
         ana.run(REFUSE_POSTS)
         ana.find("#send").click()
-        self.assertRegex(ana.find("#unsent a[href^='blob:']").get_attribute("download"), r"\.webm$")
+        ana.expect(lambda: ana.find("#unsent a[href^='blob:']").get_attribute("download")).to_match(
+            r"\.webm$"
+        )
 
         ana.run(NO_MICROPHONE)
         ana.find("#text").send_keys("texto")

@@ -278,7 +278,8 @@ def operate(site, one, *, short):
     site.measure("destroy one", lambda: (site.set_cut(one, is_cut=True), one.pull_the_plug()))
     shutil.rmtree(one.data)
     site.join(four, three)
-    assert TOLERANT in site.type(two, "remove-machine", one.address)
+    output = site.type(two, "remove-machine", one.address)
+    assert TOLERANT in output, output + two.command("servers", status=None)
     assert votes_of(four) == [two.address, three.address, four.address]
     wait_for(lambda: four.has_synchronized_clocks({"server4", "server5", "server6"}), "synchronized clocks")
     if not short:

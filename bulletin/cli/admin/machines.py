@@ -18,7 +18,7 @@ from bulletin.cli.admin.cluster_view import (
 )
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import NoServerError, ServerState, fetch_local_states
-from bulletin.cli.admin.tolerance import say_tolerance
+from bulletin.cli.admin.tolerance import do_all_voters_work, say_tolerance
 from bulletin.cli.admin.votes import (
     NO_LEADER,
     REFUSAL_MESSAGES,
@@ -29,6 +29,7 @@ from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import Argument, command
 from bulletin.core.errors import N_
 from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
+from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS
 from bulletin.i18n import Language, UserError
 from bulletin.roles.machine import invitations
 from bulletin.roles.machine.options import ADVERTISE, MACHINE_ADDRESS
@@ -257,7 +258,7 @@ async def remove_machine(admin: Admin, address: str) -> None:
             if server.name in leaving.server_names and not cluster.uses_etcd:
                 await change_vote(admin, server, votes=False, pins=True)
         update_roster(cluster.directory, lambda latest: latest.without([leaving.id]))
-        cluster = await inspect_cluster(admin)
+        cluster = await _inspect_after_removal(admin, leaving)
     admin.show.say(template, machine=leaving.address)
     say_tolerance(admin, cluster)
     admin.show.say(
@@ -269,6 +270,19 @@ async def remove_machine(admin: Admin, address: str) -> None:
     if cluster.uses_etcd:
         admin.show.say(N_("That also applies to its password and certificate for etcd."))
     admin.show.record(removed=leaving.address, voters=[each.name for each in cluster.servers if each.votes])
+
+
+async def _inspect_after_removal(admin: Admin, removed: Machine) -> ClusterView:
+    """Return the cluster once the reports show the new voters at work, or when they have had time to.
+
+    The leader commits the change before the local server applies it, and heartbeats come later still.
+    """
+    wait = Wait(admin, 2 * HEARTBEAT_TIMEOUT_SECONDS, N_("the membership change"))
+    while True:
+        cluster = await inspect_cluster(admin)
+        still_votes = any(each.votes for each in cluster.servers if each.name in removed.server_names)
+        if (not still_votes and do_all_voters_work(cluster)) or not await wait.pause():
+            return cluster
 
 
 def is_running_replacement(cluster: ClusterView, machine: Machine) -> bool:

@@ -66,6 +66,16 @@ def describe_tolerance(cluster: ClusterView, language: Language) -> str | None:
     )
 
 
+def do_all_voters_work(cluster: ClusterView) -> bool:
+    """Return whether there is a leader, and each voter reports that it is ready and reaches the others."""
+    voters = [server for server in cluster.servers if server.votes]
+    return (
+        cluster.leader is not None
+        and all(_is_healthy(server) and server.unreachable is not None for server in voters)
+        and all(are_connected(*pair) for pair in combinations(voters, 2))
+    )
+
+
 def _is_healthy(server: ServerRow) -> bool:
     return bool(server.answers) and server.problem is None and (server.behind or 0) <= LAG_ENTRIES_MAX
 

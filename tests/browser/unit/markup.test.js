@@ -117,13 +117,28 @@ test('an address with an impossibly long host is no link, but its other parts ma
   for (const href of [`http://a.example/${long}`, `http://a.example?${long}`, `http://${long}@a.example`]) assert.equal(partsOf(href)[0].href, href);
 });
 
-test('the longest posts are parsed quickly on a board with many users', () => {
+test('the cost of parsing grows linearly with the text, on a board with many users', () => {
   const people = Array.from({ length: 2000 }, (_, index) => `user${index}`);
-  const repeated = ['[a](www.aあ', '@`a`', '- @ana\n'].map((piece) => piece.repeat(65536 / Buffer.byteLength(piece)));
-  for (const text of [...repeated, '[a.bc](www.aあ'.repeat(4000) + ')'.repeat(4000)]) {
+  // The steps of a regular expression can't be counted. CPU time stands in, since other programs don't add to it.
+  const cost = (texts) => {
     const before = process.cpuUsage();
-    blocks(text).forEach(partsFor('ana', people, true));
-    timesCalled(text, 'ana', people, true);
-    assert.ok(process.cpuUsage(before).user < 2e6, text.slice(0, 20));
+    for (const text of texts) {
+      blocks(text).forEach(partsFor('ana', people, true));
+      timesCalled(`${text}@`, 'ana', people, true);
+    }
+    const { user, system } = process.cpuUsage(before);
+    return user + system;
+  };
+  const openings = [
+    '*', '*a ', '*a* ', '*a _b ', '*_', '~~a ', '`', '`a ', 'a`b', '```', '````', '- a\n', '>\n', '  \n',
+    'http://[', 'www.', 'http://a(', '@ana ', '@`a`', '- @ana\n',
+    '[', '](http://a)', '[a](http://a) ', '[a](http://a', '[a.bc](http://a)', '[a](www.aあ',
+  ];
+  const ordinary = cost(Array(2048).fill('A *short* post, @ana: www.a.bc/d')); // 64 KiB in all
+  for (const pieces of [...openings.map((each) => [each]), ['[a.bc](www.aあ', ')']]) {
+    const ofBytes = (bytes) => pieces.map((each) => each.repeat(bytes / Buffer.byteLength(pieces.join('')))).join('');
+    const inParts = cost(Array(16).fill(ofBytes(4096)));
+    const whole = cost([ofBytes(65536)]);
+    assert.ok(whole < 4 * inParts + ordinary, `${pieces}: ${whole} µs, but ${inParts} µs in 16 parts`);
   }
 });

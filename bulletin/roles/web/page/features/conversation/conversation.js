@@ -41,6 +41,7 @@ export class Conversation {
     this.isOlderThanLoad = false; // it was read before the store's cursor was taken, so it may lack changes
     this.loading = 0;
     this.sought = null; // the reader's last request for a certain post: {isLoading}
+    this.starts = 0; // how often start() was called
     this.drawn = 0; // when
     this.drawing = null; // the timer for the next time
     this.queue = Promise.resolve();
@@ -108,6 +109,7 @@ export class Conversation {
 
   /** Opens at the post with this number, or else at the first unread one, or else at the newest ones. */
   async start(number = null) {
+    this.starts += 1;
     this.show(); // what is waiting to be sent, even without a connection
     if (this.board.isOffline) this.showCopy();
     else setTimeout(() => this.showCopy(), SLOW);
@@ -119,13 +121,14 @@ export class Conversation {
   }
 
   #open(range, readTo = null, number = null) {
-    const { sought } = this;
+    const { sought, starts } = this;
     return this.#load(() => range, (page) => {
       const wasCopy = this.isCopy;
       this.isCopy = false;
       if (wasCopy) this.#refresh().catch(ignoreRefusal);
       if (wasCopy && !number) return; // the reader keeps their place
       if (readTo !== null && sought !== this.sought) return; // a post that was chosen meanwhile wins over the first unread one
+      if (readTo !== null && starts !== this.starts) return; // so does a newer read position
       if (number && !page.messages.some((post) => place(post) === number)) {
         this.missing();
         if (!this.posts.items.length) this.#open({ limit: PAGE }).catch(ignoreRefusal);
