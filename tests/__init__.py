@@ -7,7 +7,7 @@ from importlib import import_module
 from pathlib import Path
 
 # A worker keeps thousands of test modules' objects alive, which the default threshold would scan too often.
-gc.set_threshold(20_000, 20, 20)
+gc.set_threshold(100_000, 50, 50)
 
 # Scenarios and benchmarks import this package too, without trial.
 if trial := sys.modules.get("twisted.trial._synctest"):

@@ -106,7 +106,10 @@ class CommandNameTests(SynchronousTestCase):
     def test_python_strings_and_composed_commands(self):
         strings, composed = [], 0
         for path in ROOT.glob("bulletin/**/*.py"):
-            for node in ast.walk(ast.parse(path.read_text())):
+            source = path.read_text()
+            if not re.search(r"bulletin(?!\.)|command\(|Finding\(", source):
+                continue  # parsing is slow
+            for node in ast.walk(ast.parse(source)):
                 if isinstance(node, ast.Constant) and "bulletin" in str(node.value):
                     strings.append((path, str(node.value)))
                 elif isinstance(node, ast.Call):

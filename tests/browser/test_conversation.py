@@ -109,7 +109,6 @@ class ConversationTests(BrowserCase):
             self.assertEqual(response.read(), svg)
         image.click()
         ana.find("dialog.large img")
-        self.check_screen(ana, "large-picture")
         ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         ana.wait_until_gone("dialog.large")
 

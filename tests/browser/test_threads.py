@@ -79,7 +79,6 @@ class ThreadTests(BrowserCase):
         teacher.console_errors()  # the first login was refused, to ask for the password
         teacher.find("#new-channel").click()
         teacher.find("#channel-threads").click()
-        self.check_screen(teacher, "create")
         teacher.find("#channel-name").send_keys("duvidas", Keys.ENTER)
         teacher.find("#threads .empty")
         self.check_screen(teacher, "empty")

@@ -4,6 +4,7 @@ from io import BytesIO
 from pathlib import Path
 from types import SimpleNamespace
 
+import attrs
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.error import DNSLookupError
 from twisted.internet.testing import MemoryReactorClock
@@ -17,7 +18,7 @@ from bulletin.cli.admin.health_check import check_roles
 from bulletin.cli.output import Console, Printer
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.option_types import HostPort
-from tests.cli.admin.test_tolerance import machines_at
+from tests.cli.admin.test_tolerance import cluster, machines_at
 
 REASON = "etcd is full."
 STATE = {"name": "server1", "ready": False, "reason": REASON, "servers": []}
@@ -56,6 +57,31 @@ class OutageTests(SynchronousTestCase):
     def test_remove_machine_names_the_reason(self):
         failure = self.failureResultOf(machines.remove_machine(self.admin, "a"), UserError)
         self.assertIn(REASON, str(failure.value))
+
+    def removal_output(self, stale_view, seconds):
+        """Remove the fourth machine, while the servers' reports show ``stale_view`` for some time."""
+        before = attrs.evolve(cluster(*"abcd"), roster=machines_at(*"abcd"))
+        before.local_servers[0]["pinned"] = ()
+        views, current_at = [before], self.reactor.seconds() + seconds
+
+        async def inspect_cluster(_admin):
+            if views:
+                return views.pop()
+            return stale_view if self.reactor.seconds() < current_at else cluster(*"abc")
+
+        self.patch(machines, "inspect_cluster", inspect_cluster)
+        self.patch(machines, "change_vote", lambda *_, **__: succeed(None))
+        self.patch(machines, "update_roster", lambda *_: None)
+        start = self.output.tell()
+        removing = Deferred.fromCoroutine(machines.remove_machine(self.admin, "d:8555"))
+        self.reactor.pump([1] * 10)
+        self.successResultOf(removing)
+        return self.output.getvalue()[start:].decode()
+
+    def test_remove_machine_states_the_tolerance_from_after_the_change(self):
+        for stale_view in cluster(*"abcd", down="d"), cluster(*"abc", problem="It is catching up."):
+            self.assertIn("any 1 machine", self.removal_output(stale_view, seconds=2))
+        self.assertIn("no loss", self.removal_output(cluster(*"abc", down="c"), seconds=3600))
 
     def test_outage_is_explained_with_the_servers_reason(self):
         self.successResultOf(cluster_view.explain_outage(self.admin))

@@ -7,7 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import RULES
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME, WRITE_NAMES
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.support.id_tokens import ISSUER, PROVIDER
@@ -339,6 +339,19 @@ SPACE_TABLE = (
 )
 """These follow `TABLE` in the `SPACE_STATES`."""
 
+
+def involves_channel(row):
+    """Any read does, since its reply must not reveal the channel."""
+    is_write = row.operation.encode() in WRITE_NAMES
+    return not is_write or CHANNEL in row.fields.values() or row.allowed["private"] != row.allowed["deleted"]
+
+
+def table_for(state):
+    """Return the rows to try. Writes that don't involve the channel are tried once for each policy."""
+    changes_only_channel = STATES[state] and all("channel" in change for change in STATES[state])
+    return filter(involves_channel, TABLE) if changes_only_channel else TABLE
+
+
 TABLE_IN_SPACE = (
     *(
         row._replace(allowed=allow(NOBODY)) if row.fields.get("setting") == "papel" else row
@@ -471,11 +484,14 @@ class PermissionTests(AccountsTestCase):
 
     def check(self, caller, state):
         credentials, wrong = self.prepare(caller, state), []
-        table, state = (TABLE_IN_SPACE, SPACE_STATES[state]) if state in SPACE_STATES else (TABLE, state)
+        table, state = (
+            (TABLE_IN_SPACE, SPACE_STATES[state]) if state in SPACE_STATES else (table_for(state), state)
+        )
         for row in table:
             fields = {name: self.own(name) if value is ... else value for name, value in row.fields.items()}
             answer = self.ask(row.operation, **credentials | fields)
-            succeeded = "erro" not in answer and row.shows in str(answer)
+            shown = str(answer)
+            succeeded = "erro" not in answer and row.shows in shown
             is_other_error = "erro" in answer and answer["erro"] not in REFUSALS
             if succeeded != (caller in row.allowed[state]) or is_other_error:
                 wrong.append((row.operation, row.fields, answer.get("erro", "success")))
@@ -483,7 +499,7 @@ class PermissionTests(AccountsTestCase):
                 wrong += [
                     (row.operation, "shows", text)
                     for text in (TEXT, TITLE, TOPIC, FILE_NAME)
-                    if text in str(answer)
+                    if text in shown
                 ]
         self.assertEqual(wrong, [])
 
