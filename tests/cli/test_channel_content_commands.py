@@ -3,6 +3,7 @@
 import json
 
 from bulletin.cli import finding
+from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.requests import Publish, Send
 from tests.support.command_test_case import CommandTestCase
@@ -180,6 +181,14 @@ class ChatTests(SessionTestCase):
         self.assertIn("Bê (bia): oi", self.lines[-1])
         self.type("/msg bê oi")
         self.assertEqual(len(self.board.do("history", **self.bia)["messages"]), 1)
+
+    def test_reply_to_an_own_post_that_the_chat_never_showed_rings_the_bell(self):
+        self.board.write("antigo", "mine", user="ana")
+        self.board.write("antigo", *map(str, range(BACKLOG_POSTS_MAX + 1)))
+        self.type("/join antigo")
+        self.assertNotIn("ana: mine", "".join(self.lines))
+        self.assertFalse(self.deliver("publish", channel="antigo", message="to bob", reply=2))
+        self.assertTrue(self.deliver("publish", channel="antigo", message="to ana", reply=1))
 
     def test_bell_follows_the_notification_level(self):
         self.type("/name Dona Ana", "mine", seconds=6)

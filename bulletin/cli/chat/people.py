@@ -8,6 +8,7 @@ from bulletin.cli.post_warnings import warn_about_privacy
 from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import GROUPS
+from bulletin.core.board.attention import UNFOLLOWED
 from bulletin.core.board.settings import FOLLOWING
 from bulletin.core.errors import N_
 from bulletin.core.wire.publications import ChangeNotice
@@ -52,7 +53,8 @@ class People:
         self._renderer.notification_levels = notification_levels(settings)
         self._renderer.settings = settings
         self._renderer.groups = settings.get(GROUPS, {})
-        self._renderer.following = settings.get(FOLLOWING, {})
+        following = settings.get(FOLLOWING, {})
+        self._renderer.unfollowed = {thread for thread, after in following.items() if after == UNFOLLOWED}
         known, self._open_reports = self._open_reports, settings.get("denuncias", 0)
         if self._open_reports > known:
             command = self._renderer.command("reports")

@@ -25,7 +25,7 @@ from bulletin.cli.output import (
 from bulletin.cli.profile import with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
-from bulletin.core.board.attention import Viewer, address_of
+from bulletin.core.board.attention import UNFOLLOWED, Viewer
 from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.quiet_hours import covers
 from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_HOURS
@@ -135,10 +135,9 @@ class Renderer(Printer):
         """The user's settings, for blocks and quiet hours."""
         self.groups: dict[str, list[str]] = {}
         """The members of the user's group conversations, by channel."""
-        self.following: dict[str, int] = {}
-        """By the `post_key` of a thread, the post after which the user follows it, or 0 if they have stopped."""
+        self.unfollowed: set[str] = set()
+        """The `post_key` of each thread that the user has stopped following."""
 
-        self._own_posts: set[tuple[str, int]] = set()
         self._resolved_posts: set[tuple[str, int]] = set()
         self._last_revision: Published | None = None
 
@@ -224,11 +223,13 @@ class Renderer(Printer):
         revised: bool = False,
         full: bool = False,
         new: bool = False,
+        is_for_user: bool | None = None,
     ) -> None:
         """Print a post with its channel, number, time and author, unless the author is ignored.
 
         :param full: whether to print a long text without truncating it.
         :param new: whether the post has just arrived, in which case it may ring the bell.
+        :param is_for_user: the board's decision, if it was asked. Otherwise only mentions count.
         """
         del stream  # a session always shows the stream
         if post.bulk_deleted or post.user in self.ignored or (revised and post == self._last_revision):
@@ -252,7 +253,9 @@ class Renderer(Printer):
                 ]
             )
             return
-        is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._is_for_user(post)
+        is_channel = post.kind is StreamKind.CHANNEL
+        if is_for_user is None:
+            is_for_user = self._names_user(post)
         partner = post.stream if post.user == self.user else post.user
         private = self.group_label(post.stream) if is_channel else f"@{shown_name(partner)}"
         where = (
@@ -295,12 +298,12 @@ class Renderer(Printer):
             self.notification_levels.get(post.stream if is_channel else post.user, NOTIFY_MENTIONS),
             is_addressed=is_for_user,
             is_reply=bool(post.reply),
-            follows_after=self.following.get(post_key(post.stream, post.thread)),
+            follows_after=UNFOLLOWED if post_key(post.stream, post.thread) in self.unfollowed else None,
         )
         self._print(rows, bell=new and not post.imported and notifies)
 
     def _viewer(self, post: Published) -> Viewer:
-        """Return the attention rule's inputs for a post. The terminal gets no flags from the board."""
+        """Return the attention rule's inputs for a post."""
         blocked = frozenset(self.settings.get("autores_bloqueados", ()))
         hours, times = self.settings.get(QUIET_HOURS), (post.written, self.now().wall)
         return Viewer(
@@ -314,17 +317,11 @@ class Renderer(Printer):
     def _remember(self, post: Published, *, new: bool) -> None:
         """Record what later posts and commands need to know about a post that is shown."""
         key, is_own = (post.stream, post.seq), post.user == self.user
-        if is_own:
-            self._own_posts.add(key)
-            if self.last_own_post is None or self.last_own_post.clock <= post.clock:
-                self.last_own_post = post
+        if is_own and (self.last_own_post is None or self.last_own_post.clock <= post.clock):
+            self.last_own_post = post
         (self._resolved_posts.add if post.resolved else self._resolved_posts.discard)(key)
-        # The board does the same: a reply makes its author follow the thread, and whom it answers, unless they have stopped.
-        thread = post_key(post.stream, post.thread)
-        if new and post.thread and is_own:
-            self.following[thread] = self.following.get(thread) or post.seq - 1
-        elif new and post.thread and (post.stream, post.reply) in self._own_posts:
-            self.following.setdefault(thread, post.seq - 1)
+        if new and is_own:  # A reply makes its author follow the thread again.
+            self.unfollowed.discard(post_key(post.stream, post.thread))
 
     def shows_resolved(self, post: Published) -> bool:
         """Return whether a post was marked as resolved when it was last shown."""
@@ -399,16 +396,14 @@ class Renderer(Printer):
         for row in rows:
             (self.console.print_error if is_notice else self.console.print_line)(plain(row))
 
-    def _is_for_user(self, post: Published) -> bool:
-        """Return whether a post is a private message to the user, mentions or answers the user, or is in a followed thread."""
+    def _names_user(self, post: Published) -> bool:
+        """Return whether a post is a private message to the user, or mentions them or everyone."""
         if post.imported:
             return False
         if post.user == self.user or post.kind is StreamKind.INBOX:
             return post.user != self.user
-        after = self.following.get(post_key(post.stream, post.thread))
-        replied_to = self.user if (post.stream, post.reply) in self._own_posts else ""
-        address = address_of(self.user, *self._mentions(post), replied_to)
-        return self._viewer(post).is_addressed(post.user, post.stream, post.seq, address, after)
+        users, everyone = self._mentions(post)
+        return (everyone or self.user in users) and not self._viewer(post).ignores(post.user, post.stream)
 
     def _mentions(self, post: Published) -> tuple[Container[str], bool]:
         """Return whom a post mentions by name, and whether it mentions everyone."""
