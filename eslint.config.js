@@ -9,6 +9,8 @@ const TESTS = 'tests/browser/unit/**/*.js';
 // A script may import only from its own layer and from earlier ones.
 const LAYERS = ['basics', 'api', 'model', 'state', 'widgets', 'features', 'app', 'cluster', 'laboratory'];
 const WITHOUT_DOM = ['api', 'model', 'state'];
+// These features build on many others, so an import from another feature would close a circle.
+const TOP_FEATURE = /^\.\.\/(spaces|sso)\//;
 
 // These predate the linter. Only their imports are checked.
 const UNTYPED = [
@@ -31,6 +33,7 @@ const layers = {
       const from = layerOf(context.filename);
       const to = layerOf(resolve(dirname(context.filename), source.value));
       const isAllowed = LAYERS.slice(0, LAYERS.indexOf(from) + 1).includes(to)
+        && !TOP_FEATURE.test(source.value)
         && !(WITHOUT_DOM.includes(from) && source.value.endsWith('/dom.js'));
       if (!isAllowed) context.report({ node: source, message: `The layer "${from}" must not import this.` });
     },

@@ -21,7 +21,7 @@ import { offerPrivacy } from '../features/privacy/menu.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
 import { offerSpaces } from '../features/spaces/open.js';
-import { offerProviderMenu } from '../features/sso/loader.js';
+import { arriveFromProvider, offerProviderButton, offerProviderMenu } from '../features/sso/loader.js';
 import { startWelcome } from '../features/welcome/welcome.js';
 import { isAnybodyKnown, isKnown, markKnown } from '../state/known-users.js';
 import { wipeCopy } from '../state/offline/copy.js';
@@ -91,7 +91,8 @@ async function start() {
   const known = [session.get(NAME), local.get(NAME)].find((name) => name !== null && isKnown(name));
   if (!known) wipeCopy(); // the page may have been closed during a logout
   if (!isAnybodyKnown()) database.clear(); // unsent files stay for a user who only has to log in again
-  const { user, isChecked, isReset } = await identify(known, session.get(AGAIN) ?? '');
+  offerProviderButton();
+  const { user, isChecked, isReset } = await identify(known, session.get(AGAIN) ?? '', await arriveFromProvider());
   if (isChecked) applySharedChoice();
   if (isShared()) wipeCopy(); // the worker stores pictures while an earlier login's cache exists
   const previous = session.get(NAME) ?? session.get(AGAIN) ?? user;

@@ -6,7 +6,7 @@ import { element } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
-import { newSpaceButton } from '../spaces/open.js';
+import { newSpaceButton } from '../../widgets/space-buttons.js';
 import { KindChoice } from './kind.js';
 
 /**

@@ -13,7 +13,7 @@ import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
 import { deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
 import { say as sayOfModeration } from '../conversation/moderation.js';
-import { removeFromSpace, rosterTitle } from '../spaces/open.js';
+import { removeFromSpace, rosterTitle } from '../../widgets/space-buttons.js';
 import { attempt, onSubmit } from './forms.js';
 import { say as sayOfChannels } from './sentences.js';
 

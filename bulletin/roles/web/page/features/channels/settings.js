@@ -5,7 +5,7 @@ import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { showBeside } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
-import { spaceSection } from '../spaces/open.js';
+import { spaceSection } from '../../widgets/space-buttons.js';
 import { About } from './about.js';
 import { consequences } from './consequences.js';
 import { onSubmit } from './forms.js';

@@ -7,7 +7,7 @@ import { spread } from '../../basics/spread.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { withChannelEvent } from '../../model/channel-settings.js';
 import { Pins } from '../pins/pins.js';
-import { showSpaceButton } from '../spaces/open.js';
+import { showSpaceButton } from '../../widgets/space-buttons.js';
 import { Settings } from './settings.js';
 
 export class Topic {

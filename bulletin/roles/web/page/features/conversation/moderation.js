@@ -10,7 +10,7 @@ import { displayName } from '../../model/names/directory.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { managePerson } from '../admin/menu.js';
-import { removeFromSpace, rosterTitle } from '../spaces/open.js';
+import { removeFromSpace, rosterTitle } from '../../widgets/space-buttons.js';
 
 export const say = sentenceTable({
   mute: 'Mute in {channel}', muteQuestion: 'Mute {name} in {channel}?',

@@ -2,7 +2,6 @@
 // Finds out who uses the page: by a setup or reset link, from an earlier visit, or by the login form.
 
 import { address } from '../../basics/address.js';
-import { arriveFromProvider } from '../sso/loader.js';
 import { checkLink, dropLink, namesChannel, takeLink } from './links.js';
 import { login } from './login.js';
 
@@ -31,11 +30,11 @@ async function continueWithLink(user, link) {
  * Returns the user's name, and whether the board has just accepted it.
  * @param {string | undefined} known Who used the board in this browser before.
  * @param {string} refused A known user whom the board has just refused, or ''.
+ * @param {string} arrived The user who has just logged in through the single sign-on provider, or ''.
  * @returns {Promise<{user: string, isChecked: boolean, isReset?: boolean}>}
  */
-export async function identify(known, refused) {
+export async function identify(known, refused, arrived) {
   const withoutLink = async () => ({ user: known ?? (await login(refused)), isChecked: !known });
-  const arrived = await arriveFromProvider();
   const link = takeLink();
   if (arrived) return continueWithLink(arrived, link);
   if (!link) return withoutLink();

@@ -8,7 +8,7 @@ import { local } from '../../basics/storage.js';
 import { isKnown } from '../../state/known-users.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { endLogin, endLogins, loginFields, requireCookies } from '../account/account.js';
-import { offerProviderLogin } from '../sso/loader.js';
+import { offerProviderLogin } from '../../widgets/provider-login.js';
 import { newPasswordField, sharedComputerChoice } from './fields.js';
 import { parseLink } from './links.js';
 import { say as sayEntry } from './sentences.js';

@@ -9,7 +9,7 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
 import { endLogins, loginFields, requireCookies } from '../account/account.js';
-import { offerProviderLogin } from '../sso/loader.js';
+import { offerProviderLogin } from '../../widgets/provider-login.js';
 import {
   boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice, sharedComputerChoice,
 } from './fields.js';

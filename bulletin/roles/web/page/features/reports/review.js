@@ -12,7 +12,7 @@ import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
-import { rosterTitle } from '../spaces/open.js';
+import { rosterTitle } from '../../widgets/space-buttons.js';
 import { say } from './sentences.js';
 
 /**

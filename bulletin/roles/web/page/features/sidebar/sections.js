@@ -6,7 +6,7 @@ import { local } from '../../basics/storage.js';
 import { GROUP_ICON } from '../../model/names/group-title.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
-import { openSpace, say as sayOfSpaces } from '../spaces/open.js';
+import { openSpace, say as sayOfSpaces } from '../../widgets/space-buttons.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('./channel-groups.js').SpaceGroup} SpaceGroup */

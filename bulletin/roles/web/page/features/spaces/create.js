@@ -8,7 +8,7 @@ import { fold } from '../../basics/text.js';
 import { question } from '../../widgets/question.js';
 import { KindChoice } from '../channels/kind.js';
 import { say as sayOfKinds } from '../threads/sentences.js';
-import { say as sayOfButtons } from './open.js';
+import { say as sayOfButtons } from '../../widgets/space-buttons.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../channels/kind.js').Kind} Kind */

@@ -2,6 +2,7 @@
 // Loads single sign-on on demand, so that a board without a provider downloads none of it.
 
 import { orOfferReload } from '../../widgets/lazy.js';
+import { connectProviderButton } from '../../widgets/provider-login.js';
 
 /** Completes a login if the address has a provider's response. Returns the user, or an empty string. */
 export async function arriveFromProvider() {
@@ -10,10 +11,8 @@ export async function arriveFromProvider() {
   return (await orOfferReload(import('./arrival.js')))?.completeLogin() ?? '';
 }
 
-/** @type {typeof import('./button.js').addProviderButton} */
-export const offerProviderLogin = async (form, about, ...rest) => {
-  if (about.sso) (await orOfferReload(import('./button.js')))?.addProviderButton(form, about, ...rest);
-};
+export const offerProviderButton = () => connectProviderButton(async (...parameters) =>
+  (await orOfferReload(import('./button.js')))?.addProviderButton(...parameters));
 
 /** @param {import('../account/account.js').Account} account */
 export function offerProviderMenu(account) {

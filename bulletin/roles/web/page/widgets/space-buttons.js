@@ -1,0 +1,68 @@
+// @ts-check
+// The buttons that lead to the dialogs of spaces. Several features show them.
+
+import { element, find } from '../basics/dom.js';
+import { sentenceTable } from '../basics/sentence-table.js';
+
+export const say = sentenceTable({
+  space: 'Space', newSpace: 'New space', spaceInstead: 'For a class or a team, create a space',
+  about: 'Members and settings of {name}', moveIn: 'Move into a space', moveOut: 'Move out of the space',
+}, {
+  space: 'Espaço', newSpace: 'Novo espaço', spaceInstead: 'Para uma turma ou equipe, crie um espaço',
+  about: 'Membros e ajustes de {name}', moveIn: 'Mover para um espaço', moveOut: 'Tirar do espaço',
+});
+
+/**
+ * @typedef {import('../state/store.js').Store} Store
+ *
+ * @typedef {object} Dialogs
+ * @property {(space: string) => Promise<unknown>} open
+ * @property {() => Promise<unknown>} askToCreate
+ * @property {(space: string, user: string) => Promise<void>} askToRemove
+ * @property {(channel: string) => Promise<unknown>} askToMove
+ */
+
+/** @type {Dialogs} */
+let dialogs;
+
+export const connectSpaceDialogs = (/** @type {Dialogs} */ connected) => (dialogs = connected);
+
+export const openSpace = (/** @type {string} */ space) => dialogs.open(space);
+
+/** @type {(space: string, user: string) => Promise<void>} */
+export const removeFromSpace = (space, user) => dialogs.askToRemove(space, user);
+
+/** @type {(board: Store, channel: string) => string} Names what a role or a mute in a channel applies to. */
+export const rosterTitle = (board, channel) =>
+  board.spaceTitle(board.spaceOf(`#${channel}`)) || board.shown(`#${channel}`);
+
+/** @type {(id: string, label: 'newSpace' | 'spaceInstead') => HTMLElement} */
+export const newSpaceButton = (id, label) => element('button', {
+  type: 'button', id, className: 'plain', onclick: () => dialogs.askToCreate(),
+}, say(label));
+
+/** @type {(board: Store, channel: string) => void} Names the open channel's space below its title. */
+export const showSpaceButton = (board, channel) => {
+  const space = board.spaceOf(`#${channel}`);
+  const [button, title] = [/** @type {HTMLElement} */ (find('space-open')), board.spaceTitle(space)];
+  Object.assign(button, { hidden: !space, onclick: () => openSpace(space) });
+  if (button.textContent !== title) button.textContent = title;
+};
+
+/** @param {Store} board Returns the section of a channel's dialog that is about its space. */
+export function spaceSection(board) {
+  const [about, move] = ['settings-space', 'settings-move'].map((id) =>
+    element('button', { type: 'button', id, className: 'plain older' }));
+  const section = element('section', {}, element('h3', {}, say('space')), about, move);
+  /** @param {{channel: string, owns: boolean, settings: {espaco?: string, privado?: boolean}}} open */
+  const show = ({ channel, owns, settings: { espaco: space = '', privado: isPrivate } }) => {
+    about.hidden = !space;
+    about.textContent = say('about', { name: board.spaceTitle(space) });
+    about.onclick = () => openSpace(space);
+    move.hidden = !owns || !isPrivate || !board.spaces.size || space === channel;
+    move.textContent = say(space ? 'moveOut' : 'moveIn');
+    move.onclick = () => dialogs.askToMove(channel);
+    section.hidden = about.hidden && move.hidden;
+  };
+  return { element: section, show };
+}
