@@ -90,7 +90,7 @@ def measure(directory, behind, current):
         ("unread, nothing read", unread_state(filler.board, {}), COUNTED_MAX),
     ):
         query = SearchQuery(
-            "", None, filler.board.settings.readable_by(""), "", None, limit, selection=selection
+            "", None, filler.board.settings.channels.readable_by(""), "", None, limit, selection=selection
         )
         costs = []
         for _ in range(SEARCHES):

@@ -117,7 +117,7 @@ def measure_searches(directory):
             text,
             **{
                 "channel": None,
-                "readable": filler.board.settings.readable_by(""),
+                "readable": filler.board.settings.channels.readable_by(""),
                 "inbox": "",
                 "before": None,
                 "limit": 50,

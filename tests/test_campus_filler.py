@@ -22,7 +22,7 @@ class FillerTests(SynchronousTestCase):
         server = DatabaseFiller(folder / "server2", ("server2",))
         self.addCleanup(server.close)
         settings = server.board.settings
-        archived = frozenset(filter(settings.is_archived, settings.channels_of(STUDENT)))
+        archived = frozenset(filter(settings.spaces.is_archived, settings.roles.channels_of(STUDENT)))
         self.assertEqual(len(archived), 5 * 3)  # five spaces of three channels
         query = SearchQuery(filler.COMMON_WORD, None, archived, "", None, 100)
         found = server.wait(partial(server.store.search, query))

@@ -147,7 +147,7 @@ class CampusFiller(DatabaseFiller):
             self._send(OpenGroup(STUDENT if number < 2 else user, tuple(others)))
         self._flush()
         groups = stored.by_subject(settings.GROUP)
-        return {name: list(stored.roles_in(name)) for name in groups if name not in older}
+        return {name: list(stored.roles.roles_in(name)) for name in groups if name not in older}
 
     def _add_posts(self, people: list[str], courses: Rosters, channels: Rosters, groups: Rosters) -> None:
         """Write posts in random order. Of the private ones, 70 % are in courses, and 15 % in groups."""

@@ -15,13 +15,14 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.access import permissions
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod, Command, Findings
 from bulletin.core.board.dedup import DedupWindow
 from bulletin.core.board.handlers import joining, posts
 from bulletin.core.board.model import Post
 from bulletin.core.board.retries import Retries
 from bulletin.core.board.settings import OWNER, VOTE
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.groups import Groups
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.compaction_holds import Holds
 from bulletin.core.log.messages import AppendAccepted, AppendEntries, LogMessage, VoteGranted
@@ -394,9 +395,9 @@ def _deliver_again(
 
 
 def _without_settings(
-    begin: Callable[..., None], settings: SettingsStore, _setting_rows: object, rows: Any
+    begin: Callable[..., None], settings: BoardSettings, _setting_rows: object, *rest: Any
 ) -> None:
-    begin(settings, (), rows)
+    begin(settings, (), *rest)
 
 
 def _store_without_pinning(_: object, local: LocalBlobs, hashes: Iterable[bytes]) -> None:
@@ -410,11 +411,11 @@ def _collect_without_barrier(begin: Callable[..., None], collector: Collector, *
 
 
 def _broadcast_spaces(of_channel: Callable[..., Audience], listeners: Listeners, channel: str) -> Audience:
-    return None if listeners._settings.space_of(channel) else of_channel(listeners, channel)
+    return None if listeners._settings.spaces.space_of(channel) else of_channel(listeners, channel)
 
 
 def _administer_groups(
-    role_of: Callable[..., str | None], settings: SettingsStore, user: str, auth: AuthMethod, channel: str
+    role_of: Callable[..., str | None], settings: BoardSettings, user: str, auth: AuthMethod, channel: str
 ) -> str | None:
     return (
         OWNER
@@ -427,7 +428,7 @@ async def _take_parent_for_root(_: object, _request: Request, parent: Post) -> F
     return Findings(thread=parent.seq, thread_authors=(parent.user,))
 
 
-def _keep_first_vote(store: Callable[..., None], settings: SettingsStore, *row: Any) -> None:
+def _keep_first_vote(store: Callable[..., None], settings: BoardSettings, *row: Any) -> None:
     setting, post, user, choices = row
     if not (setting == VOTE and choices and settings.get(VOTE, post, user)):
         store(settings, *row)
@@ -455,7 +456,7 @@ BOARD_BUGS: Final = (
     Bug(
         "B23",
         "a server forgets all settings on restart",
-        SettingsStore,
+        BoardSettings,
         "__init__",
         _without_settings,
         "board",
@@ -472,7 +473,7 @@ BOARD_BUGS: Final = (
     Bug(
         "C2",
         "others' group conversations are listed",
-        SettingsStore,
+        Groups,
         "groups_without",
         lambda *_: [],
         "board",
@@ -485,7 +486,7 @@ BOARD_BUGS: Final = (
         _take_parent_for_root,
         "board",
     ),
-    Bug("C4", "a changed vote is ignored", SettingsStore, "set", _keep_first_vote, "board"),
+    Bug("C4", "a changed vote is ignored", BoardSettings, "set", _keep_first_vote, "board"),
     Bug("SP1", "a space's events reach everybody", Listeners, "of_channel", _broadcast_spaces, "board"),
     Bug("SP2", "a removed member returns by link", joining, "check_admission", lambda *_: None, "board"),
     Bug("F1", "an upload is acknowledged with one copy", uploads, "is_quorum", lambda *_: True, "board"),

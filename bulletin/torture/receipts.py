@@ -10,6 +10,7 @@ from itertools import pairwise
 
 from bulletin.core.board.commands import IdScope
 from bulletin.core.board.dedup import operation_key
+from bulletin.core.board.results import AtPost
 from bulletin.core.board.retries import PROTECTED_SCOPE
 from bulletin.core.log.interface import index_of
 from bulletin.torture.disk_check import DiskContents
@@ -64,7 +65,7 @@ def _stored_answer(disk: DiskContents, receipt: Receipt) -> tuple[int, int, int,
         found = disk.dedup_window.find(operation_key(scope, receipt.user, receipt.id), receipt.id)
         if found is not None:
             answer = found[1]
-            return answer.seq, answer.index, answer.term, answer.chain
+            return AtPost.of(answer).seq, answer.index, answer.term, answer.chain
     return None
 
 

@@ -92,7 +92,9 @@ class DeviceTests(CoreCommandTestCase):
         for device in ("celular", "celular", "casa"):
             self.log_in(device=device)
         self.assertEqual(len(self.run_command("devices")), 3)
-        self.assertCountEqual([one["id"] for one in self.devices()], list(self.board.settings.tokens("ana")))
+        self.assertCountEqual(
+            [one["id"] for one in self.devices()], list(self.board.settings.logins.tokens("ana"))
+        )
         self.assertEqual([one["aparelho"] for one in self.devices() if one["este"]], ["casa"])
 
     def test_logout_selects_one_login_by_name_or_id_prefix(self):
@@ -106,13 +108,13 @@ class DeviceTests(CoreCommandTestCase):
         for words, id_ in (["escola"], school), ([lost[:6].upper()], lost), ([other], other), ([], this):
             self.run_command("logout", *words)
             remaining.remove(id_)
-            self.assertCountEqual(list(self.board.settings.tokens("ana")), remaining)
+            self.assertCountEqual(list(self.board.settings.logins.tokens("ana")), remaining)
 
     def test_ambiguous_id_prefix_revokes_nothing(self):
         initials = []
         while len(set(initials)) == len(initials):
             self.log_in()
-            initials = [id_[0] for id_ in self.board.settings.tokens("ana")]
+            initials = [id_[0] for id_ in self.board.settings.logins.tokens("ana")]
         self.run_command("logout", max(initials, key=initials.count), status=1)
         self.assertEqual(len(self.devices()), len(initials))
 

@@ -62,7 +62,7 @@ class SpaceTests(SpaceCase):
         self.run_as("ana", "space link 7A")
         self.assertIn("ask an administrator", self.screen.stderr_lines[-1])
         provider = Provider("https://sso.example.org", "board", "Escola", "openid", "hd=example.org", "", 7)
-        self.board.configure(PROVIDER, list(provider))
+        self.board.configure(PROVIDER, provider)
         self.run_as("ana", "space link 7A")
         self.assertIn("Escola", self.screen.stderr_lines[-1])
 
@@ -189,7 +189,9 @@ class SyncTests(SpaceCase):
             do("set", setting="silenciado", which="bia", value=3600, **caio)
             self.assertFalse(self.sync(f"{space},caio,member", "--yes --adopt")[0]["reset"])
             self.sync(f"{space},caio,member", options)
-            audited = [entry[2:4] for entry in self.board.settings.get_all(AUDIT_LOG).values()]
+            audited = [
+                [entry.action, entry.channel] for entry in self.board.settings.get_all(AUDIT_LOG).values()
+            ]
             self.assertEqual([SPACE_RESET, space] in audited, resets)
             shown = do("settings", **bia)["settings"]
             self.assertEqual([not shown["silenciado"], not shown["guardar_posts"]], [resets] * 2)
@@ -230,11 +232,9 @@ class SyncTests(SpaceCase):
 
     def link(self, **claimed_names):
         issuer = "https://sso.example.org"
-        self.board.configure(PROVIDER, list(Provider(issuer, "board", "Escola", "openid", "", "uid", 7)))
+        self.board.configure(PROVIDER, Provider(issuer, "board", "Escola", "openid", "", "uid", 7))
         for user, name in claimed_names.items():
-            self.board.settings.set(
-                LINKED_IDENTITY, user, "", list(LinkedIdentity(user, issuer, 0.0, "uid", name))
-            )
+            self.board.settings.set(LINKED_IDENTITY, user, "", LinkedIdentity(user, issuer, 0.0, "uid", name))
 
     def test_name_means_the_account_with_that_claim(self):
         self.link(bia="A100", caio="ana")

@@ -21,7 +21,7 @@ class TakeBackTests(CoreCommandTestCase):
         }
 
     def with_tokens(self):
-        return [name for name in ("ana", "meu", "intruso") if self.board.settings.tokens(name)]
+        return [name for name in ("ana", "meu", "intruso") if self.board.settings.logins.tokens(name)]
 
     def log_out_everywhere(self, *lines):
         typed = iter(lines)
@@ -62,17 +62,17 @@ class TakeBackTests(CoreCommandTestCase):
 
     def test_unlinking_is_advised_only_if_the_password_can_do_it(self):
         provider = Provider("https://sso.example.org", "board", "Escola", "openid", "", "", 7)
-        self.board.settings.set(LINKED_IDENTITY, "ana", "", list(LinkedIdentity("a", provider.issuer, 1.0)))
+        self.board.settings.set(LINKED_IDENTITY, "ana", "", LinkedIdentity("a", provider.issuer, 1.0))
         for required_since, advice in ((0.0, "--unlink"), (1.0, "ask an administrator")):
             self.log_in()
-            self.board.configure(PROVIDER, list(provider._replace(required_since=required_since)))
+            self.board.configure(PROVIDER, provider._replace(required_since=required_since))
             self.run_command("logout", "--everywhere")
             self.assertIn(advice, self.screen.stderr_lines[0])
 
     def test_option_without_its_action_is_refused(self):
         self.run_command("logout", "--revoke-all", status=1)
         self.run_command("login", "ana", "--unlink", status=1)
-        self.assertEqual(len(self.board.settings.tokens("ana")), 2)
+        self.assertEqual(len(self.board.settings.logins.tokens("ana")), 2)
 
 
 class ChatTests(SessionTestCase):
@@ -86,6 +86,6 @@ class ChatTests(SessionTestCase):
         self.answer("a password", "another one", "another one")
         [line] = self.screen.prefilled
         self.type(line + "a post")
-        self.assertTrue(self.board.settings.tokens("robo"))
+        self.assertTrue(self.board.settings.logins.tokens("robo"))
         self.type(line)
-        self.assertFalse(self.board.settings.tokens("robo"))
+        self.assertFalse(self.board.settings.logins.tokens("robo"))

@@ -50,7 +50,7 @@ class WebhookTests(CommandTestCase):
         self.environment["BULLETIN_PASSWORD"] = "a password"
         self.run_command("login", "ana", "--password")
         devices = self.board.settings.get_all(TOKEN, "ana")
-        self.assertEqual(list(map(self.board.settings.legacy_webhook_user, devices)), [None, None])
+        self.assertEqual(list(map(self.board.settings.logins.legacy_webhook_user, devices)), [None, None])
 
     def test_webhook_is_not_created_if_the_page_url_is_unknown(self):
         self.board.configure(PAGE_URL, None)

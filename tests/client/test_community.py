@@ -6,10 +6,10 @@ from types import SimpleNamespace
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client import About, Board, Code, LinkKind, MentionReport, Refusal, Refused, Unread
-from bulletin.core.board.access.links import StoredLink
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.setting_values import StoredLink
 from bulletin.core.errors import Reason
-from bulletin.core.server import space_operations
+from bulletin.core.server.reading import space_queries
 from bulletin.core.wire import replies, request_codec, space_requests
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 
@@ -39,7 +39,7 @@ class GroupTests(SynchronousTestCase):
         self.successResultOf(self.run_class(CoreBoard().with_page()))
 
     async def run_class(self, core):
-        core.configure("link", StoredLink("setup", "", "", 1e12).pack(), token_id(SETUP_KEY))
+        core.configure("link", StoredLink("setup", "", "", 1e12), token_id(SETUP_KEY))
         ana, bia = Board(DirectLink(core), "ana"), Board(DirectLink(core), "bia")
         await ana.set_up(SETUP_KEY, "segredo", board_name="Turma 5", policy="convite")
         self.assertEqual(
@@ -95,7 +95,7 @@ class GroupTests(SynchronousTestCase):
 class SpaceTests(SynchronousTestCase):
     def test_script_runs_spaces_in_batches_and_pages(self):
         self.patch(space_requests, "ROLES_PER_REQUEST_MAX", 1)
-        self.patch(space_operations, "SPACES_PER_PAGE", 1)
+        self.patch(space_queries, "SPACES_PER_PAGE", 1)
         self.successResultOf(self.run_term(CoreBoard().with_page()))
 
     def test_mistakes_are_corrected_or_named(self):

@@ -164,7 +164,7 @@ class Conformance:
             core.edit("geral", 6, ""),
         ]
         self.disk.write(core.persist([*changes, core.remove("geral", 3)]), core.apply())
-        self.assertEqual(core.board.settings.purged_seq("geral"), 3)
+        self.assertEqual(core.board.settings.posts.purged_seq("geral"), 3)
         for _ in range(2):
             page = self.disk.page(attrs.evolve(channel("geral"), gone=3))
             self.assertEqual([post.message for post in page.posts], ["4", "cinco", "", "7"])
@@ -172,7 +172,7 @@ class Conformance:
             self.assertEqual([post.seq for post in self.disk.page(channel("geral")).posts], [4, 5, 6, 7])
             self.disk.stop()
             opened = self.disk.start()
-            self.assertEqual(opened.board.settings.purged_seq("geral"), 3)
+            self.assertEqual(opened.board.settings.posts.purged_seq("geral"), 3)
 
     def test_channel_keeps_its_last_seq_after_all_posts_are_removed(self):
         core = self.disk.begin()
@@ -185,7 +185,7 @@ class Conformance:
             head = board.head(StreamKind.CHANNEL, "geral")
             self.assertEqual(head, core.board.head(StreamKind.CHANNEL, "geral"))
             self.assertEqual(head.seq, number)
-            self.assertEqual(board.settings.purged_seq("geral"), number)
+            self.assertEqual(board.settings.posts.purged_seq("geral"), number)
             self.assertEqual(self.disk.page(attrs.evolve(channel("geral"), gone=number)).posts, ())
             self.assertEqual(self.disk.page(channel("geral")).posts, ())
 

@@ -92,6 +92,9 @@ async def _replies_by_directory(
             continue
         if answer.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
             raise UserError(describe_refusal(Refusal(Code.TOO_LARGE), "", admin.show.language))
+        if answer.status == HTTPStatus.INTERNAL_SERVER_ERROR:
+            template = N_("The server in {directory} had an internal error. Report the traceback in its log.")
+            raise UserError(template, directory=directory)
         answered = True
         yield directory, answer.body
     if timed_out is not None and not answered:

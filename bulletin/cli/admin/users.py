@@ -36,7 +36,7 @@ DEVICE_NAME: Final = "bulletin-admin"
 UserRow = dict[str, Any]
 """One user's row in the output of the ``users`` command. Its keys are those of the JSON output."""
 
-_SETTING_BY_ACTION: Final = {
+_SETTING_BY_ACTION: Final[dict[str, str]] = {
     "free": settings.PASSWORD,
     "admin": settings.ADMINISTRATOR,
     "mute": settings.MUTED,

@@ -4,17 +4,25 @@
 
     commands, command_rules     the commands in the log; how a kind of command is declared
     state_machine, gates        applies commands; the changes of its rules, by revision
+    command_checks              what every command must pass before its handler runs
     state, streams, model       users, channels and posts
-    setting*                    how settings are declared, and their current values
+    settings                    declares everything else that is stored
+    setting_rules, _values      the terms of a declaration; the compound values
+    settings_store              the table of current values
+    board_settings              that table, with the lookups of all subjects
+    setting_ends                removes the values that end with a channel, a post or a user's access
+    post_completion             adds reactions, attachments and the like to a stored post
     personal_data               finds the settings that name a user, for export and erasure
-    capacity, *_index           the board-wide limits; the indexes that spare writes a scan
+    capacity, imitations        the board-wide limits; refuses names that imitate others
     dedup, retries              make requests idempotent
-    actor, outcome, rows        who issued a command; its result; what it writes to the database
+    actor, results              who issued a command; what its handler returns
+    outcome, rows               its stored answer; what it writes to the database
     attention, notifications    whether a post is for a user and notifies them; the settings behind that
     legacy_mentions             the mentions of old posts, which store none
     legacy_reasons              the reasons of old refusals, which record none
+    subjects/                   the lookups and indexes of the settings, with one module per subject
     text/                       the rules for names and texts: validation, look-alikes and mentions
-    content/                    how attachments, polls, reactions, reports and the hash chain are stored
+    content/                    how attachments, polls, reactions and the hash chain are stored
     reading/                    queries for posts: pages of history, searches and other selections
     access/                     permissions, quotas, invitation links and the audit log
     handlers/                   declares and applies the commands, with one module per subject

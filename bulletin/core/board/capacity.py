@@ -2,10 +2,10 @@
 
 from typing import NamedTuple
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CHANNEL_LIMIT, FILE_LIMIT, GROUP_LIMIT, ITEM_LIMIT, REMOVED
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Reason, Refusal
 
@@ -26,7 +26,7 @@ class Usage(NamedTuple):
             raise Refusal(Code.FULL, field, self.reason)
 
 
-def channel_usage(streams: StreamIndex, settings: SettingsStore, revision: int) -> Usage:
+def channel_usage(streams: StreamIndex, settings: BoardSettings, revision: int) -> Usage:
     used = streams.count(StreamKind.CHANNEL)
     if revision >= Gate.DELETED_CHANNELS_UNCOUNTED:
         used -= len(settings.by_subject(REMOVED))
@@ -37,14 +37,14 @@ def channel_usage(streams: StreamIndex, settings: SettingsStore, revision: int) 
     return Usage(used, settings.get(CHANNEL_LIMIT) or streams.channels_max, Reason.TOO_MANY_CHANNELS)
 
 
-def group_usage(streams: StreamIndex, settings: SettingsStore) -> Usage:
+def group_usage(streams: StreamIndex, settings: BoardSettings) -> Usage:
     used = len(settings.groups.undeleted) - len(settings.groups.orphaned)
     return Usage(used, settings.get(GROUP_LIMIT) or streams.channels_max // 2, Reason.TOO_MANY_GROUPS)
 
 
-def file_usage(streams: StreamIndex, settings: SettingsStore) -> Usage:
+def file_usage(streams: StreamIndex, settings: BoardSettings) -> Usage:
     return Usage(streams.count(StreamKind.FILE), settings.get_or_default(FILE_LIMIT), Reason.TOO_MANY_FILES)
 
 
-def item_usage(settings: SettingsStore) -> Usage:
+def item_usage(settings: BoardSettings) -> Usage:
     return Usage(settings.size, settings.get_or_default(ITEM_LIMIT), Reason.TOO_MANY_SETTINGS)

@@ -22,30 +22,15 @@ from typing import Any, Final, Generic, TypeVar
 import attrs
 
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod, Command, Payload
-from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.results import HandlerResult
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
 
 P = TypeVar("P", bound=Payload | None)
-
-
-@value
-class Effect:
-    """The result of a handler that added no post.
-
-    :param existing: whether the user or channel to register already existed.
-    :param seq: the number to reply with.
-    :param more: whether another batch of a bulk deletion or an erasure should follow.
-    :param erases: whether it removed settings that must leave the disks as soon as a deleted post does.
-    """
-
-    existing: bool = False
-    seq: int = 0
-    more: bool = False
-    erases: bool = False
 
 
 class Access(Enum):
@@ -87,7 +72,7 @@ def _check_channel(board: BoardState, _actor: Actor, command: Command, _payload:
 
 def _check_post(board: BoardState, _actor: Actor, command: Command, payload: Any) -> None:
     stream = board.head(stream_kind_of(payload), command.target)
-    if stream is None or not board.settings.purged_seq(stream.name) < payload.seq <= stream.seq:
+    if stream is None or not board.settings.posts.purged_seq(stream.name) < payload.seq <= stream.seq:
         raise Refusal(Code.NO_SUCH_POST, "seq")
 
 
@@ -100,23 +85,23 @@ POST: Final = Target(_check_post, "seq")
 The proposing server first refuses a deleted post.
 """
 
-Permission = Callable[[SettingsStore, Actor, Command, P], bool]
+Permission = Callable[[BoardSettings, Actor, Command, P], bool]
 
 
-def anybody(_settings: SettingsStore, _actor: Actor, _command: Command, _payload: object) -> bool:
+def anybody(_settings: BoardSettings, _actor: Actor, _command: Command, _payload: object) -> bool:
     return True
 
 
-def authenticated(_settings: SettingsStore, actor: Actor, _command: Command, _payload: object) -> bool:
+def authenticated(_settings: BoardSettings, actor: Actor, _command: Command, _payload: object) -> bool:
     return actor.auth is AuthMethod.TOKEN
 
 
-def operator_only(_settings: SettingsStore, actor: Actor, _command: Command, _payload: object) -> bool:
+def operator_only(_settings: BoardSettings, actor: Actor, _command: Command, _payload: object) -> bool:
     """Permit only requests through a control socket, which needs access to a server's data directory."""
     return actor.auth is AuthMethod.ADMINISTRATOR
 
 
-def in_channel(permits: Callable[[SettingsStore, str, AuthMethod, str], bool]) -> Permission[Any]:
+def in_channel(permits: Callable[[BoardSettings, str, AuthMethod, str], bool]) -> Permission[Any]:
     """Apply a function of :mod:`bulletin.core.board.access.permissions` to a command's user and channel."""
     return lambda settings, actor, command, _: permits(settings, actor.user, actor.auth, command.target)
 
@@ -127,8 +112,8 @@ class CommandRule(Generic[P]):
 
     :param kind: its number in the log, which must never change.
     :param payload: the class of its payload, or None if it has none.
-    :param handler: changes the state, and returns the post that it added, if any. It may refuse the command, but only
-        before it changes anything.
+    :param handler: changes the state, and returns the post that it added or another `HandlerResult`. It may
+        refuse the command, but only before it changes anything.
     :param precheck: makes the handler's refusals in advance, so that a refused text need not be logged.
     :param who: returns whether a user who passed the other checks may use it.
     :param when_muted: whether a user may use it who is muted on the board, or in the channel that it ``needs``.
@@ -137,7 +122,7 @@ class CommandRule(Generic[P]):
     kind: int
     payload: type[P] | None
     is_payload_optional: bool = False
-    handler: Callable[[BoardState, Actor, Command, P], Post | Effect | None]
+    handler: Callable[[BoardState, Actor, Command, P], HandlerResult]
     precheck: Callable[[BoardState, Actor, Command, P], None] | None = None
     applies_to: Target
     needs: Access

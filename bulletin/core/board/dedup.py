@@ -173,8 +173,8 @@ class DedupWindow:
             return None
         content, code, field, *rest = msgpack.unpackb(record)[:_PLAIN_FIELDS]
         code, _, reason = code.partition(" ")
-        existing, seq, index, term, chain, clock = rest
-        return content, Answer(code, field, id_, existing, seq, index, term, chain, clock, reason)
+        flag, number, index, term, chain, clock = rest
+        return content, Answer(code, field, id_, flag, number, index, term, chain, clock, reason)
 
     def add(self, key: bytes, record: bytes) -> tuple[OperationRow, SessionId | None]:
         """Remember an operation, and evict the oldest one if the capacity is reached.
@@ -217,8 +217,8 @@ def operation_record(content: bytes, answer: Answer, session: SessionId | None) 
         content,
         f"{answer.code} {answer.reason}" if answer.reason else answer.code,
         answer.field,
-        answer.existing,
-        answer.seq,
+        answer.flag,
+        answer.number,
         answer.index,
         answer.term,
         answer.chain,

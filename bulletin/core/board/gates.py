@@ -86,7 +86,7 @@ class Gate:
     LONGER_LISTS: Final = 9
     """A channel may have more members than other settings have values, and removals are unlimited."""
     AUDIT_SECTIONS: Final = 9
-    """Each section of the audit log has its own limit (:mod:`bulletin.core.board.audit_index`)."""
+    """Each section of the audit log has its own limit (:mod:`bulletin.core.board.subjects.audit`)."""
 
     ARRIVALS: Final = 9
     """A private channel records its last post when somebody gets access."""

@@ -11,9 +11,9 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.settings import BANNED, DISPLAY_NAME, FROZEN_NAME, FROZEN_REMOVAL, FROZEN_STREAMS
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.mentions import find_legacy_mentions
 from bulletin.core.board.text.names import NameIndex
@@ -33,7 +33,7 @@ def freeze_names(board: BoardState) -> None:
         settings.set(FROZEN_REMOVAL, "", user, True)
 
 
-def is_legacy_user(settings: SettingsStore, inbox: StreamHead) -> bool:
+def is_legacy_user(settings: BoardSettings, inbox: StreamHead) -> bool:
     """Return whether a user registered before the names were frozen."""
     frozen_streams = settings.get(FROZEN_STREAMS)
     return frozen_streams is None or inbox.number <= frozen_streams
@@ -55,7 +55,7 @@ class LegacyNames:
         return index
 
 
-def legacy_names(users: Iterable[str], settings: SettingsStore) -> LegacyNames:
+def legacy_names(users: Iterable[str], settings: BoardSettings) -> LegacyNames:
     """Return the frozen names, or the current ones if none are frozen yet.
 
     :param users: those for whom :func:`is_legacy_user` holds.

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Set as AbstractSet
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks, possible_blockers
 from bulletin.core.board.access.permissions import is_private, may_read
 from bulletin.core.board.attention import ANYBODY, FOR_USER, NEW_THREADS, NOTIFIES, Viewer, addressees
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.arrivals import arrival_of
 from bulletin.core.board.handlers.threads import is_read_in_thread, thread_followers, thread_value
@@ -28,18 +29,13 @@ from bulletin.core.board.settings import (
     READ_POSITION,
     THREADED,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.value_class import value
 
 
 @value
 class StoredSubscription:
-    """A browser's Web Push subscription.
-
-    :param token: the id of the login that it belongs to.
-    :param page: the URL at which that browser opens the board, or empty.
-    """
+    """A `PushTarget`, with the id of the login that it belongs to."""
 
     token: str
     endpoint: str
@@ -49,24 +45,24 @@ class StoredSubscription:
     language: str
 
 
-def subscriptions(settings: SettingsStore, user: str, time: float) -> list[StoredSubscription]:
+def subscriptions(settings: BoardSettings, user: str, time: float) -> list[StoredSubscription]:
     """Return a user's subscriptions, except those whose login has expired."""
     return [
         StoredSubscription(token, *subscription)
         for token, subscription in settings.get_all(PUSH, user).items()
-        if settings.token_owner(token, time) == user
+        if settings.logins.token_owner(token, time) == user
     ]
 
 
-def expired_subscriptions(settings: SettingsStore, user: str, time: float) -> list[StoredSubscription]:
+def expired_subscriptions(settings: BoardSettings, user: str, time: float) -> list[StoredSubscription]:
     return [
         StoredSubscription(token, *subscription)
         for token, subscription in sorted(settings.get_all(PUSH, user).items())
-        if settings.token_owner(token, time) != user
+        if settings.logins.token_owner(token, time) != user
     ]
 
 
-def is_quiet(settings: SettingsStore, user: str, *times: float) -> bool:
+def is_quiet(settings: BoardSettings, user: str, *times: float) -> bool:
     """Return whether a user's quiet hours or pause cover any of these times.
 
     Pass both a post's time and the present, so that the night's posts don't notify in the morning.
@@ -75,7 +71,7 @@ def is_quiet(settings: SettingsStore, user: str, *times: float) -> bool:
     return _is_paused(settings, user, times) or (hours is not None and _covers_any(hours, times))
 
 
-def quiet_users(settings: SettingsStore, among: AbstractSet[str], *times: float) -> set[str]:
+def quiet_users(settings: BoardSettings, among: AbstractSet[str], *times: float) -> set[str]:
     """Return those of some users for whom `is_quiet` holds."""
     by_hours = settings.attention.users_with_quiet_hours
     intervals = by_hours.keys()
@@ -85,7 +81,7 @@ def quiet_users(settings: SettingsStore, among: AbstractSet[str], *times: float)
     return paused.union(*[by_hours[hours] & among for hours in intervals if _covers_any(hours, times)])
 
 
-def _is_paused(settings: SettingsStore, user: str, times: Iterable[float]) -> bool:
+def _is_paused(settings: BoardSettings, user: str, times: Iterable[float]) -> bool:
     until = settings.get(PAUSE, user)
     return until is not None and until > int(min(times))
 
@@ -114,14 +110,16 @@ def viewer_of(board: StateMachine, user: str, *times: float, channels: Iterable[
 def default_level(board: StateMachine, conversation: str) -> str:
     """Return the notification level of an ordinary member who has chosen none."""
     settings = board.settings
-    is_personal = not board.has_channel(conversation) or settings.is_group(conversation)
-    return NOTIFY_ALL if is_personal or settings.is_for_announcements(conversation) else NOTIFY_MENTIONS
+    is_personal = not board.has_channel(conversation) or settings.groups.is_group(conversation)
+    return (
+        NOTIFY_ALL if is_personal or settings.channels.is_for_announcements(conversation) else NOTIFY_MENTIONS
+    )
 
 
 def notification_level(board: StateMachine, user: str, conversation: str) -> str:
     """Return a user's notification level in a channel, or for another user's private messages."""
     if chosen := board.settings.get(NOTIFY, user, conversation):
-        return str(chosen)
+        return chosen
     if board.settings.get(MUTED_CONVERSATION, user, conversation):
         return NOTIFY_NONE
     level = default_level(board, conversation)
@@ -134,7 +132,7 @@ def custom_levels(board: StateMachine, channel: str, among: AbstractSet[str]) ->
     settings = board.settings
     users = list(settings.attention.users_with_level[channel] & among)
     if settings.get(THREADED, channel):
-        roles = settings.roles_in(channel)
+        roles = settings.roles.roles_in(channel)
         users += [user for user in roles.keys() & among if roles[user] in (OWNER, MODERATOR)]
     return {user: notification_level(board, user, channel) for user in sorted(users)}
 
@@ -163,7 +161,7 @@ def attention_of(board: StateMachine, user: str, post: Post, replied_to: str, no
     key = post_key(post.stream, post.thread)
     follows_after = thread_value(board.settings, FOLLOWING, user, key) if post.thread else None
     viewer = viewer_of(board, user, post.time, now, channels=[post.stream])
-    is_announcement = bool(viewer.blocked) and board.settings.is_for_announcements(post.stream)
+    is_announcement = bool(viewer.blocked) and board.settings.channels.is_for_announcements(post.stream)
     return viewer.attention(post, replied_to, level, follows_after, is_announcement=is_announcement)
 
 
@@ -171,9 +169,12 @@ def _conversation(post: Post) -> str:
     return post.user if post.kind is StreamKind.INBOX else post.stream
 
 
-def watches_new_threads(settings: SettingsStore, user: str, channel: str) -> bool:
+def watches_new_threads(settings: BoardSettings, user: str, channel: str) -> bool:
     """Return whether a user's default level includes new threads: for a threaded channel's moderators."""
-    return bool(settings.get(THREADED, channel)) and settings.role_in(channel, user) in (OWNER, MODERATOR)
+    return bool(settings.get(THREADED, channel)) and settings.roles.role_in(channel, user) in (
+        OWNER,
+        MODERATOR,
+    )
 
 
 def recipients(board: StateMachine, post: Post, replied_to: str, now: float) -> set[str]:
@@ -186,14 +187,14 @@ def recipients(board: StateMachine, post: Post, replied_to: str, now: float) -> 
     if (
         post.deleted
         or board.head(post.kind, post.stream) is None
-        or post.seq <= settings.purged_seq(post.stream)
+        or post.seq <= settings.posts.purged_seq(post.stream)
     ):
         return set()
     users: AbstractSet[str] = subscribers.keys()
     if post.kind is StreamKind.INBOX:
         users = users & {post.stream}
     elif is_private(settings, post.stream):
-        users = users & settings.roles_in(post.stream).keys()
+        users = users & settings.roles.roles_in(post.stream).keys()
     elif not ANYBODY.attention(post, replied_to, default_level(board, post.stream), None) & NOTIFIES:
         users = singled_out(board, post, replied_to, users).union(
             custom_levels(board, post.stream, users),

@@ -13,8 +13,7 @@ class Answer:
 
     :param code: the refusal's code (``canal_inexistente``, …), or empty on success.
     :param id: the operation's id, as it appears in replies and publications.
-    :param existing: whether the user that logs in, or the channel to create, already existed.
-    :param seq: the post's number in its channel or inbox, or 0 if there is no post.
+    :param flag: with ``number``, the packed result. Read it with a class of `bulletin.core.board.results`.
     :param chain: the stream's chain hash after the post (32 bytes), or empty.
     :param clock: the Lamport clock assigned to the command.
     :param reason: the wire name of the refusal's `Reason`, or empty. The digest doesn't cover it.
@@ -23,18 +22,13 @@ class Answer:
     code: str
     field: str
     id: str
-    existing: bool
-    seq: int
+    flag: bool
+    number: int
     index: int
     term: int
     chain: bytes
     clock: int
     reason: str = ""
-
-    @property
-    def more(self) -> bool:
-        """Whether another batch should follow. A stored answer has one flag, and no command needs both."""
-        return self.existing
 
 
 @value

@@ -4,18 +4,18 @@ from collections.abc import Iterator, Set as AbstractSet
 from heapq import nsmallest
 from typing import Any
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import split_post_key
 from bulletin.core.board.setting_rules import Key, Personal, Place, Scope
-from bulletin.core.board.settings import REACTION, RULES
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.settings import DECLARED, REACTION, RULES, AnySetting
 from bulletin.core.board.text.validation import ERASED_NAME
 
-Address = tuple[str, str, str]
+Address = tuple[AnySetting, str, str]
 """The setting, subject and key of a value. A named tuple would make scans several times as slow."""
 
 
 def values_naming(
-    settings: SettingsStore, setting: str, place: Place | int, users: AbstractSet[str]
+    settings: BoardSettings, setting: AnySetting, place: Place | str, users: AbstractSet[str]
 ) -> Iterator[Address]:
     """Yield the values of a setting that have one of these users at ``place``, in no fixed order."""
     subjects = settings.by_subject(setting).items()
@@ -24,7 +24,7 @@ def values_naming(
     elif place is Place.KEY:
         found = ((subject, user) for user in users for subject, values in subjects if user in values)
     elif setting == REACTION:  # too many to scan
-        found = (each for user in users for each in settings.reactions_by(user))
+        found = (each for user in users for each in settings.reactions.of_user(user))
     elif place is Place.KEY_SUFFIX:
         found = (
             (subject, which)
@@ -42,22 +42,22 @@ def values_naming(
     return ((setting, subject, which) for subject, which in found)
 
 
-def _user_at(place: Place | int, subject: str, which: str, value: Any) -> Any:
-    if isinstance(place, int):
-        return value[place]
+def _user_at(place: Place | str, subject: str, which: str, value: Any) -> Any:
+    if isinstance(place, str):
+        return getattr(value, place)
     if place is Place.KEY_SUFFIX:
         return which.partition(" ")[2]
     return subject if place is Place.SUBJECT else which if place is Place.KEY else value
 
 
 def exported_values(
-    settings: SettingsStore, users: AbstractSet[str], after: Address, limit: int
+    settings: BoardSettings, users: AbstractSet[str], after: tuple[str, str, str], limit: int
 ) -> list[tuple[Address, dict[str, Any]]]:
     """Return the next entries of these users' export, in order of address. An empty result marks the end.
 
     All are of one setting, so that a call doesn't scan the following ones in vain.
     """
-    for setting in sorted(name for name in RULES if name >= after[0]):
+    for setting in sorted(name for name, _ in DECLARED if name >= after[0]):
         found: dict[Address, Personal] = {}
         for personal in RULES[setting].personal_data:
             if personal.export is not False:
@@ -70,15 +70,15 @@ def exported_values(
     return []
 
 
-def _export_entry(settings: SettingsStore, address: Address, personal: Personal) -> dict[str, Any]:
+def _export_entry(settings: BoardSettings, address: Address, personal: Personal) -> dict[str, Any]:
     setting, subject, which = address
     value = settings.get(*address)
     user = _user_at(personal.place, subject, which, value)
     entry = {"setting": setting, "user": user}
     for label, part in _describe_address(address, personal):
-        entry[label] = ERASED_NAME if settings.is_erased(part) else part
-    if isinstance(personal.export, tuple):
-        return entry | {label: value[index] for index, label in enumerate(personal.export) if label}
+        entry[label] = ERASED_NAME if settings.users.is_erased(part) else part
+    if not isinstance(personal.export, bool):
+        return entry | {label: getattr(value, field) for field, label in personal.export.items()}
     return entry | {"value": value}
 
 

@@ -126,7 +126,11 @@ class Retries:
         attempt = self._in_namespace(key, id_, content, b"", own)
         # Revision 2 recorded all sessions without the prefix. With a password, those are the protected ones.
         is_new = attempt.original is None and attempt.conflict is None
-        if is_new and not self._board.settings.has_password(user) and self._sessions.is_expired(session):
+        if (
+            is_new
+            and not self._board.settings.users.has_password(user)
+            and self._sessions.is_expired(session)
+        ):
             return Attempt(key, content, conflict=Code.ID_EXPIRED)
         return attempt
 
@@ -161,7 +165,8 @@ class Retries:
             return
         # Anybody can start open sessions under a name, and they would push out its protected ones.
         if not (
-            evicted.session.startswith(_OPEN_SESSION_PREFIX) and board.settings.has_password(evicted.user)
+            evicted.session.startswith(_OPEN_SESSION_PREFIX)
+            and board.settings.users.has_password(evicted.user)
         ):
             board.rows.append(self._sessions.record_eviction(evicted, row.ordinal))
 

@@ -1,16 +1,16 @@
 """The terms in which :mod:`bulletin.core.board.settings` declares a setting.
 
-Values are numbers, strings, bytes, True, or lists of those. Give a list a class with named fields and an
-accessor, like ``StoredWebhook`` and ``SettingsStore.webhooks``.
+Values are numbers, strings, bytes, True, named tuples (:mod:`bulletin.core.board.setting_values`), or lists
+of those.
 
 A restriction that is no `Closure` needs ``restricts=True`` and a check in ``access.permissions``.
 """
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from enum import Enum, Flag, auto
 from math import isfinite
-from typing import Any, Final
+from typing import Any, Final, Generic, Literal, NamedTuple, TypeVar
 
 import attrs
 
@@ -18,6 +18,9 @@ from bulletin.core.board.text.validation import CONTROL, check_length, is_blank
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import CLOCK_MAX, NAME_BYTES_MAX
+
+T = TypeVar("T")
+Record = TypeVar("Record", bound=NamedTuple)
 
 
 class Scope(Enum):
@@ -135,14 +138,15 @@ class Erasure(Enum):
 class Personal:
     """Declares that a setting's values are personal data of the user named at ``place``.
 
-    :param place: an integer is an index into a list value.
-    :param export: True exports the whole value, and False nothing. A tuple labels the items of a list value,
-        and omits those without a label, such as secrets. An empty one shows only that the value exists.
+    :param place: a string names a field of a compound value.
+    :param export: True exports the whole value, and False nothing. A mapping gives the labels of a
+        compound value's fields, and omits the others, such as secrets.
+        An empty one shows only that the value exists.
     :param key_label: exports a ``Key.OTHER`` under this label. By default it is omitted, as it may be secret.
     """
 
-    place: Place | int
-    export: bool | tuple[str, ...] = attrs.field(kw_only=True)
+    place: Place | str
+    export: bool | Mapping[str, str] = attrs.field(kw_only=True)
     erasure: Erasure = attrs.field(default=Erasure.REMOVES, kw_only=True)
     key_label: str = attrs.field(default="", kw_only=True)
 
@@ -170,18 +174,22 @@ class Closure:
 
 
 @attrs.frozen
-class Values:
-    """The values that the ``set`` operation accepts, apart from None, which removes a value.
+class Values(Generic[T]):
+    """The type of a setting's values, and those that ``set`` accepts apart from None, which removes a value.
 
     :param default: what readers get if there is no value.
     :param bytes_max: the maximum length, if the values are texts.
     :param subject: what a refusal calls a text that is too long.
+    :param fields: the field names of a compound value.
+    :param decode: converts the stored form, if that differs from the value.
     """
 
     accepts: Callable[[Any], bool]
     default: Any = None
     bytes_max: int | None = None
     subject: Subject | None = None
+    fields: tuple[str, ...] = ()
+    decode: Callable[[Any], T] | None = None
 
     def check(self, value: object, field: str) -> object:
         """Validate a request's value, and return it.
@@ -195,15 +203,15 @@ class Values:
         return value
 
 
-def count(default: int | None = None, *, minimum: int = 1) -> Values:
+def count(default: int | None = None, *, minimum: int = 1) -> Values[int]:
     return Values(lambda value: type(value) is int and minimum <= value <= CLOCK_MAX, default)
 
 
-def one_of(*words: str, default: str | None = None) -> Values:
+def one_of(*words: str, default: str | None = None) -> Values[str]:
     return Values(lambda value: type(value) is str and value in words, default)
 
 
-def line(bytes_max: int, subject: Subject | None = None) -> Values:
+def line(bytes_max: int, subject: Subject | None = None) -> Values[str]:
     """Accept a single line that is not blank."""
     return Values(
         lambda value: (
@@ -222,7 +230,7 @@ _BIDI_CONTROL: Final = re.compile("[\u202a-\u202e\u2066-\u2069]")
 """Matches the characters that reverse text, with which ``anA`` could be shown as ``Ana``."""
 
 
-def visible_name(subject: Subject | None = None) -> Values:
+def visible_name(subject: Subject | None = None) -> Values[str]:
     """Accept a name that has a visible character, and reads as it is stored."""
     text = line(NAME_BYTES_MAX, subject)
     return attrs.evolve(
@@ -231,10 +239,30 @@ def visible_name(subject: Subject | None = None) -> Values:
     )
 
 
-TRUE: Final = Values(lambda value: value is True, False)
-SECONDS: Final = Values(lambda value: type(value) in (int, float) and isfinite(value) and 0 < value <= 1e10)
-INTERNAL: Final = Values(lambda _: False)
-"""A client can at most remove a value."""
+TRUE: Final[Values[Literal[True]]] = Values(lambda value: value is True, False)
+SECONDS: Final[Values[float]] = Values(
+    lambda value: type(value) in (int, float) and isfinite(value) and 0 < value <= 1e10
+)
+
+
+def _accept_nothing(_value: object) -> bool:
+    return False
+
+
+def internal(_type: type[T]) -> Values[T]:
+    """Describe plain values that only the servers write. A client can at most remove one."""
+    return Values(_accept_nothing)
+
+
+def record(type_: type[Record]) -> Values[Record]:
+    """Like `internal`, for a named tuple."""
+    build: Callable[..., Record] = type_
+    return Values(_accept_nothing, fields=type_._fields, decode=lambda stored: build(*stored))
+
+
+def records(type_: type[Record]) -> Values[list[Record]]:
+    """Like `internal`, for a list of named tuples."""
+    return Values(_accept_nothing, decode=lambda stored: [*map(type_._make, stored)])
 
 
 @attrs.frozen
@@ -249,7 +277,7 @@ class SettingRule:
 
     scope: Scope
     key: Key
-    values: Values
+    values: Values[Any]
     writer: Writer
     reader: Reader
     audit: Audit
@@ -261,8 +289,12 @@ class SettingRule:
     def __attrs_post_init__(self) -> None:
         has_post = self.scope is Scope.POST or self.key in (Key.SEQ, Key.POST)
         is_secret = self.of_user and self.reader is Reader.NOBODY
-        is_opaque = self.values is INTERNAL or self.key is Key.OTHER or is_secret
+        is_opaque = self.values.accepts is _accept_nothing or self.key is Key.OTHER or is_secret
         places = {each.place for each in self.personal_data}
+        named_fields = {place for place in places if isinstance(place, str)}
+        named_fields.update(
+            *(each.export for each in self.personal_data if not isinstance(each.export, bool))
+        )
         for applies, is_met, problem in (
             (Ends.WITH_CHANNEL in self.ends, self.of_channel or self.key is Key.CHANNEL, "has no channel"),
             (Ends.WITH_ACCESS & self.ends, self.of_user or self.key is Key.USER, "has no user"),
@@ -276,6 +308,7 @@ class SettingRule:
             (is_opaque, self.personal is not None, "may hold names or secrets, so it needs `personal`"),
             (self.of_user, Place.SUBJECT in places, "lacks a `Personal` for its subject"),
             (self.key is Key.USER, Place.KEY in places, "lacks a `Personal` for its key"),
+            (named_fields, named_fields <= {*self.values.fields}, "has a `Personal` with an unknown field"),
         ):
             if applies and not is_met:
                 raise ValueError(f"inconsistent declaration: the setting {problem}")

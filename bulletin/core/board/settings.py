@@ -7,11 +7,11 @@ Values are validated in requests, not when the log is applied. But a server stop
 declaration must never be removed.
 """
 
-from collections.abc import Sequence
-from typing import Final
+from collections.abc import Iterable, Sequence
+from typing import Any, Final, Generic, TypeVar, cast
 
+from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.setting_rules import (
-    INTERNAL,
     SECONDS,
     TRUE,
     Audit,
@@ -27,9 +27,34 @@ from bulletin.core.board.setting_rules import (
     Values,
     Writer,
     count,
+    internal,
     line,
     one_of,
+    record,
+    records,
     visible_name,
+)
+from bulletin.core.board.setting_values import (
+    Arrival,
+    AuditEntry,
+    AuthoredTopic,
+    Creation,
+    ImportedChannel,
+    ImportedUser,
+    Purge,
+    PushTarget,
+    ReactionTime,
+    StoredFile,
+    StoredJoinLink,
+    StoredLink,
+    StoredPoll,
+    StoredReport,
+    StoredToken,
+    StoredWebhook,
+    ThreadMark,
+    UsedNonce,
+    VapidKey,
+    WebhookOrigin,
 )
 from bulletin.core.errors import Reason, Subject
 from bulletin.core.levels import FIRST_LEVEL
@@ -43,12 +68,12 @@ from bulletin.core.limits import (
     USER_QUOTA_BYTES,
 )
 
-AUDIT_ENTRY_FIELDS: Final = ("timestamp", "user", "ajuste", "canal", "qual", "valor")
-"""The fields of an audit log entry, as the ``ajustes`` operation returns them.
+T = TypeVar("T")
+T_co = TypeVar("T_co", covariant=True)
 
-They are named after the fields of the audited request. For a deleted or edited post, ``ajuste`` is
-:data:`DELETED` or :data:`EDITED`, ``qual`` is the post's author, and ``valor`` is its number.
-"""
+AUDIT_ENTRY_FIELDS: Final = ("timestamp", "user", "ajuste", "canal", "qual", "valor")
+"""The names under which the ``ajustes`` operation returns the fields of an `AuditEntry`."""
+
 DELETED: Final = "apagar"
 EDITED: Final = "editar"
 RECENT_DELETED: Final = "apagar_recentes"
@@ -97,32 +122,62 @@ TOPIC_BYTES_MAX: Final = 512
 RULES: Final[dict[str, SettingRule]] = {}
 """The declaration of each setting, by its name."""
 
+DECLARED: Final = cast("Iterable[tuple[AnySetting, SettingRule]]", RULES.items())
+"""All settings with their rules, in order of declaration."""
+
 RESTRICTING: Final[set[str]] = set()
-CLOSURES: Final[dict[str, Closure]] = {}
+CLOSURES: Final[dict["AnySetting", Closure]] = {}
 """The settings that restrict anything, and those that close a channel. Every post looks them up."""
 
-ANNOUNCING: Final[list[str]] = []
+ANNOUNCING: Final[list["AnySetting"]] = []
 """The settings that make a channel an announcement channel."""
 
 
+class Readable(str, Generic[T_co]):
+    """The name of a setting that is only read. Unlike `Setting` it is covariant, which inference needs."""
+
+    __slots__ = ()
+
+    def decode(self, stored: Any) -> T_co | None:
+        """Return the value whose stored form is in a `SettingRow` or a ``set`` command."""
+        decode = RULES[self].values.decode
+        value: T_co | None = stored if decode is None or stored is None else decode(stored)
+        return value
+
+
+class Setting(Readable[T]):
+    """The name of a setting, which tells the type checker that its values are of type ``T``."""
+
+    __slots__ = ()
+
+
+AnySetting = Setting[Any]
+"""For code that treats all settings alike, such as the operations ``set`` and ``settings``."""
+
+
+def any_setting(name: str) -> AnySetting:
+    return Setting(name)
+
+
 def declare(
-    name: str, scope: Scope, key: Key, values: Values,
+    name: str, scope: Scope, key: Key, values: Values[T],
     writer: Writer, reader: Reader, audit: Audit, ends: Ends, *, restricts: bool | Closure,
     first_level: int = FIRST_LEVEL, personal: Sequence[Personal] | None = None,
-) -> str:  # fmt: skip
+) -> Setting[T]:  # fmt: skip
     """Add a setting to :data:`RULES`, and return its name."""
     if name in RULES:
         raise ValueError(f"the setting {name!r} is already declared")
-    RULES[name] = SettingRule(
+    setting: Setting[T] = Setting(name)
+    RULES[setting] = SettingRule(
         scope, key, values, writer, reader, audit, ends, restricts, first_level, personal
     )
     if restricts:
         RESTRICTING.add(name)
     if isinstance(restricts, Closure):
-        CLOSURES[name] = restricts
+        CLOSURES[setting] = restricts
         if restricts.announces:
-            ANNOUNCING.append(name)
-    return name
+            ANNOUNCING.append(setting)
+    return setting
 
 
 # fmt: off
@@ -160,12 +215,12 @@ BANNED: Final = declare("banido", Scope.BOARD, Key.USER, TRUE,
     personal=[Personal(Place.KEY, export=True, erasure=Erasure.KEEPS)])
 """The user was removed from the board."""
 
-ERASED: Final = declare("eliminado", Scope.BOARD, Key.USER, INTERNAL,
+ERASED: Final = declare("eliminado", Scope.BOARD, Key.USER, internal(bool),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True, first_level=19,
     personal=[Personal(Place.KEY, export=False, erasure=Erasure.KEEPS)])
 """The user is removed for good, and in no list; see :mod:`bulletin.core.board.handlers.erasure`."""
 
-REACTION_TIMES: Final = declare("horas_reacoes", Scope.BOARD, Key.NONE, INTERNAL,
+REACTION_TIMES: Final = declare("horas_reacoes", Scope.BOARD, Key.NONE, records(ReactionTime),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=19, personal=[])
 """The time and Lamport clock of one reaction per hour, for the last day. Reactions store only their clock."""
 
@@ -211,41 +266,41 @@ USER_SHARE: Final = declare("cota_usuarios", Scope.BOARD, Key.NONE, count(10_000
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """How many accounts one invitation may create."""
 
-USAGE: Final = declare("uso", Scope.BOARD, Key.OTHER, INTERNAL,
+USAGE: Final = declare("uso", Scope.BOARD, Key.OTHER, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal(Place.KEY_SUFFIX, export=False, erasure=Erasure.BY_HANDLER)])
 """How much of each share each holder has used; see :mod:`bulletin.core.board.access.shares`."""
 
-LINK: Final = declare("link", Scope.BOARD, Key.OTHER, INTERNAL,
+LINK: Final = declare("link", Scope.BOARD, Key.OTHER, record(StoredLink),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False,
-    personal=[Personal(1, export=("kind", "", "", "expires")),
-        Personal(2, export=("kind", "", "", "expires"))])
+    personal=[Personal("user", export={"kind": "kind", "expires_at": "expires"}),
+        Personal("creator", export={"kind": "kind", "expires_at": "expires"})])
 """A `StoredLink` for the :func:`token_id` of each link's key."""
 
-AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, INTERNAL,
+AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, record(AuditEntry),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
-    personal=[Personal(1, export=("time", "", "action", "channel"), erasure=Erasure.BY_HANDLER),
-        Personal(4, export=False, erasure=Erasure.BY_HANDLER)])
-"""The :data:`AUDIT_ENTRY_FIELDS` of each entry, by its Lamport clock."""
+    personal=[Personal("by", export={"time": "time", "action": "action", "channel": "channel"},
+            erasure=Erasure.BY_HANDLER),
+        Personal("whom", export=False, erasure=Erasure.BY_HANDLER)])
+"""The entries by their Lamport clocks."""
 
-VAPID_KEY: Final = declare("vapid", Scope.BOARD, Key.NONE, INTERNAL,
+VAPID_KEY: Final = declare("vapid", Scope.BOARD, Key.NONE, record(VapidKey),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
-"""The board's `VapidKey` for Web Push."""
 
-STORE_CLAIM: Final = declare("posse", Scope.BOARD, Key.NONE, INTERNAL,
+STORE_CLAIM: Final = declare("posse", Scope.BOARD, Key.NONE, internal(list[str]),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The latest tokens of the board's claim to the S3 store, newest first."""
 
-FROZEN_STREAMS: Final = declare("fluxos_congelados", Scope.BOARD, Key.NONE, INTERNAL,
+FROZEN_STREAMS: Final = declare("fluxos_congelados", Scope.BOARD, Key.NONE, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The number of streams before the first command of revision 3 (see :mod:`bulletin.core.board.legacy_mentions`)."""
 
-FROZEN_NAME: Final = declare("apelido_congelado", Scope.USER, Key.NONE, INTERNAL,
+FROZEN_NAME: Final = declare("apelido_congelado", Scope.USER, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal(Place.SUBJECT, export=True)])
 """A user's :data:`DISPLAY_NAME` before that command."""
 
-FROZEN_REMOVAL: Final = declare("banido_congelado", Scope.BOARD, Key.USER, INTERNAL,
+FROZEN_REMOVAL: Final = declare("banido_congelado", Scope.BOARD, Key.USER, internal(bool),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal(Place.KEY, export=False, erasure=Erasure.KEEPS)])
 """The value of :data:`BANNED` before that command."""
@@ -255,10 +310,10 @@ FROZEN_REMOVAL: Final = declare("banido_congelado", Scope.BOARD, Key.USER, INTER
 TOPIC: Final = declare("topico", Scope.CHANNEL, Key.NONE, line(TOPIC_BYTES_MAX, Subject.TOPIC),
     Writer.MODERATOR, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False)
 
-TOPIC_AUTHOR: Final = declare("autor_topico", Scope.CHANNEL, Key.NONE, INTERNAL,
+TOPIC_AUTHOR: Final = declare("autor_topico", Scope.CHANNEL, Key.NONE, record(AuthoredTopic),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
-    personal=[Personal(0, export=("", "topic"))])
-"""The user who wrote the current topic, and its text, for that user's export."""
+    personal=[Personal("author", export={"text": "topic"})])
+"""It exists for the author's export."""
 
 PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL,
@@ -267,27 +322,27 @@ PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
 ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR, MEMBER),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True)
 
-OWNER_ERASED: Final = declare("dono_eliminado", Scope.CHANNEL, Key.NONE, INTERNAL,
+OWNER_ERASED: Final = declare("dono_eliminado", Scope.CHANNEL, Key.NONE, internal(bool),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
     personal=[])
 """The channel's last owner was erased. That gives its members no further permissions."""
 
-CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, INTERNAL,
+CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, record(Creation),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
-    personal=[Personal(0, export=("", "time"))])
+    personal=[Personal("creator", export={"time": "time"})])
 """A channel's creator and creation time. They are removed once another account posts there."""
 
-BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, INTERNAL,
+BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, internal(list[list[int]]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
     personal=[])
 """The ranges of a channel's or an inbox's posts that ``delete_recent`` has deleted."""
 
-BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, INTERNAL,
+BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
     personal=[Personal(Place.KEY, export=False)])
 """The Lamport clock at which a bot was last added to a private channel. Its updates omit earlier posts."""
 
-ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, INTERNAL,
+ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, record(Arrival),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
     personal=[Personal(Place.KEY, export=False)])
 """The user's latest `Arrival` in a private channel that had posts."""
@@ -327,10 +382,10 @@ THREADED: Final = declare("fios", Scope.CHANNEL, Key.NONE, TRUE,
 ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 
-GROUP_CREATOR: Final = declare("criador_grupo", Scope.CHANNEL, Key.NONE, INTERNAL,
+GROUP_CREATOR: Final = declare("criador_grupo", Scope.CHANNEL, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
-    personal=[Personal(Place.VALUE, export=(), erasure=Erasure.KEEPS)])
-"""An erasure keeps it, so that the group stays exempt from the limits (`GroupIndex.orphaned`)."""
+    personal=[Personal(Place.VALUE, export={}, erasure=Erasure.KEEPS)])
+"""An erasure keeps it, so that the group stays exempt from the limits (`Groups.orphaned`)."""
 
 GROUP: Final = declare("grupo", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False)
@@ -343,28 +398,27 @@ REMOVED: Final = declare("removido", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=False)
 """The channel was deleted."""
 
-PURGED: Final = declare("apagado_ate", Scope.CHANNEL, Key.NONE, count(),
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
-"""A command gives the last post to purge. The stored value, also for a file, is ``[the stream's number, that seq]``."""
+PURGED: Final = declare("apagado_ate", Scope.CHANNEL, Key.NONE, record(Purge),
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
+"""A command gives only the last post to purge. The stream of a removed file has a value too."""
 
-IMPORTED_CHANNEL: Final = declare("importado", Scope.CHANNEL, Key.NONE, INTERNAL,
+IMPORTED_CHANNEL: Final = declare("importado", Scope.CHANNEL, Key.NONE, record(ImportedChannel),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False, personal=[])
-"""The `ImportedChannel`."""
 
-IMPORTING: Final = declare("importando", Scope.CHANNEL, Key.NONE, INTERNAL,
+IMPORTING: Final = declare("importando", Scope.CHANNEL, Key.NONE, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL,
     restricts=Closure(roles=(), webhooks=False, only_posts=True, announces=False, reason=Reason.IMPORTING),
     personal=[])
 """The number of posts imported so far, until the import is complete."""
 
-WEBHOOK: Final = declare("gancho", Scope.CHANNEL, Key.OTHER, INTERNAL,
+WEBHOOK: Final = declare("gancho", Scope.CHANNEL, Key.OTHER, record(StoredWebhook),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=True,
-    personal=[Personal(1, export=("name", "", "time"))])
+    personal=[Personal("creator", export={"name": "name", "created_at": "time"})])
 """A `StoredWebhook` for the :func:`token_id` of each webhook's key."""
 
-WEBHOOK_CREATOR: Final = declare("criador_gancho", Scope.CHANNEL, Key.OTHER, INTERNAL,
+WEBHOOK_CREATOR: Final = declare("criador_gancho", Scope.CHANNEL, Key.OTHER, record(WebhookOrigin),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
-    personal=[Personal(1, export=("name",))])
+    personal=[Personal("creator", export={"name": "name"})])
 """A webhook's name and creator. They outlast its revocation, so that a block still covers its posts."""
 
 # Spaces. Apart from SPACE, these are stored for a space's first channel.
@@ -376,14 +430,14 @@ SPACE: Final = declare("espaco", Scope.CHANNEL, Key.NONE, line(NAME_BYTES_MAX, S
 SPACE_TITLE: Final = declare("titulo_espaco", Scope.CHANNEL, Key.NONE, visible_name(Subject.TITLE),
     Writer.OWNER, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False, first_level=20)
 
-SPACE_CREATOR: Final = declare("criador_espaco", Scope.CHANNEL, Key.NONE, INTERNAL,
+SPACE_CREATOR: Final = declare("criador_espaco", Scope.CHANNEL, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
-    personal=[Personal(Place.VALUE, export=())])
+    personal=[Personal(Place.VALUE, export={})])
 
-JOIN_LINK: Final = declare("link_espaco", Scope.CHANNEL, Key.OTHER, INTERNAL,
+JOIN_LINK: Final = declare("link_espaco", Scope.CHANNEL, Key.OTHER, record(StoredJoinLink),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
-    personal=[Personal(0, export=("", "expires"))])
-"""A `JoinLink` for the :func:`token_id` of each link's key."""
+    personal=[Personal("creator", export={"expires_at": "expires"})])
+"""A `StoredJoinLink` for the :func:`token_id` of each link's key."""
 
 ISSUED_LINK: Final = declare("link_emitido", Scope.CHANNEL, Key.OTHER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
@@ -403,30 +457,30 @@ MAY_INVITE: Final = declare("convida", Scope.USER, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, first_level=20)
 """The user's join links create accounts on an invite-only board."""
 
-PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, INTERNAL,
+PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, internal(bytes),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True,
-    personal=[Personal(Place.SUBJECT, export=(), erasure=Erasure.BY_HANDLER)])
+    personal=[Personal(Place.SUBJECT, export={}, erasure=Erasure.BY_HANDLER)])
 """The password's verifier."""
 
-BOT: Final = declare("robo", Scope.USER, Key.NONE, INTERNAL,
+BOT: Final = declare("robo", Scope.USER, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=19,
     personal=[Personal(Place.SUBJECT, export=True, erasure=Erasure.KEEPS)])
 """The owner of a bot; see :mod:`bulletin.core.board.handlers.bots`. A repeated erasure needs it."""
 
-IMPORTED_USER: Final = declare("origem", Scope.USER, Key.NONE, INTERNAL,
+IMPORTED_USER: Final = declare("origem", Scope.USER, Key.NONE, record(ImportedUser),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
-    personal=[Personal(Place.SUBJECT, export=())])
-"""The `ImportedUser`."""
+    personal=[Personal(Place.SUBJECT, export={})])
 
-TOKEN: Final = declare("ficha", Scope.OWN, Key.OTHER, INTERNAL,
+TOKEN: Final = declare("ficha", Scope.OWN, Key.OTHER, record(StoredToken),
     Writer.SELF, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=True,
-    personal=[Personal(Place.SUBJECT, export=("device", "time", "expires"))])
-"""A `StoredToken`, without its user, for the :func:`token_id` of each login."""
+    personal=[Personal(Place.SUBJECT, export={"device": "device", "issued_at": "time",
+            "expires_at": "expires"})])
+"""A `StoredToken` for the :func:`token_id` of each login."""
 
-PUSH: Final = declare("push", Scope.OWN, Key.OTHER, INTERNAL,
+PUSH: Final = declare("push", Scope.OWN, Key.OTHER, record(PushTarget),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
-    personal=[Personal(Place.SUBJECT, export=("", "", "", "page", "language"))])
-"""A `StoredSubscription`, without its token, for a login. It is removed with that login."""
+    personal=[Personal(Place.SUBJECT, export={"page": "page", "language": "language"})])
+"""The subscription of a login. It is removed with that login."""
 
 DISPLAY_NAME: Final = declare("apelido", Scope.OWN, Key.NONE, visible_name(Subject.DISPLAY_NAME),
     Writer.NAME, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False)
@@ -437,7 +491,7 @@ READ_POSITION: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
         Personal(Place.KEY, export=False)])
 """The last post that the user has read, in each channel and private conversation."""
 
-READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, INTERNAL,
+READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=19,
     personal=[Personal(Place.SUBJECT, export=False), Personal(Place.KEY, export=False)])
 """The generation of a read position, unless 0; see :mod:`bulletin.core.board.handlers.read_positions`."""
@@ -465,78 +519,78 @@ PAUSE: Final = declare("pausa", Scope.OWN, Key.NONE, SECONDS,
     personal=[Personal(Place.SUBJECT, export=True)])
 """Pauses notifications. As with :data:`MUTED`, a request gives the duration, and the end is stored."""
 
-FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, INTERNAL,
+FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, record(ThreadMark),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
-    personal=[Personal(Place.SUBJECT, export=("after",))])
+    personal=[Personal(Place.SUBJECT, export={"seq": "after"})])
 """The post after which a thread's replies notify; see :mod:`bulletin.core.board.handlers.threads`."""
 
-THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, INTERNAL,
+THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, record(ThreadMark),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
-    personal=[Personal(Place.SUBJECT, export=("read",))])
+    personal=[Personal(Place.SUBJECT, export={"seq": "read"})])
 """The last post that the user has read in a thread. It counts where it is above :data:`READ_POSITION`."""
 
 # Single sign-on; see `bulletin.core.board.access.identities`
 
-PROVIDER: Final = declare("provedor", Scope.BOARD, Key.NONE, INTERNAL,
+PROVIDER: Final = declare("provedor", Scope.BOARD, Key.NONE, record(Provider),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=20, personal=[])
 """The OpenID Connect `Provider`."""
 
-LINKED_IDENTITY: Final = declare("vinculo", Scope.USER, Key.NONE, INTERNAL,
+LINKED_IDENTITY: Final = declare("vinculo", Scope.USER, Key.NONE, record(LinkedIdentity),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
-    personal=[Personal(Place.SUBJECT, export=("", "issuer", "time", "claim", "name", "revoked"))])
-"""A user's `LinkedIdentity`."""
+    personal=[Personal(Place.SUBJECT, export={"namespace": "issuer", "linked_at": "time",
+            "name_claim": "claim", "claimed_name": "name", "revoked_at": "revoked"})])
 
-IDENTITY_OWNER: Final = declare("identidade", Scope.BOARD, Key.OTHER, INTERNAL,
+IDENTITY_OWNER: Final = declare("identidade", Scope.BOARD, Key.OTHER, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=20,
     personal=[Personal(Place.VALUE, export=False, erasure=Erasure.KEEPS)])
 """The user to whom each identity's hash was last linked."""
 
-LOGIN_CUTOFF: Final = declare("corte_fichas", Scope.BOARD, Key.NONE, INTERNAL,
+LOGIN_CUTOFF: Final = declare("corte_fichas", Scope.BOARD, Key.NONE, internal(float),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20, personal=[])
 """Logins issued up to this time expired while single sign-on was required. No later change revives them."""
 
-USED_NONCES: Final = declare("nonces", Scope.BOARD, Key.OTHER, INTERNAL,
+USED_NONCES: Final = declare("nonces", Scope.BOARD, Key.OTHER, records(UsedNonce),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20, personal=[])
 """The nonces of recent ID tokens, each with the time until which it must be kept, by their first digits."""
 
-TERMINAL_TOKEN: Final = declare("ficha_terminal", Scope.OWN, Key.OTHER, INTERNAL,
+TERMINAL_TOKEN: Final = declare("ficha_terminal", Scope.OWN, Key.OTHER, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20,
     personal=[Personal(Place.SUBJECT, export=False)])
 """The id of the token that a login has issued for the terminal. Both are removed with that login."""
 
 # Posts and files
 
-PINNED: Final = declare("fixado", Scope.CHANNEL, Key.SEQ, INTERNAL,
+PINNED: Final = declare("fixado", Scope.CHANNEL, Key.SEQ, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_POST, restricts=False, personal=[])
 """The Lamport clock at which the post was pinned."""
 
-REACTION: Final = declare("reacao", Scope.POST, Key.OTHER, INTERNAL,
+REACTION: Final = declare("reacao", Scope.POST, Key.OTHER, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,
-    personal=[Personal(Place.KEY_SUFFIX, export=(), key_label="emoji")])
+    personal=[Personal(Place.KEY_SUFFIX, export={}, key_label="emoji")])
 """The Lamport clock of each `StoredReaction`."""
 
-RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, INTERNAL,
+RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, internal(bool),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
 """The thread that begins with this post is resolved."""
 
-POLL: Final = declare("enquete", Scope.POST, Key.NONE, INTERNAL,
+POLL: Final = declare("enquete", Scope.POST, Key.NONE, record(StoredPoll),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
-"""A `StoredPoll`."""
 
-VOTE: Final = declare("voto", Scope.POST, Key.USER, INTERNAL,
+VOTE: Final = declare("voto", Scope.POST, Key.USER, internal(list[int]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,
     personal=[Personal(Place.KEY, export=True)])
 """The numbers of the options that a user has chosen."""
 
-REPORT: Final = declare("denuncia", Scope.CHANNEL_OR_BOARD, Key.OTHER, INTERNAL,
+REPORT: Final = declare("denuncia", Scope.CHANNEL_OR_BOARD, Key.OTHER, record(StoredReport),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20,
-    personal=[Personal(0, export=("", "", "time", "reason", "conversation", "seq")),
-        Personal(1, export=False), Personal(Place.KEY_SUFFIX, export=False)])
-"""A `StoredReport`. Only its reporter's export has it, without the copy."""
+    personal=[Personal("reporter", export={"time": "time", "reason": "reason", "stream": "conversation",
+            "seq": "seq"}),
+        Personal("author", export=False), Personal(Place.KEY_SUFFIX, export=False)])
+"""Only its reporter's export has it, without the copy."""
 
-FILE: Final = declare("arquivo", Scope.FILE, Key.NONE, INTERNAL,
+FILE: Final = declare("arquivo", Scope.FILE, Key.NONE, record(StoredFile),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
-    personal=[Personal(0, export=False, erasure=Erasure.BY_HANDLER)])
-"""A `StoredFile`. It is removed with its pieces."""
+    personal=[Personal("owner", export=False, erasure=Erasure.BY_HANDLER)])
+"""A file is removed with its pieces."""
 
 # fmt: on

@@ -1,23 +1,25 @@
 """The streams and settings of a board: what handlers change, and what queries read."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from operator import attrgetter
 from typing import Final
 
 import attrs
 
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.commands import Command
 from bulletin.core.board.content.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
-from bulletin.core.board.rows import PostRow, Row, StoredState
-from bulletin.core.board.settings import ERASED, RATE_EXEMPT, REMOVED
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.rows import EditRow, PostRow, PurgeRow, Row, StoredState
+from bulletin.core.board.setting_values import Purge
+from bulletin.core.board.settings import ERASED, PURGED, RATE_EXEMPT, REMOVED
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.log.interface import index_of
 
 _CHANNEL: Final = StreamKind.CHANNEL
 _INBOX: Final = StreamKind.INBOX
@@ -33,23 +35,25 @@ class BoardState:
     def __init__(self, restored: StoredState) -> None:
         self.level = restored.applied_state.level
         """The board's level. It limits what may be proposed; handlers go by their command's revision."""
+        self.erased_index = restored.applied_state.erased_index
+        """The index of the last log entry that removed a post's text or personal data, or 0."""
         self.rows: Final[list[Row]] = []
         """The rows produced so far by the command that is being applied."""
         self.names: Final = NameIndex()
         """The users by name and display name. Applying a command must not depend on it."""
         # The settings come first, so that each user is indexed once, together with the display name.
-        self.settings: Final = SettingsStore(restored.settings, self.rows, self.names)
+        self.settings: Final = BoardSettings(restored.settings, self.rows, self.names)
         self.streams: Final = StreamIndex(
             restored.users_max, restored.channels_max, restored.streams, self.names
         )
         for head in self.heads():
-            self.settings.index_channel(head.name)
+            self.settings.channels.classify(head.name)
 
     # Queries
 
     def has_user(self, name: str) -> bool:
         """Return whether a user exists. An erased one doesn't."""
-        return self.head(_INBOX, name) is not None and not self.settings.is_erased(name)
+        return self.head(_INBOX, name) is not None and not self.settings.users.is_erased(name)
 
     def has_inbox(self, name: str) -> bool:
         """Return whether a name is or was a user's. An erased user's inbox keeps others' messages."""
@@ -60,9 +64,9 @@ class BoardState:
 
     def similar_name(self, kind: StreamKind, name: str) -> str | None:
         """Return an existing name that looks like ``name`` or differs from it only in case, or None."""
-        titled = self.settings.channel_by_title(name) if kind is StreamKind.CHANNEL else None
+        titled = self.settings.channels.by_title(name) if kind is StreamKind.CHANNEL else None
         found = titled or self.streams.similar_name(kind, name)
-        return None if found is None or self.settings.is_deleted(found) else found
+        return None if found is None or self.settings.channels.is_deleted(found) else found
 
     def last_seq(self, stream: str) -> int:
         """Return the number of a stream's last post, or 0 if it has none."""
@@ -90,20 +94,30 @@ class BoardState:
 
         :param user: the user whose group conversations are included.
         """
-        skipped = {*self.settings.by_subject(REMOVED), *self.settings.groups_without(user)}
+        skipped = {*self.settings.by_subject(REMOVED), *self.settings.groups.groups_without(user)}
         return self.streams.names(StreamKind.CHANNEL, after, bytes_max, skipped)
 
     def readable_channels(self, user: str) -> list[StreamHead]:
         """Return the public channels and an authenticated user's private ones, in order of creation."""
-        heads = map(self.streams.by_name.__getitem__, self.settings.readable_by(user))
+        heads = map(self.streams.by_name.__getitem__, self.settings.channels.readable_by(user))
         return sorted(heads, key=attrgetter("number"))
 
     def head(self, kind: StreamKind, name: str) -> StreamHead | None:
         """Return the head (last ``seq``) of a channel or an inbox, or None if it doesn't exist."""
         stream = self.streams.by_name.get(name)
-        if stream is None or stream.kind is not kind or (kind is _CHANNEL and self.settings.is_deleted(name)):
+        if (
+            stream is None
+            or stream.kind is not kind
+            or (kind is _CHANNEL and self.settings.channels.is_deleted(name))
+        ):
             return None
         return stream
+
+    def edited_posts(self, rows: Iterable[Row]) -> list[tuple[str, int]]:
+        """Return the stream and the ``seq`` of each post that these rows edit or delete."""
+        return [
+            (self.streams.by_number(row.number).name, row.seq) for row in rows if isinstance(row, EditRow)
+        ]
 
     # Changes
 
@@ -114,9 +128,9 @@ class BoardState:
             number of users.
         """
         stream = self.streams.by_name.get(name)
-        if self.settings.user_by_display_name(name) if stream is None else stream.kind is not _INBOX:
+        if self.settings.users.by_display_name(name) if stream is None else stream.kind is not _INBOX:
             raise Refusal(Code.NAME_IN_USE, "user")
-        if self.settings.is_erased(name):
+        if self.settings.users.is_erased(name):
             raise Refusal(Code.USER_REMOVED, "user")
         if stream is None and self.streams.is_at_user_limit():
             raise Refusal(Code.FULL, "user", Reason.TOO_MANY_USERS)
@@ -129,8 +143,8 @@ class BoardState:
             number of channels.
         """
         stream = self.streams.by_name.get(name)
-        is_title = self.settings.channel_by_title(name) not in (None, name)
-        was_group = self.settings.is_group(name) and self.settings.is_deleted(name)
+        is_title = self.settings.channels.by_title(name) not in (None, name)
+        was_group = self.settings.groups.is_group(name) and self.settings.channels.is_deleted(name)
         if is_title or was_group or (stream is not None and stream.kind is not _CHANNEL):
             raise Refusal(Code.NAME_IN_USE, "canal")
         deleted = self.settings.by_subject(REMOVED) if revision >= Gate.DELETED_CHANNELS_UNCOUNTED else ()
@@ -142,16 +156,25 @@ class BoardState:
         if name not in self.streams.by_name:
             self.rows.append(self.streams.create(kind, name, position))
             # A new user must not inherit a webhook's exemption. There is none before `WEBHOOKS_EXEMPTED`.
-            if kind is _INBOX and self.settings.get(RATE_EXEMPT, "", name):
-                self.settings.set(RATE_EXEMPT, "", name, None)
+            if kind is _INBOX:
+                self.settings.discard(RATE_EXEMPT, "", name)
             if kind is _CHANNEL:
-                self.settings.index_channel(name)
-        elif kind is _CHANNEL and self.settings.is_deleted(name):
+                self.settings.channels.classify(name)
+        elif kind is _CHANNEL and self.settings.channels.is_deleted(name):
             # Continue the old numbering: readers would take lower numbers for a reset of the board.
             self.settings.set(REMOVED, name, "", None)
         else:
             return True
         return False
+
+    def note_erasure(self, actor: Actor) -> None:
+        """Have the logs compacted soon, because the current command removes data that must leave the disks."""
+        self.erased_index = index_of(actor.position)
+
+    def mark_purged(self, stream: StreamHead, last: int) -> None:
+        """Record that a stream's posts up to the number ``last`` are gone, and have the database remove them."""
+        self.settings.set(PURGED, stream.name, "", Purge(stream.number, last))
+        self.rows.append(PurgeRow(stream.number, last))
 
     def append(
         self,

@@ -23,17 +23,10 @@ from typing import Any, Final, Self
 
 import msgpack
 
-from bulletin.core.board.access.permissions import check_permission, may_read
 from bulletin.core.board.access.shares import count_items
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_rules import (
-    COMMAND_RULES,
-    POST,
-    Effect,
-    anybody,
-    decode_payload,
-    stream_kind_of,
-)
+from bulletin.core.board.command_checks import authenticate, check_command
+from bulletin.core.board.command_rules import COMMAND_RULES, POST, decode_payload
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, decode
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers import (  # noqa: F401 - importing a module declares its commands
@@ -61,11 +54,12 @@ from bulletin.core.board.legacy_mentions import freeze_names
 from bulletin.core.board.legacy_reasons import with_inferred_reason
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import Answer, Outcome
-from bulletin.core.board.retries import Retries
+from bulletin.core.board.results import AtPost, HandlerResult, pack_answer
+from bulletin.core.board.retries import Attempt, Retries
 from bulletin.core.board.rows import AppliedState, EditRow, PurgeRow, Row, SettingRow, StoredState, WriteBatch
-from bulletin.core.board.settings import FROZEN_STREAMS, INVITE_ONLY, TOKEN
+from bulletin.core.board.settings import FROZEN_STREAMS, TOKEN
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Refusal
+from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import index_of
 
@@ -89,12 +83,8 @@ class UnknownCommandError(Exception):
 
 
 _INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
-_TOKEN: Final = AuthMethod.TOKEN
-_WEBHOOK: Final = AuthMethod.WEBHOOK
 _FILE: Final = StreamKind.FILE
 # In Python 3.11, a global is ten times as fast to look up as an enum member.
-
-_LOGINS: Final = (accounts.NewToken, sso.IdentityLogin)
 
 
 def _pack_settings(rows: tuple[Row, ...]) -> bytes:
@@ -125,7 +115,6 @@ class StateMachine(BoardState):
         self._digest = state.digest
         self._applied = state.applied
         self._membership = state.membership
-        self._erased = state.erased_index
         self._has_frozen_names = self.settings.get(FROZEN_STREAMS) is not None
         self._position = 0
         """The log position of the last command applied since startup, or 0 if none has been applied yet."""
@@ -144,78 +133,20 @@ class StateMachine(BoardState):
         :raises UnknownCommandError: this version does not know the command. Nothing has changed, but the state
             machine must not be used again.
         """
-        index = index_of(position)
-        assert position > self._position, "positions must increase"
-        assert index > self._applied, "the entry is already applied"
-        try:
-            command = decode(encoded)
-            payload = decode_payload(command)
-            findings = Findings.unpack(command.findings) if command.findings else NO_FINDINGS
-        except ValueError as error:
-            raise UnknownCommandError(position, str(error)) from error
-        self._position = position
-        if not self._has_frozen_names and command.revision >= Gate.MENTIONS_STORED:
-            freeze_names(self)
-            self._has_frozen_names = True
-        auth = (
-            self._authenticate(command, command.auth.hex())
-            if isinstance(command.auth, bytes)
-            else command.auth
-        )
-        attempt, post = self._retries.look_up(command, auth, findings), None
-        if attempt.original is not None:
-            answer = attempt.original
-        elif attempt.conflict is not None:
-            answer = Answer(
-                attempt.conflict.value.code, "id", command.id, False, 0, index, term, b"", self._clock
-            )
+        command, payload, findings = self._decode(position, encoded)
+        self._freeze_names_once(command)
+        auth = authenticate(self.settings, command)
+        attempt = self._retries.look_up(command, auth, findings)
+        if attempt.original is None:
+            answer, post = self._answer(command, payload, auth, findings, attempt, term)
         else:
-            is_recorded = not findings.refusal and (
-                auth is not _INVALID_TOKEN or command.revision < Gate.AUTHENTICATED_RETRIES
-            )
-            if is_recorded:
-                self._clock = command.clock if command.clock > self._clock else self._clock + 1
-            actor = Actor(command.user, auth, command.time, self._clock, command.revision, position, findings)
-            answer, post = self._answer(command, payload, actor, index, term)
-            needs_retry = (
-                findings.lacks_blobs or findings.content
-            ) and answer.code == Code.TIMED_OUT.value.code
-            if is_recorded and not needs_retry:
-                self._retries.record(attempt, findings, answer)
-            elif findings.rejected_token:
-                self._drop_if_expired(actor, findings.rejected_token.hex())
-            if self.settings.added_or_removed:
-                read_receipts.follow_kind_changes(self, actor)
-                bot_membership.enforce_after_command(self, actor)
-                arrivals.drop_departed(self.settings)
-                count_items(self.settings, actor)
-        answer = with_inferred_reason(answer, payload) if answer.code and not answer.reason else answer
-        duplicate, rows = attempt.original is not None, tuple(self.rows)
+            answer, post = attempt.original, None
+        if answer.code and not answer.reason:
+            answer = with_inferred_reason(answer, payload)
+        outcome = Outcome(position, answer, attempt.original is not None, tuple(self.rows), post)
         self.rows.clear()
-        # The digest covers the rest indirectly: the post by its chain hash, a new stream by the number of streams.
-        digest_input = _pack(
-            (
-                position,
-                attempt.key,
-                attempt.content,
-                duplicate,
-                answer.code,
-                answer.field,
-                answer.existing,
-                answer.seq,
-                answer.index,
-                answer.term,
-                answer.chain,
-                answer.clock,
-                self._dedup_window.ordinal,
-                len(self.streams.by_name),
-            )
-        )
-        digest_input += _pack_settings(rows) if command.revision >= Gate.DIGEST_COVERS_SETTINGS else b""
-        self._digest = sha256(self._digest + digest_input).digest()
-        if post is not None and post.kind is _FILE:
-            post = None  # only the post that a file is attached to is published, not its pieces
-        return Outcome(position, answer, duplicate, rows, post)
+        self._update_digest(outcome, attempt, command.revision)
+        return outcome
 
     def store_membership(self, membership: bytes) -> None:
         """Save a cluster membership in the applied state, so that it survives the trimming of its log entry."""
@@ -239,7 +170,7 @@ class StateMachine(BoardState):
             self._dedup_window.ordinal,
             self._digest,
             self._membership,
-            self._erased,
+            self.erased_index,
             self.level,
         )
 
@@ -252,125 +183,107 @@ class StateMachine(BoardState):
 
     # Queries
 
-    @property
-    def erased_index(self) -> int:
-        """The index of the last log entry that removed a post's text or personal data, or 0."""
-        return self._erased
-
     def would_execute(self, command: Command, payload: Any, auth: AuthMethod, findings: Findings) -> bool:
         """Return whether a command would now reach its handler, and be neither refused nor a retry."""
         attempt = self._retries.look_up(command, auth, findings)
-        actor = Actor(
-            command.user, auth, command.time, self._clock, command.revision, self._position, findings
-        )
         try:
-            self._check(command, payload, actor)
+            check_command(self, command, payload, self._actor(command, auth, findings))
         except Refusal:
             return False
         return attempt.original is None and attempt.conflict is None
 
-    # Executing a new operation
+    # The steps of `apply`
+
+    def _decode(self, position: int, encoded: bytes) -> tuple[Command, Any, Findings]:
+        """Return the next command with its payload and findings, and advance to its position."""
+        assert position > self._position, "positions must increase"
+        assert index_of(position) > self._applied, "the entry is already applied"
+        try:
+            command = decode(encoded)
+            payload = decode_payload(command)
+            findings = Findings.unpack(command.findings) if command.findings else NO_FINDINGS
+        except ValueError as error:
+            raise UnknownCommandError(position, str(error)) from error
+        self._position = position
+        return command, payload, findings
+
+    def _freeze_names_once(self, command: Command) -> None:
+        if not self._has_frozen_names and command.revision >= Gate.MENTIONS_STORED:
+            freeze_names(self)
+            self._has_frozen_names = True
 
     def _answer(
-        self, command: Command, payload: Any, actor: Actor, index: int, term: int
+        self,
+        command: Command,
+        payload: Any,
+        auth: AuthMethod,
+        findings: Findings,
+        attempt: Attempt,
+        term: int,
     ) -> tuple[Answer, Post | None]:
-        """Execute a command, and return its answer and its post, if it added one."""
+        """Execute and record a command that is no retry. Return its answer, and the post to publish."""
+        if attempt.conflict is not None:
+            actor = self._actor(command, auth, findings)
+            return pack_answer(Refusal(attempt.conflict, "id"), command.id, actor, term), None
+        is_recorded = not findings.refusal and (
+            auth is not _INVALID_TOKEN or command.revision < Gate.AUTHENTICATED_RETRIES
+        )
+        if is_recorded:
+            self._clock = command.clock if command.clock > self._clock else self._clock + 1
+        actor = self._actor(command, auth, findings)
+        result = self._execute(command, payload, actor)
+        answer = pack_answer(result, command.id, actor, term)
+        needs_retry = (findings.lacks_blobs or findings.content) and answer.code == Code.TIMED_OUT.value.code
+        if is_recorded and not needs_retry:
+            self._retries.record(attempt, findings, answer)
+        elif findings.rejected_token:
+            self._drop_if_expired(actor, findings.rejected_token.hex())
+        if self.settings.added_or_removed:
+            self._follow_changed_settings(actor)
+        # Only the post that a file is attached to is published, not its pieces.
+        return answer, result if isinstance(result, Post) and result.kind is not _FILE else None
+
+    def _actor(self, command: Command, auth: AuthMethod, findings: Findings) -> Actor:
+        return Actor(
+            command.user, auth, command.time, self._clock, command.revision, self._position, findings
+        )
+
+    def _execute(self, command: Command, payload: Any, actor: Actor) -> HandlerResult | Refusal:
+        """Check a command and call its handler. A refusal has changed nothing."""
+        rule = COMMAND_RULES[command.kind]
         try:
-            effect = self._execute(command, payload, actor)
-        except Refusal as error:
-            field = error.field or ""
-            reason = error.reason.word if error.reason and command.revision >= Gate.REASONS_RECORDED else ""
-            return Answer(
-                error.word, field, command.id, False, 0, index, term, b"", actor.clock, reason
-            ), None
-        if isinstance(effect, Post):
-            return Answer(
-                "", "", command.id, False, effect.seq, index, term, effect.chain, actor.clock
-            ), effect
-        if effect.erases or any(isinstance(row, EditRow | PurgeRow) for row in self.rows):
-            self._erased = index
-        flag = effect.existing or effect.more
-        return Answer("", "", command.id, flag, effect.seq, index, term, b"", actor.clock), None
+            check_command(self, command, payload, actor)
+            if actor.findings.content:
+                return Refusal(Code.TIMED_OUT)  # It is permitted after all. Its retry will have the text.
+            result = rule.handler(self, actor, command, payload)
+        except Refusal as refusal:
+            return refusal.as_value()
+        if not isinstance(result, Post) and any(isinstance(row, EditRow | PurgeRow) for row in self.rows):
+            self.note_erasure(actor)
+        return AtPost(payload.seq) if result is None and rule.applies_to is POST else result
 
-    def _execute(self, command: Command, payload: Any, actor: Actor) -> Post | Effect:
-        """Check a command and call its handler, or raise `Refusal` without changing anything."""
-        self._check(command, payload, actor)
-        if actor.findings.content:
-            raise Refusal(Code.TIMED_OUT)  # It is permitted after all. Its retry will have the text.
-        rule = COMMAND_RULES[command.kind]
-        effect = rule.handler(self, actor, command, payload)
-        return effect or Effect(seq=payload.seq if rule.applies_to is POST else 0)
+    def _follow_changed_settings(self, actor: Actor) -> None:
+        """Enforce the rules that hold whichever command has added or removed values."""
+        read_receipts.follow_kind_changes(self, actor)
+        bot_membership.enforce_after_command(self, actor)
+        arrivals.drop_departed(self.settings)
+        count_items(self.settings, actor)
 
-    def _check(self, command: Command, payload: Any, actor: Actor) -> None:
-        """Refuse a command that its declaration doesn't allow."""
-        rule, settings, auth = COMMAND_RULES[command.kind], self.settings, actor.auth
-        target, code = rule.applies_to, None
-        # Without restrictions, everybody may do everything. A login is how a user gets authenticated.
-        if (auth or settings.has_restrictions) and type(payload) not in _LOGINS:
-            code = self._user_refusal(command, actor)
-        if code is not None and (not target.before_user or self._is_stranger(actor)):
-            raise Refusal(code, "user")
-        if target is POST and self._is_others_private_message(command, payload, actor):
-            raise Refusal(Code.FORBIDDEN, target.field)  # whether or not it exists
-        findings = actor.findings
-        if findings.refusal and (target is POST or target.before_user):
-            raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
-        target.check(self, actor, command, payload)
-        if code is not None:
-            raise Refusal(code, "user")
-        if rule.who is not anybody and not rule.who(settings, actor, command, payload):
-            raise Refusal(Code.FORBIDDEN, target.field)
-        if (
-            findings.refusal
-        ):  # it may depend on the target's settings, which only now are known to be the user's business
-            raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
-        if rule.precheck is not None:
-            rule.precheck(self, actor, command, payload)
-
-    def _user_refusal(self, command: Command, actor: Actor) -> Code | None:
-        rule = COMMAND_RULES[command.kind]
-        code = check_permission(self.settings, rule, actor.user, actor.auth, command.target, command.time)
-        if code is None:
-            return Code.MUTED if actor.auth is _WEBHOOK and self._is_creator_muted(command) else None
-        return (
-            None if code in (Code.MUTED, Code.FORBIDDEN) and posts.deletes_own_post(actor, command) else code
-        )
-
-    def _is_stranger(self, actor: Actor) -> bool:
-        """Return whether a refusal must not tell the sender of a command which names exist."""
-        is_outside = actor.auth is AuthMethod.UNAUTHENTICATED or actor.auth is _INVALID_TOKEN
-        return is_outside and actor.revision >= Gate.DISCREET_REFUSALS and self.settings.policy == INVITE_ONLY
-
-    def _is_creator_muted(self, command: Command) -> bool:
-        """Return whether the creator of the webhook that sent a command is muted."""
-        if not isinstance(command.auth, bytes):
-            return False  # the command does not say which webhook sent it
-        creator = self.settings.webhook_creator(command.target, command.auth.hex())
-        return command.revision >= Gate.WIDER_SANCTIONS and self.settings.is_muted(
-            creator, command.target, command.time
-        )
-
-    def _is_others_private_message(self, command: Command, payload: Any, actor: Actor) -> bool:
-        """Return whether a command applies to a post in an inbox that its user may not read, and did not write."""
-        return (
-            actor.revision >= Gate.DISCREET_REFUSALS
-            and stream_kind_of(payload) is StreamKind.INBOX
-            and actor.auth is not AuthMethod.ADMINISTRATOR
-            and not (actor.user and actor.findings.author == actor.user)
-            and not may_read(self.settings, actor.user, actor.auth, StreamKind.INBOX, command.target)
-        )
+    def _update_digest(self, outcome: Outcome, attempt: Attempt, revision: int) -> None:
+        answer = outcome.answer
+        # The rest is covered indirectly: a post by its chain hash, and a new stream by the number of streams.
+        covered = _pack((
+            outcome.position, attempt.key, attempt.content, outcome.duplicate,
+            answer.code, answer.field, answer.flag, answer.number,
+            answer.index, answer.term, answer.chain, answer.clock,
+            self._dedup_window.ordinal, len(self.streams.by_name),
+        ))  # fmt: skip
+        if revision >= Gate.DIGEST_COVERS_SETTINGS:
+            covered += _pack_settings(outcome.rows)
+        self._digest = sha256(self._digest + covered).digest()
 
     def _drop_if_expired(self, actor: Actor, token: str) -> None:
         """Remove an expired token, so that a delayed attempt from before its expiry can't overturn the refusal."""
-        stored = self.settings.tokens(actor.user).get(token)
+        stored = self.settings.logins.tokens(actor.user).get(token)
         if stored is not None and stored.expires_at <= actor.time:
             self.settings.set(TOKEN, actor.user, token, None)
-
-    def _authenticate(self, command: Command, token: str) -> AuthMethod:
-        """Authenticate a command again, because its token may have been revoked since it was proposed."""
-        if self.settings.get(TOKEN, command.user, token) is not None:
-            return _TOKEN
-        is_post = command.kind == posts.PUBLISH.kind
-        if is_post and self.settings.webhook_name(command.target, token) == command.user:
-            return AuthMethod.WEBHOOK
-        return AuthMethod.INVALID_TOKEN

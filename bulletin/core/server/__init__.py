@@ -7,8 +7,6 @@
     router, request*            a request from its arrival to its reply
     features, refusals          how a feature adds steps to a request; what a refusal may reveal
     file_requests               the steps of uploads and downloads
-    space_operations            the queries and results of spaces
-    similar_names               refuses names that imitate others
     retention, upgrades         the leader's background jobs
     reference_client, status    the connection to the reference; why the server is not ready
     blobs/                      the contents of attachments, which are replicated outside the log

@@ -1,14 +1,11 @@
-"""The decorators with which a feature adds steps to requests, and the context that its handlers get.
+"""How a feature adds steps to requests, and the context that its handlers get.
 
-A feature is a module, or an object if it has state. `ServerCore` passes it to ``Requests.register``.
+A feature is a module, or an object if it has state. `ServerCore` calls its ``register`` with the `Features`.
 A write without a handler proposes its ``draft``, and a query without one goes to its resolver.
 """
 
 from collections.abc import Awaitable, Callable
-from inspect import getmembers, isfunction, ismodule
 from typing import Any, Final, TypeVar
-
-import attrs
 
 from bulletin.core.board.command_rules import CommandRule, Draft, Target
 from bulletin.core.board.commands import NO_FINDINGS, Findings
@@ -18,8 +15,6 @@ from bulletin.core.server.request_steps import Propose, Request
 from bulletin.core.value_class import value
 from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.replies import Result
-
-F = TypeVar("F", bound=Callable[..., Awaitable[Any]])
 
 
 @value
@@ -44,71 +39,42 @@ class RequestContext:
         return self._command(self.request, self.now(), draft, findings=findings)
 
 
-@attrs.frozen
-class Handler:
-    """A coroutine declared with `handles`."""
-
-    run: Callable[[RequestContext, Any], Awaitable[Result]]
-    authenticates: bool
-
-
-@attrs.frozen
-class Inspector:
-    """A coroutine declared with `inspects`."""
-
-    run: Callable[[RequestContext, Draft], Awaitable[Findings]]
-    when: Callable[[Draft], bool]
-
-
-_DECLARED: Final[dict[object, tuple[tuple[object, ...], Handler | Inspector]]] = {}
-
-
-def handles(*operations: type[Write | Query], authenticates: bool = False) -> Callable[[F], F]:
-    """Declare the coroutine that returns the result of requests of exactly these classes.
-
-    :param authenticates: whether it checks credentials itself, so that a stale token is no obstacle.
-    """
-
-    def declare(function: F) -> F:
-        _DECLARED[function] = operations, Handler(function, authenticates)
-        return function
-
-    return declare
-
-
-def inspects(
-    *commands: CommandRule[Any] | Target, when: Callable[[Draft], bool] = lambda _: True
-) -> Callable[[F], F]:
-    """Declare the coroutine that reads the `Findings` for commands before they are proposed.
-
-    :param commands: a target stands for all its commands that have no inspector of their own.
-    :param when: selects the drafts that need it. The others skip the cost of a coroutine.
-    """
-
-    def declare(function: F) -> F:
-        _DECLARED[function] = commands, Inspector(function, when)
-        return function
-
-    return declare
+Operation = TypeVar("Operation", bound=Write | Query)
+Handler = Callable[[RequestContext, Operation], Awaitable[Result]]
+Inspector = Callable[[RequestContext, Draft], Awaitable[Findings]]
 
 
 class Features:
     """The handlers and inspectors of one server."""
 
     def __init__(self) -> None:
-        self.handlers: Final[dict[object, Handler]] = {}
-        self._inspectors: Final[dict[object, Inspector]] = {}
+        self.handlers: Final[dict[type, Handler[Any]]] = {}
+        self._inspectors: Final[dict[object, tuple[Inspector, Callable[[Draft], bool]]]] = {}
 
-    def register(self, feature: object) -> None:
-        """Add the declared functions of a module, or the declared methods of an object."""
-        namespace = feature if ismodule(feature) else type(feature)  # an object would run its properties
-        for name, function in getmembers(namespace, lambda it: isfunction(it) and it in _DECLARED):
-            keys, declared = _DECLARED[function]
-            table: dict[object, Any] = self.handlers if isinstance(declared, Handler) else self._inspectors
-            if not table.keys().isdisjoint(keys):
-                raise ValueError(f"{function.__qualname__} conflicts with a registered feature")
-            table.update(dict.fromkeys(keys, attrs.evolve(declared, run=getattr(feature, name))))
+    def handle(self, operation: type[Operation], handler: Handler[Operation]) -> None:
+        """Add the coroutine that returns the result of requests of exactly this class."""
+        if operation in self.handlers:
+            raise ValueError(f"{operation.__name__} already has a handler")
+        self.handlers[operation] = handler
+
+    def inspect(
+        self,
+        command: CommandRule[Any] | Target,
+        inspector: Inspector,
+        when: Callable[[Draft], bool] = lambda _: True,
+    ) -> None:
+        """Add the coroutine that reads the `Findings` for a command before it is proposed.
+
+        :param command: a target stands for all its commands that have no inspector of their own.
+        :param when: selects the drafts that need it. The others skip the cost of a coroutine.
+        """
+        if command in self._inspectors:
+            raise ValueError(f"{command} already has an inspector")
+        self._inspectors[command] = inspector, when
 
     def inspector_of(self, draft: Draft) -> Inspector | None:
-        inspector = self._inspectors.get(draft.rule) or self._inspectors.get(draft.rule.applies_to)
-        return inspector if inspector is not None and inspector.when(draft) else None
+        found = self._inspectors.get(draft.rule) or self._inspectors.get(draft.rule.applies_to)
+        if found is None:
+            return None
+        inspector, when = found
+        return inspector if when(draft) else None

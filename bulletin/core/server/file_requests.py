@@ -22,9 +22,10 @@ from bulletin.core.board.content.attachments import (
 from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
+from bulletin.core.board.settings import FILE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.request_steps import Read, Request, Step
 from bulletin.core.server.writing.post_inspection import read_for_write
 from bulletin.core.wire.envelope import Encoding
@@ -51,7 +52,6 @@ class LoadBlobs(Step[dict[bytes, bytes]]):
     hashes: list[bytes]
 
 
-@handles(Upload)
 async def upload(context: RequestContext, operation: Upload) -> Result:
     """Store consecutive pieces of a file."""
     request, settings = context.request, context.board.settings
@@ -83,7 +83,7 @@ async def _contradicts_stored(
     request: Request, operation: Upload, hashes: list[bytes], board: StateMachine
 ) -> bool:
     """Return whether resent pieces differ from the stored ones, as when the file has changed in between."""
-    name, stored = file_stream_name(operation.file), board.settings.file(operation.file)
+    name, stored = file_stream_name(operation.file), board.settings.get(FILE, operation.file)
     # An attached file can't change, and a comparison would let others confirm a guess of its content.
     if stored is None or stored.stream or board.streams.by_name[name].seq < operation.number:
         return False
@@ -92,7 +92,6 @@ async def _contradicts_stored(
     return any(referenced_hash(post.message) != hashes[post.seq - operation.number] for post in page.posts)
 
 
-@handles(Download)
 async def download(context: RequestContext, operation: Download) -> Result:
     """Read the next pieces of a file."""
     request = context.request
@@ -108,3 +107,8 @@ async def download(context: RequestContext, operation: Download) -> Result:
     if operation.binary and request.incoming.header.encoding is Encoding.MSGPACK:
         return attrs.evolve(listing, pieces=tuple(found[hash_] for hash_ in hashes))
     return attrs.evolve(listing, pieces=tuple(b64encode(found[hash_]).decode() for hash_ in hashes))
+
+
+def register(features: Features) -> None:
+    features.handle(Upload, upload)
+    features.handle(Download, download)

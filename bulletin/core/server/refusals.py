@@ -5,19 +5,15 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.access.permissions import closures_of, may_read, role_of
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import (
     AuthMethod,
 )
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE_ONLY, SPACE_TITLE, TITLE
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.people_requests import LinkLogin
-from bulletin.core.wire.requests import PasswordLogin, Present
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.sso_requests import SsoLogin
+from bulletin.core.wire.operations import SECRETS, BaseRequest, Write
 
 _NAMING_A_SPACE: Final = (
     Reason.ROLE_OF_SPACE,
@@ -28,7 +24,7 @@ _NAMING_A_SPACE: Final = (
 )
 
 
-def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) -> Refusal:
+def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) -> Refusal:
     """Adjust the details of a refusal to the user's read permissions.
 
     A suggested similar name is removed if it would reveal a private channel. If a write is forbidden in
@@ -46,8 +42,7 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
         return attrs.evolve(refusal, space=space) if role_of(settings, request.user, auth, space) else refusal
     similar = refusal.similar
     if similar is not None and (
-        settings.is_erased(similar)
-        or ((settings.get(TITLE, similar) or settings.get(SPACE_TITLE, similar)) and not is_readable(similar))
+        settings.users.is_erased(similar) or (_has_title(settings, similar) and not is_readable(similar))
     ):
         # The suggestion would reveal an erased name, or which private channel has a guessed title.
         return attrs.evolve(refusal, similar=None)
@@ -56,7 +51,11 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
         refusal = attrs.evolve(refusal, code=Code.NOT_AUTHORIZED)
     if refusal.code is Code.NOT_AUTHORIZED and request.token:
         return attrs.evolve(refusal, reason=Reason.INVALID_TOKEN)
-    if refusal.code is Code.NOT_AUTHORIZED and settings.provider and settings.provider.required_since:
+    if (
+        refusal.code is Code.NOT_AUTHORIZED
+        and settings.logins.provider
+        and settings.logins.provider.required_since
+    ):
         return attrs.evolve(refusal, reason=refusal.reason or Reason.SSO_REQUIRED)
     if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
         return refusal
@@ -69,19 +68,23 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
     return attrs.evolve(refusal, reason=reasons[0]) if reasons else refusal
 
 
-def _refusing_space(settings: SettingsStore, operation: object, refusal: Refusal) -> str:
+def _has_title(settings: BoardSettings, channel: str) -> bool:
+    return channel in settings.by_subject(TITLE) or channel in settings.by_subject(SPACE_TITLE)
+
+
+def _refusing_space(settings: BoardSettings, operation: object, refusal: Refusal) -> str:
     """Return the space of the request's channel, or the one that it names, whichever field is at fault."""
     if refusal.field == "canal":
-        return settings.roster_of(getattr(operation, "channel", ""))
-    return str(operation.value if isinstance(operation, SetSetting) else getattr(operation, "space", ""))
+        return settings.spaces.roster_of(getattr(operation, "channel", ""))
+    return operation.named_space() if isinstance(operation, BaseRequest) else ""
 
 
-def _confirms_erased_name(settings: SettingsStore, operation: object, refusal: Refusal) -> bool:
+def _confirms_erased_name(settings: BoardSettings, operation: object, refusal: Refusal) -> bool:
     """Return whether a refusal would tell a stranger that an invite-only board once had this user."""
     return (
         refusal.code is Code.USER_REMOVED
         and settings.policy == INVITE_ONLY
-        and isinstance(operation, Write | Present)
-        and not isinstance(operation, PasswordLogin | LinkLogin | SsoLogin)  # These have shown credentials.
-        and settings.is_erased(operation.user)
+        and isinstance(operation, BaseRequest)
+        and operation.credential not in SECRETS  # These have shown credentials.
+        and settings.users.is_erased(operation.acting_user() or "")
     )

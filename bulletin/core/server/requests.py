@@ -36,10 +36,9 @@ from bulletin.core.server.refusals import adjust_refusal
 from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
-from bulletin.core.server.similar_names import check_new_names
 from bulletin.core.server.writing.findings import inspect_text, with_findings_of
 from bulletin.core.wire import broker as wire
-from bulletin.core.wire.operations import Query, Write
+from bulletin.core.wire.operations import SECRETS, Query, Write, check_new_names
 from bulletin.core.wire.replies import Result, refuse, write
 from bulletin.core.wire.request_codec import first_level_of, read
 
@@ -99,15 +98,10 @@ class Requests:
         self.board: StateMachine | None = None
         """The current state machine, or None until the server has data."""
         self.counts = RequestCounts()
-        self._features: Final = Features()
+        self.features: Final = Features()
         self._salts = b""
         self._salts_used = 0
         load_prototypes()  # Otherwise the first name with an accent would block the reactor.
-
-    def register(self, *features: object) -> None:
-        """Add the handlers and inspectors that these modules or objects declare."""
-        for feature in features:
-            self._features.register(feature)
 
     # The path of every request
 
@@ -131,15 +125,15 @@ class Requests:
             return Refusal(Code.UNKNOWN_OPERATION, reason=Reason.UPGRADE_PENDING)
         if incoming.token is None and operation.operation.by_webhook:
             return Refusal(Code.NOT_AUTHORIZED)
-        handler = self._features.handlers.get(type(operation))
+        handler = self.features.handlers.get(type(operation))
         is_authenticated = (
             incoming.token is None
-            or (handler is not None and handler.authenticates)
+            or operation.credential in SECRETS
             or authenticate(request, board.settings, self._time.read(now))
         )
         if is_authenticated and handler is None and isinstance(request.operation, Write):
             draft = request.operation.draft()  # Authentication may have added the user to it.
-            if draft is not None and self._features.inspector_of(draft) is None:
+            if draft is not None and self.features.inspector_of(draft) is None:
                 request.finding = check_new_names(board, request.operation)
                 return self.command(request, now, draft)
         request.steps = self._run(request, board, is_authenticated=is_authenticated)
@@ -188,8 +182,8 @@ class Requests:
             body = refuse(header, result, clock, timestamp)
         # Only requests with steps present credentials, so a plain write skips the lookup.
         if request.steps is not None and status != wire.RETRY_ELSEWHERE and self.board is not None:
-            handler = self._features.handlers.get(type(request.operation))
-            authenticates = handler is not None and handler.authenticates
+            operation = request.operation
+            authenticates = not isinstance(operation, Refusal) and operation.credential in SECRETS
             self._security_log.record_result(self.board, request, result, authenticates=authenticates)
         if self._trace is not None:
             outcome = f"refused ({result.word})" if isinstance(result, Refusal) else "answered"
@@ -210,12 +204,7 @@ class Requests:
         :param deduplicate: whether the command carries the request's id, so that the state machine recognizes
             retries.
         """
-        incoming, operation, message, payload = (
-            request.incoming,
-            request.operation,
-            draft.message,
-            draft.payload,
-        )
+        incoming, operation, payload = request.incoming, request.operation, draft.payload
         assert isinstance(operation, Write)
         assert self.board is not None
         if request.finding is not None or request.token:
@@ -228,25 +217,24 @@ class Requests:
             self._salts, self._salts_used = self._random_bytes(COMMAND_SALT_BYTES * SALTS_PER_BATCH), 0
         start = self._salts_used
         self._salts_used = end = start + COMMAND_SALT_BYTES
+        has_token = request.auth_method in _TOKEN_AUTH_METHODS
         command = Command(
-            draft.rule.kind,
-            scope,
-            id_,
-            operation.user,
-            bytes.fromhex(request.token)
-            if request.auth_method in _TOKEN_AUTH_METHODS
-            else request.auth_method,
-            draft.target,
-            message,
-            time if incoming.timestamp is None else incoming.timestamp,
-            incoming.sent,
-            self._lamport.tick(),
-            time,
-            self._time.error_bound(now),
-            self._salts[start:end],
-            b"" if payload is None else payload.pack(),
-            REVISION_OF_LEVEL[self.board.level],
-            b"" if findings is NO_FINDINGS else findings.pack(),
+            kind=draft.rule.kind,
+            scope=scope,
+            id=id_,
+            user=operation.user,
+            auth=bytes.fromhex(request.token) if has_token else request.auth_method,
+            target=draft.target,
+            message=draft.message,
+            timestamp=time if incoming.timestamp is None else incoming.timestamp,
+            sent=incoming.sent,
+            clock=self._lamport.tick(),
+            time=time,
+            bound=self._time.error_bound(now),
+            salt=self._salts[start:end],
+            payload=b"" if payload is None else payload.pack(),
+            revision=REVISION_OF_LEVEL[self.board.level],
+            findings=b"" if findings is NO_FINDINGS else findings.pack(),
         )
         command = inspect_text(self.board, request, draft, command, findings)
         return Propose(encode(command))
@@ -258,23 +246,21 @@ class Requests:
             await CATCH_UP  # Another server may have issued the token a moment ago.
             authenticate_or_refuse(request, board.settings, self._time.read(self.now()))
         operation = request.operation
-        handler = self._features.handlers.get(type(operation))
+        handler = self.features.handlers.get(type(operation))
         if isinstance(operation, Query):
             request.time = self._time.read(self.now())
-            return await (
-                handler.run(self._context(request, board), operation) if handler else Read(operation)
-            )
+            return await (handler(self._context(request, board), operation) if handler else Read(operation))
         assert isinstance(operation, Write)
         if operation.user or request.auth_method is not AuthMethod.INVALID_TOKEN:  # else nobody is named
             request.finding = check_new_names(board, operation)
         context = self._context(request, board)
         if handler is not None:
-            return await handler.run(context, operation)
+            return await handler(context, operation)
         draft = operation.draft()
         if draft is None:
             raise Refusal(Code.UNKNOWN_OPERATION)
-        inspector = self._features.inspector_of(draft)
-        return await context.propose(draft, await inspector.run(context, draft) if inspector else NO_FINDINGS)
+        inspector = self.features.inspector_of(draft)
+        return await context.propose(draft, await inspector(context, draft) if inspector else NO_FINDINGS)
 
     def _context(self, request: Request, board: StateMachine) -> RequestContext:
         return RequestContext(request, board, self.now, self._time, self.command)

@@ -14,6 +14,7 @@ from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, PURGED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import CATCH_UP, Read, Request, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire.operations import ReadLevel
@@ -22,8 +23,6 @@ from bulletin.core.wire.requests import History
 
 DAY: Final = 86_400.0
 
-SCAN_INTERVAL_SECONDS: Final = 5.0
-"""The pause between two scans of all channels."""
 
 REMOVAL_BATCH_POSTS: Final = 2000
 """The maximum number of posts removed by one command, so that other requests are not delayed."""
@@ -58,12 +57,14 @@ class Retention:
         self._oldest: dict[str, float] = {}
         """For each channel, the receive time of the oldest post that an earlier scan found not yet expired."""
 
-    def start_if_due(self, board: StateMachine, now: Instant) -> Request | None:
-        """Return a request that runs the next scan, if one is due. Only the leader may call this."""
+    def tick(self, replica: Replica, now: Instant) -> Request | None:
+        """Return a request that runs the next scan, if one is due."""
+        if not replica.log.is_leader:
+            return None
         if self._current_scan is not None or now.monotonic - self._ended_at < self._interval:
             return None
         self._current_scan = internal_request()
-        self._current_scan.steps = self._scan(self._current_scan, board)
+        self._current_scan.steps = self._scan(self._current_scan, replica.board)
         return self._current_scan
 
     async def _scan(self, request: Request, board: StateMachine) -> Result:
@@ -107,7 +108,7 @@ class Retention:
         head = board.head(StreamKind.CHANNEL, channel)
         if head is None:
             return 0  # The channel was deleted after the scan began.
-        gone = board.settings.purged_seq(channel)
+        gone = board.settings.posts.purged_seq(channel)
         days, posts_max = retention_limits(board.settings, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)

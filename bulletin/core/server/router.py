@@ -77,7 +77,7 @@ class RequestRouter:
         self.group_commit: Final = GroupCommit[Request](
             self.in_progress, later, partial(context.dispatch, self._start_group)
         )
-        requests.register(self._traffic)
+        self._traffic.register(requests.features)
 
     def _claimed(self, now: Instant) -> list[bytes] | None:
         if self.replica is None or self.replica.board.level < broker_wire.CLAIMS_LEVEL:

@@ -11,7 +11,7 @@ The path of a post::
     the leader   Proposals.complete           queues the reply and the publication; the end of the reactor turn sends both
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -26,7 +26,7 @@ from bulletin.core.log.membership import Member, Membership
 from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.divergence import Diverged, Forked
 from bulletin.core.raft.write_ahead_log import LogDamaged
-from bulletin.core.server import file_requests, space_operations
+from bulletin.core.server import file_requests
 from bulletin.core.server.admission.disk_space import DiskSpace
 from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.auth.passwords import SALT_BYTES, DeriveKey, derive_at_once
@@ -109,6 +109,13 @@ CallSoon = Callable[[Callable[[], None]], Callable[[], object]]
 """Schedules a function for the next iteration of the event loop, and returns a function that cancels the call."""
 
 
+Job = Callable[[Replica, Instant], Request | None]
+"""Background work, called at each tick of a server with a replica. A leader's job checks the leadership.
+
+To read or to propose, it returns an `internal_request`, whose steps the server runs.
+"""
+
+
 class ServerCore:
     """A server without I/O. All methods must be called from one thread, and none of them blocks.
 
@@ -170,22 +177,7 @@ class ServerCore:
         self.requests: Final = Requests(
             self.lamport, self.time, now, rng.randbytes, self.security_log, self._trace
         )
-        passwords = PasswordLogins(
-            self.time, now, rng.randbytes(SALT_BYTES), self.requests.command, self.security_log.record_lockout
-        )
-        self._provider_keys: Final = ProviderKeys(fetch_keys, now, self.notices)
-        self.requests.register(
-            passwords,
-            self._provider_keys,
-            SsoLogins(self._provider_keys, passwords, self.requests.command, self.notices),
-            self.security_log,
-            post_inspection.EditInspector(),
-            post_inspection.ReactionInspector(),
-            post_inspection,
-            file_requests,
-            space_operations,
-            FeedOperations(self.publisher, self._journal),
-        )
+        password_salt = rng.randbytes(SALT_BYTES)
         self.brokers: Final = Brokers(settings.name, settings.brokers)
         self.bootstrap: Final = Bootstrap(
             settings.name,
@@ -198,7 +190,6 @@ class ServerCore:
         )
         self.addresses: Final = Addresses(opened.member, self.notices)
         self.disk: Final = DiskSpace(settings.free_bytes_min, self.notices)
-        self._retention: Final = Retention(self.requests, self.time, settings.retention_scan_seconds)
         self._finished: Final[list[tuple[Request, Any]]] = []
         self._proposals: Final = Proposals(self.publisher, self._finished, self.security_log)
         self._context: Final = ServerContext(
@@ -226,8 +217,6 @@ class ServerCore:
             self._context, self.requests, self.clock_sync, derive, self.blobs, later
         )
         self.pusher: Final = None if push is None else Pusher(self._context, self.time, self.requests, push)
-        if push is None:
-            self.requests.register(DisabledPush())
         self._upgrades: Final = Upgrades(self._context, self.requests)
         self._reference: Final = ReferenceClient(
             self._context,
@@ -238,6 +227,15 @@ class ServerCore:
             uses_etcd=etcd is not None,
         )
         self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync, etcd)
+        provider_keys = ProviderKeys(fetch_keys, now, self.notices)
+        self._register_features(provider_keys, password_salt)
+        self._jobs: Final[Sequence[Job]] = (
+            lambda replica, _: provider_keys.tick(replica.board.settings.logins.provider),
+            Retention(self.requests, self.time, settings.retention_scan_seconds).tick,
+            self._upgrades.tick,
+            *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),
+            self.blobs.claim.tick,
+        )
         self.replica: Replica | None = None
         """This server's copy of the board.
 
@@ -245,6 +243,19 @@ class ServerCore:
         """
         if opened.board is not None:
             self._open_replica(opened)
+
+    def _register_features(self, provider_keys: ProviderKeys, salt: bytes) -> None:
+        features, command = self.requests.features, self.requests.command
+        passwords = PasswordLogins(self.time, self._now, salt, command, self.security_log.record_lockout)
+        passwords.register(features)
+        provider_keys.register(features)
+        SsoLogins(provider_keys, passwords, command, self.notices).register(features)
+        self.security_log.register(features)
+        post_inspection.register(features)
+        file_requests.register(features)
+        FeedOperations(self.publisher, self._journal).register(features)
+        if self.pusher is None:
+            DisabledPush().register(features)
 
     # Inputs from brokers
 
@@ -530,7 +541,6 @@ class ServerCore:
         self.security_log.tick(self.now)
         self.blobs.tick(self.now)
         if self.replica is not None:
-            self._provider_keys.tick(self.replica.board.settings.provider)
             self._tick_replica(self.replica)
         self._reference.tick(self.replica, self.leader, self.not_ready_reason(), self.now)
 
@@ -574,19 +584,10 @@ class ServerCore:
         self.brokers.identify(replica.cluster, self.bootstrap.verdict(now))
         self.brokers.advertise(accepts_requests, log.term if log.is_leader else 0)
         self.publisher.tick(now, leads=log.is_leader)
-        if log.is_leader:
-            self._start_internal(self._retention.start_if_due(replica.board, now))
-            self._start_internal(self._upgrades.start_if_due(replica, now))
-        if self.pusher is not None:
-            self._start_internal(self.pusher.tick(now))
-            if log.is_leader and status.draining_since is None:
-                self._start_internal(self.pusher.expired_logins.start_if_due(now))
-        self._start_internal(self.blobs.claim.start_if_due(replica, now))
+        for job in self._jobs:
+            if (request := job(replica, now)) is not None:
+                self.router.run_step(request, self.requests.resume(request, None), now)
         replica.trim_if_due(now)
-
-    def _start_internal(self, request: Request | None) -> None:
-        if request is not None:
-            self.router.run_step(request, self.requests.resume(request, None), self.now)
 
     # Creating and replacing the replica
 

@@ -11,13 +11,16 @@ from bulletin.core.limits import (
     MEMBERS_MAX,
     MIB,
 )
-from bulletin.core.server.retention import SCAN_INTERVAL_SECONDS
 
 JOIN_ONLY: Final = MEMBERS_MAX
 """The ``expect`` of a server whose board exists already. If it is empty, it waits instead of bootstrapping another."""
 
 JOIN_ONLY_WORD: Final = "join"
 """How operators spell `JOIN_ONLY`."""
+
+
+SCAN_INTERVAL_SECONDS: Final = 5.0
+"""The pause between two scans of all channels for expired posts."""
 
 
 @attrs.frozen

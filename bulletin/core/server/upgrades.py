@@ -43,8 +43,10 @@ class Upgrades:
             objects = server.holds_upgrade or not self._is_upgraded(server)
             (self._objectors.add if objects else self._objectors.discard)(server.name)
 
-    def start_if_due(self, replica: Replica, now: Instant) -> Request | None:
-        """Return a request that raises the level, if that is due. Only the leader may call this."""
+    def tick(self, replica: Replica, now: Instant) -> Request | None:
+        """Return a request that raises the level, if that is due."""
+        if not replica.log.is_leader:
+            return None
         level = self._settings.newest_level
         if replica.board.level >= level or now.monotonic - self._proposed_at < RETRY_SECONDS:
             return None

@@ -1,11 +1,14 @@
 """The operations that manage bots, and the durable stream of new posts that bots read."""
 
 import re
+from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import bots
+from bulletin.core.board.imitations import NameUse, UserName
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
@@ -84,6 +87,12 @@ class AddBot(Write):
     def draft(self) -> Draft:
         return bots.ADD_BOT.draft(self.name, bots.BotToken(token_id(self.key)))
 
+    def names(self) -> Sequence[NameUse]:
+        return [UserName(self.name, "nome", may_create=True)]
+
+    def is_careful(self) -> bool:
+        return True
+
 
 @operation("revogar robo", "revoke_bot", result=Noted, budget=budgets.WRITE, first_level=19)
 @value
@@ -95,6 +104,9 @@ class RevokeBot(Write):
 
     def draft(self) -> Draft:
         return bots.REVOKE_BOT.draft(self.name, None)
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return []
 
 
 @value

@@ -9,7 +9,7 @@ from bulletin.core.limits import CLOCK_MAX, KIB
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import FLAG, Field, Integer, Real, list_of, string
-from bulletin.core.wire.operations import Query, operation
+from bulletin.core.wire.operations import Query, Tariff, operation
 from bulletin.core.wire.people_replies import Person, objects_field
 from bulletin.core.wire.replies import Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, is_true, number_field
@@ -119,6 +119,8 @@ class ClassListRead(Reply):
 @value
 class ReadClassList(Query):
     """A request for the people in a class list: names, or a table with a person in each row."""
+
+    tariff = Tariff.RESENT
 
     user: Annotated[str, OPTIONAL_USER]
     text: Annotated[str, Field("texto text", _text)]

@@ -1,13 +1,16 @@
 """Requests of ``bulletin user NAME export`` and ``erase``, which only a server's control socket accepts."""
 
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Annotated, Any, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import erasure
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
-from bulletin.core.board.outcome import Answer
-from bulletin.core.board.personal_data import Address
+from bulletin.core.board.outcome import Answer, Outcome
+from bulletin.core.board.results import Batch
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
@@ -47,7 +50,7 @@ class ListUserPosts(Query):
     masks_erased: Annotated[bool, Field("mask_erased", FLAG, False)] = False
 
 
-def _address(raw: object, field: str) -> Address:
+def _address(raw: object, field: str) -> tuple[str, str, str]:
     parts = list_of(partial(of_type, str))(raw, field)
     if len(parts) != len(_START) or any(map(validation.CONTROL_IN_TEXT.search, parts)):
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
@@ -64,7 +67,7 @@ class UserData(Reply):
     """A page of a user's settings. The next one begins after ``cursor``, and the last one is empty."""
 
     entries: Annotated[tuple[dict[str, Any], ...], Field("entries", list_of(partial(of_type, dict)), ())] = ()
-    cursor: Annotated[Address, _ADDRESS] = _START
+    cursor: Annotated[tuple[str, str, str], _ADDRESS] = _START
 
 
 @operation("listar dados", "user_data", result=UserData, budget=budgets.NAMES, first_level=20)
@@ -73,7 +76,7 @@ class ListUserData(Query):
     """A request for what the settings hold about a user and their bots, without secrets."""
 
     author: Annotated[str, _AUTHOR]
-    cursor: Annotated[Address, _ADDRESS] = _START
+    cursor: Annotated[tuple[str, str, str], _ADDRESS] = _START
 
 
 @operation("registrar exportacao", "audit_export", result=Noted, budget=budgets.WRITE, first_level=19)
@@ -100,5 +103,12 @@ class EraseUser(Write):
     def draft(self) -> Draft:
         return erasure.ERASE_USER.draft(self.author, erasure.ErasedPosts(self.posts))
 
-    def result(self, answer: Answer) -> Reply:
-        return PostsDeleted(answer.seq, answer.more)
+    def result(self, answer: Answer, _board: BoardState) -> Reply:
+        batch = Batch.of(answer)
+        return PostsDeleted(batch.count, batch.has_more)
+
+    def changed_posts(self, outcome: Outcome, board: BoardState) -> Sequence[tuple[str, int]]:
+        return board.edited_posts(outcome.rows)
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return []

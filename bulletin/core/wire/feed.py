@@ -103,3 +103,6 @@ class ListChanges(Query):
     )
     caches_people: Annotated[bool, Field("cache_pessoas caches_people", is_true, default=False)] = False
     attention: Annotated[bool, Field("atencao attention", is_true, default=False)] = False
+
+    def is_free_without_login(self) -> bool:
+        return bool(self.listeners)  # a web role's poll for all its pages

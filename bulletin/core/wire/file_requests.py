@@ -28,6 +28,7 @@ from bulletin.core.wire.fields import (
 )
 from bulletin.core.wire.operations import (
     Query,
+    Tariff,
     Write,
     operation,
 )
@@ -116,6 +117,8 @@ class Upload(Write):
     :param data: one piece in base64, or the bytes of up to ``CHUNK_PIECES_MAX`` consecutive pieces.
     """
 
+    tariff = Tariff.FILE
+
     user: Annotated[str, USER]
     file: Annotated[str, _FILE]
     size: Annotated[int, number_field("tamanho size", 0, CLOCK_MAX, required=True)]
@@ -150,6 +153,8 @@ class Download(Query):
     :param binary: whether a MessagePack reply should have bytes instead of base64.
     :param limit: the maximum number of pieces in the reply.
     """
+
+    tariff = Tariff.FILE
 
     user: Annotated[str, OPTIONAL_USER]
     file: Annotated[str, _FILE]

@@ -1,10 +1,13 @@
 """The operations that extend and end logins, and that list a user's grants and the recent lockouts."""
 
+from collections.abc import Iterable
 from typing import Annotated, Final
 
 from bulletin.core.board.access.grants import GrantKind
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import logins
+from bulletin.core.board.settings import ROLE
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
@@ -32,6 +35,9 @@ class ExtendLogin(Write):
     def draft(self) -> Draft:
         return logins.EXTEND_LOGIN.draft("", None)
 
+    def cleanup_scope(self, settings: BoardSettings) -> Iterable[str] | None:
+        return settings.by_subject(ROLE)
+
 
 @operation(
     "encerrar logins", "end_logins", result=Noted, budget=budgets.WRITE, has_steps=True, first_level=20
@@ -53,6 +59,9 @@ class EndLogins(Write):
     unlink_password: Annotated[
         str | None, Field("senha_desvincular unlink_password", validation.secret, None)
     ] = None
+
+    def cleanup_scope(self, settings: BoardSettings) -> Iterable[str] | None:
+        return settings.by_subject(ROLE)
 
 
 @value
@@ -125,3 +134,6 @@ class ListLockouts(Write):
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return []

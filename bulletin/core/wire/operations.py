@@ -4,15 +4,20 @@ The classes decorated with ``@operation`` form the table. A write says in ``draf
 and a query needs a resolver in :mod:`bulletin.core.server.reading`.
 """
 
-from collections.abc import Callable
-from enum import StrEnum
+from collections.abc import Callable, Iterable, Sequence
+from enum import Enum, StrEnum, auto
 from functools import partial
 from typing import Annotated, ClassVar, Final, TypeVar
 
 import attrs
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.outcome import Answer
+from bulletin.core.board.imitations import NameUse, check_names, with_suggestion
+from bulletin.core.board.outcome import Answer, Outcome
+from bulletin.core.board.results import AtPost, Registered
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Refusal
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
@@ -57,19 +62,67 @@ VISIBLE_DELAY_SECONDS: Final = 0.05
 
 
 _RESULT_OF_ANSWER: Final[dict[type[Reply], Callable[[Answer], Reply]]] = {
-    Posted: lambda answer: Posted(answer.id, answer.seq, Receipt(answer.index, answer.term, answer.chain)),
-    Amended: lambda answer: Amended(answer.seq),
-    PieceStored: lambda answer: PieceStored(answer.seq),
-    LoggedIn: lambda answer: LoggedIn(answer.existing),
-    ChannelCreated: lambda answer: ChannelCreated(answer.existing),
+    Posted: lambda answer: Posted(
+        answer.id, AtPost.of(answer).seq, Receipt(answer.index, answer.term, answer.chain)
+    ),
+    Amended: lambda answer: Amended(AtPost.of(answer).seq),
+    PieceStored: lambda answer: PieceStored(AtPost.of(answer).seq),
+    LoggedIn: lambda answer: LoggedIn(Registered.of(answer).existed),
+    ChannelCreated: lambda answer: ChannelCreated(Registered.of(answer).existed),
 }
 
 
-@value
-class Write:
-    """Base class of the requests that change the board."""
+class Credential(Enum):
+    """How a request identifies its user. All but `TOKEN` are logins."""
+
+    TOKEN = auto()
+    NAME = auto()
+    PASSWORD = auto()
+    LINK = auto()
+    ID_TOKEN = auto()
+
+
+SECRETS: Final = Credential.PASSWORD, Credential.LINK, Credential.ID_TOKEN
+"""The credentials that a request's own handler checks and throttles. A stale token is no obstacle to them."""
+
+
+class Tariff(Enum):
+    """How the rate limit charges for a request."""
+
+    ORDINARY = auto()
+    FREE = auto()
+    """It comes before a login, which a flood must not prevent."""
+    FILE = auto()
+    """It carries an attachment, whose bytes are cheap."""
+    RESENT = auto()
+    """A large query, which is resent while it runs, and pays for its size once."""
+
+
+class BaseRequest:
+    """What the server's generic request path asks of every request. The defaults suit most operations."""
+
+    __slots__ = ()
 
     operation: ClassVar["Operation"]
+    credential: ClassVar[Credential] = Credential.TOKEN
+    tariff: ClassVar[Tariff] = Tariff.ORDINARY
+
+    def acting_user(self) -> str | None:
+        """Return the field ``user`` if the request acts in that name. A token fills in an empty one."""
+        return None
+
+    def is_free_without_login(self) -> bool:
+        """Return whether it bypasses the rate limit that all callers without a login share."""
+        return False
+
+    def named_space(self) -> str:
+        """Return the space that the request names, for a refusal that is about that space."""
+        return getattr(self, "space", "")
+
+
+@value
+class Write(BaseRequest):
+    """Base class of the requests that change the board."""
 
     user: str
 
@@ -85,17 +138,52 @@ class Write:
         """Return how many seconds this request may wait for other accounts' writes, to share their commit."""
         return self.operation.commit_delay
 
-    def result(self, answer: Answer, /) -> Reply:
+    def result(self, answer: Answer, _board: BoardState, /) -> Reply:
         """Return the result for the client, given the state machine's answer that the write succeeded."""
         build = _RESULT_OF_ANSWER.get(self.operation.result)
         return Noted() if build is None else build(answer)
 
+    def acting_user(self) -> str:
+        return self.user
+
+    def names(self) -> Sequence[NameUse]:
+        """Return the users and channels that it creates or addresses, to refuse imitations and correct typos."""
+        return ()
+
+    def is_careful(self) -> bool:
+        """Return whether to refuse a name that differs from an existing one only in case."""
+        return getattr(self, "careful", False)
+
+    def check_texts(self, _board: BoardState, /) -> Refusal | None:
+        """Return a refusal if something that it shows to others, apart from its `names`, could deceive them."""
+        return None
+
+    def explain(self, refusal: Refusal, board: BoardState, /) -> Refusal:
+        """Add details to the state machine's refusal, whose stored form holds no names."""
+        return with_suggestion(board, self.names(), refusal)
+
+    def changed_posts(self, _outcome: Outcome, _board: BoardState, /) -> Sequence[tuple[str, int]]:
+        """Return the stream and ``seq`` of each existing post whose change subscribers must hear of.
+
+        A retry should name its post again: the first attempt's server may have died before it published.
+        """
+        return ()
+
+    def changed_channels(self, _outcome: Outcome, _board: BoardState, /) -> Sequence[str]:
+        """Like `changed_posts`, for the channels whose settings have changed."""
+        return ()
+
+    def cleanup_scope(self, _settings: BoardSettings, /) -> Iterable[str] | None:
+        """Return None, unless staff need this write to stop a flood, and so may send it when the disk is full.
+
+        Then return the channels whose moderators may. Administrators always may.
+        """
+        return None
+
 
 @value
-class Query:
+class Query(BaseRequest):
     """Base class of the read-only requests."""
-
-    operation: ClassVar["Operation"]
 
     level: Annotated[ReadLevel, READ_LEVEL]
 
@@ -197,3 +285,10 @@ def operation(
         return cls
 
     return add
+
+
+def check_new_names(board: BoardState, write: Write) -> Refusal | None:
+    """Return a refusal if a write would store a name, label or reaction that could deceive its readers."""
+    careful = write.is_careful()
+    asks = careful and write.credential is not Credential.TOKEN
+    return check_names(board, write.names(), careful=careful, asks=asks) or write.check_texts(board)

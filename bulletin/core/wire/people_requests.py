@@ -1,20 +1,26 @@
 """The requests about people: setup, invitations, password resets, group conversations and bulk deletion."""
 
 import re
+from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
 from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversations, joining
-from bulletin.core.board.outcome import Answer
+from bulletin.core.board.imitations import ChannelName, NameUse, UserName
+from bulletin.core.board.outcome import Answer, Outcome
+from bulletin.core.board.results import Batch, InChannel
 from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, JOIN_LINK, POLICY, RULES
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
+from bulletin.core.board.text.chosen_text import check_label
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, string
-from bulletin.core.wire.operations import Query, Write, operation
+from bulletin.core.wire.operations import Credential, Query, Tariff, Write, operation
 from bulletin.core.wire.people_replies import (
     About,
     GroupOpened,
@@ -65,6 +71,8 @@ _DEVICE: Final = Field("aparelho device", validation.name, "")
 class ShowAbout(Query):
     """A request for the board's name and policy (over HTTP also in English, as ``access``). It needs no login, even on an invite-only board."""
 
+    tariff = Tariff.FREE
+
 
 @operation("listar pessoas", "people", result=People, budget=budgets.NAMES)
 @value
@@ -89,10 +97,9 @@ class OpenGroup(Write):
             "", group_conversations.GroupMembers(sorted(set(self.members)))
         )
 
-    def result(self, answer: Answer) -> Reply:
-        return GroupOpened(
-            "", answer.existing
-        )  # The answer has the stream's number, whose name the server adds.
+    def result(self, answer: Answer, board: BoardState) -> Reply:
+        group = InChannel.of(answer)
+        return GroupOpened(group.name(board), group.existed)
 
 
 @operation("apagar recentes", "delete_recent", result=PostsDeleted, budget=budgets.BATCH)
@@ -110,8 +117,15 @@ class DeleteRecent(Write):
     def draft(self) -> Draft:
         return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
 
-    def result(self, answer: Answer) -> Reply:
-        return PostsDeleted(answer.seq, answer.more)
+    def result(self, answer: Answer, _board: BoardState) -> Reply:
+        batch = Batch.of(answer)
+        return PostsDeleted(batch.count, batch.has_more)
+
+    def changed_posts(self, outcome: Outcome, board: BoardState) -> Sequence[tuple[str, int]]:
+        return board.edited_posts(outcome.rows)
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return []
 
 
 # Links.
@@ -149,7 +163,7 @@ class CreateLink(Write):
     def first_level(self) -> int:
         return RULES[JOIN_LINK].first_level if self.kind is LinkKind.JOIN else self.operation.first_level
 
-    def result(self, _answer: Answer) -> Reply:
+    def result(self, _answer: Answer, _board: BoardState) -> Reply:
         return LinkCreated(token_id(self.key))
 
     def draft(self) -> Draft:
@@ -160,6 +174,11 @@ class CreateLink(Write):
         return accounts.CHANGE_LINK.draft(
             "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days)
         )
+
+    def names(self) -> Sequence[NameUse]:
+        if self.space:
+            return [ChannelName(self.space, "espaco")]
+        return [UserName(self.which, "qual")] if self.which else []
 
 
 @operation("listar links", "links", result=LinkList, budget=budgets.NAMES)
@@ -194,6 +213,8 @@ class RevokeLink(Write):
 class CheckLink(Query):
     """A request for what a link does, without using it. It needs no login."""
 
+    tariff = Tariff.FREE
+
     key: Annotated[str, _KEY]
 
 
@@ -201,10 +222,15 @@ class CheckLink(Query):
 class LinkLogin(Write):
     """Base class of the password logins that use up a link."""
 
+    credential = Credential.LINK
+
     user: Annotated[str, USER]
     key: Annotated[str, _KEY]
     password: Annotated[str, _PASSWORD]
     device: Annotated[str, _DEVICE]
+
+    def check_texts(self, _board: BoardState) -> Refusal | None:
+        return check_label(self.device, "aparelho")
 
 
 @operation("redefinir senha", "reset_password", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
@@ -232,3 +258,9 @@ class SetUp(LinkLogin):
         str, Field("criar_canais channel_policy", RULES[CHANNEL_POLICY].values.check, "")
     ] = ""
     shared: Annotated[bool, SHARED] = False
+
+    def names(self) -> Sequence[NameUse]:
+        return [
+            UserName(self.user, "user", may_create=True),
+            ChannelName(self.channel, "canal", may_create=True),
+        ]

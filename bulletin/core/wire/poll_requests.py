@@ -1,5 +1,6 @@
 """The operations that post a poll and vote in it."""
 
+from collections.abc import Sequence
 from typing import Annotated, Final
 
 from bulletin.core.board.command_rules import Draft
@@ -11,6 +12,10 @@ from bulletin.core.board.content.polls import (
     poll_text,
 )
 from bulletin.core.board.handlers import marks, posts
+from bulletin.core.board.imitations import ChannelName, NameUse, UserName, check_shown_name
+from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.results import AtPost
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.limits import CLOCK_MAX
@@ -62,6 +67,9 @@ class CreatePoll(Write):
         extras = posts.PostExtras(self.reply, secret_of(self.secret), (), len(self.options), self.multiple)
         return posts.PUBLISH.draft(self.channel, extras, poll_text(self.question, self.options))
 
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.channel, "canal"), UserName(self.user, "user", may_create=True)]
+
 
 @operation("votar", "vote", result=Amended, budget=budgets.WRITE, commit_delay=VISIBLE_DELAY_SECONDS)
 @value
@@ -78,3 +86,12 @@ class CastVote(Write):
 
     def draft(self) -> Draft:
         return marks.CAST_VOTE.draft(self.stream, marks.Vote(self.seq, sorted(set(self.choices))))
+
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.stream, "canal")]
+
+    def check_texts(self, board: BoardState) -> Refusal | None:
+        return check_shown_name(board, self.user)
+
+    def changed_posts(self, outcome: Outcome, _board: BoardState) -> Sequence[tuple[str, int]]:
+        return [(self.stream, AtPost.of(outcome.answer).seq)]

@@ -1,11 +1,15 @@
 """The operations that report a post, and that review reports."""
 
+from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import reports
 from bulletin.core.board.model import File
-from bulletin.core.board.outcome import Answer
+from bulletin.core.board.outcome import Answer, Outcome
+from bulletin.core.board.results import Routed
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
@@ -53,8 +57,8 @@ class ReportPost(Write):
         post = reports.ReportedPost(not self.channel, self.seq, self.to_administrators)
         return reports.REPORT_POST.draft(self.channel or self.user, post, self.reason)
 
-    def result(self, answer: Answer, /) -> Reported:
-        return Reported(bool(answer.seq))
+    def result(self, answer: Answer, _board: BoardState, /) -> Reported:
+        return Reported(Routed.of(answer).to_moderators)
 
 
 @value
@@ -138,3 +142,10 @@ class CloseReport(Write):
 
     def draft(self) -> Draft:
         return reports.CLOSE_REPORT.draft("", reports.Verdict(self.report, self.deletes))
+
+    def changed_posts(self, outcome: Outcome, board: BoardState) -> Sequence[tuple[str, int]]:
+        return board.edited_posts(outcome.rows)
+
+    def cleanup_scope(self, settings: BoardSettings) -> Iterable[str] | None:
+        report = settings.reports.by_id.get(self.report)
+        return None if report is None else [report.queue]

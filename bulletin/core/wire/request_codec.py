@@ -12,6 +12,7 @@ import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
@@ -57,7 +58,7 @@ _OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Z
 """Matches the start of a body in either encoding, and captures the operation's name."""
 
 
-def result_of(request: Write, answer: Answer) -> Result | Refusal:
+def result_of(request: Write, answer: Answer, board: BoardState) -> Result | Refusal:
     """Convert the state machine's answer to a write into the result for the client."""
     if answer.code:
         code = CODE_BY_WIRE_NAME[answer.code]
@@ -66,7 +67,7 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
             # that first.
             return Refusal(Code.NOT_AUTHORIZED, answer.field or None)
         return Refusal(code, answer.field or None, REASON_BY_WIRE_NAME.get(answer.reason))
-    return request.result(answer)
+    return request.result(answer, board)
 
 
 @value

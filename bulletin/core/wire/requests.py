@@ -1,14 +1,22 @@
 """The basic requests: logins, channels and posts."""
 
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Annotated, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.handlers import accounts, marks, posts
+from bulletin.core.board.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.history import PageQuery
+from bulletin.core.board.results import AtPost
+from bulletin.core.board.settings import ROLE
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
+from bulletin.core.board.text.chosen_text import check_label, is_emoji
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import (
     CLOCK_MAX,
@@ -27,6 +35,7 @@ from bulletin.core.wire.file_requests import FILES, Attachment, CancelUpload, Do
 from bulletin.core.wire.operations import (
     READ_LEVEL,
     VISIBLE_DELAY_SECONDS,
+    Credential,
     Query,
     ReadLevel,
     Write,
@@ -122,6 +131,8 @@ class PasswordLogin(Write):
     :param shared: whether the device is a shared computer, whose token expires soon unless it is extended.
     """
 
+    credential = Credential.PASSWORD
+
     user: Annotated[str, USER]
     password: Annotated[str | None, Field("senha password", validation.secret, None)]
     new: Annotated[str | None, Field("nova new_password", validation.secret, None)] = None
@@ -133,6 +144,15 @@ class PasswordLogin(Write):
     careful: Annotated[bool, CAREFUL] = False
     device_key: Annotated[str | None, Field("chave_aparelho device_key", validation.secret, None)] = None
     shared: Annotated[bool, SHARED] = False
+
+    def names(self) -> Sequence[NameUse]:
+        return [UserName(self.user, "user", may_create=True)]
+
+    def check_texts(self, _board: BoardState) -> Refusal | None:
+        return check_label(self.device, "aparelho")
+
+    def cleanup_scope(self, settings: BoardSettings) -> Iterable[str] | None:
+        return settings.by_subject(ROLE)
 
 
 def _read_login(fields: Fields) -> Write:
@@ -158,11 +178,22 @@ class Login(Write):
         have the same flag.
     """
 
+    credential = Credential.NAME
+
     user: Annotated[str, USER]
     careful: Annotated[bool, CAREFUL] = False
 
     def draft(self) -> Draft:
         return accounts.LOGIN.draft("", None)
+
+    def is_free_without_login(self) -> bool:
+        return True
+
+    def names(self) -> Sequence[NameUse]:
+        return [UserName(self.user, "user", may_create=True)]
+
+    def cleanup_scope(self, settings: BoardSettings) -> Iterable[str] | None:
+        return settings.by_subject(ROLE)
 
 
 PasswordLogin.operation = Login.operation
@@ -206,6 +237,13 @@ class CreateChannel(Write):
         kind = accounts.ChannelKind(self.private, self.announcements, self.threads)
         return accounts.CREATE_CHANNEL.draft(self.channel, None if kind == accounts.ChannelKind() else kind)
 
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.channel, "canal", may_create=True)]
+
+    def changed_channels(self, outcome: Outcome, _board: BoardState) -> Sequence[str]:
+        has_settings = self.private or self.announcements or self.threads
+        return [self.channel] if has_settings and outcome.rows else []
+
 
 @operation(
     "listar canais", "channels", "listarCanal", "list_channels", result=ChannelNames, budget=budgets.NAMES
@@ -239,6 +277,9 @@ class Publish(Write):
     def draft(self) -> Draft:
         return posts.PUBLISH.draft(self.channel, _extras_of(self), self.message)
 
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.channel, "canal"), UserName(self.user, "user", may_create=True)]
+
 
 @operation("enviar mensagens para um usuario especifico", "message", result=Posted, budget=budgets.WRITE)
 @value
@@ -255,6 +296,9 @@ class Send(Write):
 
     def draft(self) -> Draft:
         return posts.SEND.draft(self.receiver, _extras_of(self), self.message)
+
+    def names(self) -> Sequence[NameUse]:
+        return [UserName(self.receiver, "receptor"), UserName(self.user, "user", may_create=True)]
 
 
 def _extras_of(request: Publish | Send) -> posts.PostExtras | None:
@@ -401,6 +445,12 @@ class EditPost(Write):
     def draft(self) -> Draft:
         return posts.EDIT.draft(self.stream, posts.PostEdit(self.inbox, self.seq, ""), self.message)
 
+    def changed_posts(self, outcome: Outcome, _board: BoardState) -> Sequence[tuple[str, int]]:
+        return [(self.stream, AtPost.of(outcome.answer).seq)]
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return None if self.message else [self.stream]
+
 
 def _read_reaction(fields: Fields) -> "React":
     stream = OPTIONAL_CHANNEL.read(fields)
@@ -435,6 +485,16 @@ class React(Write):
     def draft(self) -> Draft:
         return marks.REACT.draft(self.stream, marks.Reaction(self.inbox, self.seq, self.emoji, self.removes))
 
+    def check_texts(self, board: BoardState) -> Refusal | None:
+        if self.removes:
+            return None
+        if not is_emoji(self.emoji):
+            return Refusal(Code.INVALID_FIELD, "emoji", Reason.NOT_AN_EMOJI)
+        return check_shown_name(board, self.user)
+
+    def changed_posts(self, outcome: Outcome, _board: BoardState) -> Sequence[tuple[str, int]]:
+        return [(self.stream, AtPost.of(outcome.answer).seq)]
+
 
 @operation("presente", "present", result=Noted, budget=budgets.LOOKUP, safe=False)
 @value
@@ -443,6 +503,9 @@ class Present(Query):
 
     user: Annotated[str, USER]
     level: ReadLevel = ReadLevel.LOCAL
+
+    def acting_user(self) -> str:
+        return self.user
 
 
 # Programs may pass requests to `bulletin.client.Board.ask` under these earlier names, and import the

@@ -1,10 +1,21 @@
 """Requests that change and show settings."""
 
+from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import Value, invite_hash
 from bulletin.core.board.handlers import setting_changes
+from bulletin.core.board.imitations import (
+    ChannelName,
+    NameUse,
+    UserName,
+    check_display_name,
+    check_moved_title,
+    check_title,
+)
+from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.quiet_hours import normalize_quiet_hours
 from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import (
@@ -13,14 +24,23 @@ from bulletin.core.board.settings import (
     BOARD_NAME,
     DISPLAY_NAME,
     INVITE,
+    KEEP_DAYS,
+    KEEP_POSTS,
+    MUTED,
     QUIET_HOURS,
+    RATE_LIMITED,
     READ_GENERATION,
     READ_POSITION,
+    REMOVED,
     RULES,
     SPACE,
+    SPACE_TITLE,
+    TITLE,
     TOPIC,
 )
-from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.board.state import BoardState
+from bulletin.core.board.text.chosen_text import check_label
+from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import (
@@ -154,6 +174,37 @@ class SetSetting(Write):
             generation=self.generation,
             whole_space=self.whole_space,
         )
+
+    def named_space(self) -> str:
+        return str(self.value)
+
+    def names(self) -> Sequence[NameUse]:
+        key = RULES[self.what].key
+        if key is Key.CHANNEL:
+            return [ChannelName(self.which, "qual")] if self.value else []
+        place = [ChannelName(self.channel, "canal")] if self.channel else []
+        return [*place, UserName(self.which, "qual")] if key is Key.USER else place
+
+    def is_careful(self) -> bool:
+        return True
+
+    def check_texts(self, board: BoardState) -> Refusal | None:
+        if self.what == SPACE:
+            return check_moved_title(board, self.user, self.channel, str(self.value or ""))
+        if not isinstance(self.value, str):
+            return None
+        if self.what == DISPLAY_NAME:
+            return check_display_name(board, self.which or self.user, self.value, self.user)
+        if self.what in (TITLE, SPACE_TITLE):
+            return check_title(board, self.channel, self.value, of_space=self.what == SPACE_TITLE)
+        return check_label(self.value, "valor", Subject.TOPIC) if self.what == TOPIC else None
+
+    def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
+        return board.settings.spaces.channels_affected(self.what, self.channel) if self.channel else []
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        stops_floods = self.what in (MUTED, BANNED, REMOVED, KEEP_DAYS, KEEP_POSTS, RATE_LIMITED)
+        return [self.channel] if stops_floods else None
 
 
 @operation("ajustes", "settings", result=SettingsShown, budget=budgets.LOOKUP)

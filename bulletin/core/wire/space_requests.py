@@ -1,5 +1,6 @@
 """The requests about spaces. Moving, renaming and archiving use ``set``, and links the link operations."""
 
+from collections.abc import Sequence
 from typing import Annotated, Final
 
 import attrs
@@ -7,8 +8,12 @@ import attrs
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import joining, spaces
-from bulletin.core.board.outcome import Answer
+from bulletin.core.board.handlers.spaces import GENERIC_SLUG, member_error
+from bulletin.core.board.imitations import ChannelName, NameUse, check_space_channels, with_suggestion
+from bulletin.core.board.outcome import Answer, Outcome
+from bulletin.core.board.results import Batch, InChannel
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER, RULES, TITLE
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX, SPACE_CHANNELS_MAX
@@ -51,8 +56,6 @@ _SLUG_OF_TITLE: Final = {
     "Questions": "questions",
     "Chat": "chat",
 }
-GENERIC_SLUG: Final = "canal"
-"""Replaces every title but the default ones in a generated name, since outsiders can list names."""
 
 
 def _truncated(text: str, bytes_max: int) -> str:
@@ -73,14 +76,6 @@ class SpaceChannel:
     kind: Annotated[str, _KIND] = "chat"
 
 
-@value
-class StreamNumber(Reply):
-    """An intermediate result, which the server replaces with one that names the stream."""
-
-    number: int
-    existing: bool
-
-
 def role_pairs(request: "CreateSpace | SetRoles") -> list[tuple[str, str | None]]:
     """Return each user with their role. Of several, the highest counts."""
     removed = request.remove if isinstance(request, SetRoles) else ()
@@ -96,8 +91,7 @@ def _read_with_roles(cls: "type[CreateSpace | SetRoles]", fields: Fields) -> Wri
 
 
 @operation(
-    "criar espaco", "create_space", result=SpaceEntered, budget=budgets.ROSTER, first_level=20,
-    has_steps=True, read=lambda fields: _read_with_roles(CreateSpace, fields),
+    "criar espaco", "create_space", result=SpaceEntered, budget=budgets.ROSTER, first_level=20, read=lambda fields: _read_with_roles(CreateSpace, fields),
 )  # fmt: skip
 @value
 class CreateSpace(Write):
@@ -131,6 +125,24 @@ class CreateSpace(Write):
         new = spaces.NewSpace(channels, role_pairs(self), self.without_me)
         return spaces.CREATE_SPACE.draft(self.space, new)
 
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.space, "espaco", may_create=True)]
+
+    def is_careful(self) -> bool:
+        return True
+
+    def check_texts(self, board: BoardState) -> Refusal | None:
+        return check_space_channels(board, "", self.new_channels(), "canais")
+
+    def explain(self, refusal: Refusal, board: BoardState) -> Refusal:
+        return _with_member_at_fault(self, refusal, board)
+
+    def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
+        return board.settings.spaces.sharing_roster(self.space)
+
+    def result(self, _answer: Answer, board: BoardState) -> Reply:
+        return SpaceEntered(self.space, channels_in(board, self.space), left_out=_left_out(board, self))
+
 
 @operation(
     "criar canal no espaco",
@@ -154,8 +166,17 @@ class AddSpaceChannel(Write):
     def draft(self) -> Draft:
         return spaces.ADD_SPACE_CHANNEL.draft(self.space, self.new_channels()[0])
 
-    def result(self, answer: Answer) -> Reply:
-        return StreamNumber(answer.seq, answer.existing)
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.space, "espaco")]
+
+    def check_texts(self, board: BoardState) -> Refusal | None:
+        return check_space_channels(board, self.space, self.new_channels(), "titulo")
+
+    def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
+        return board.settings.spaces.sharing_roster(self.space)
+
+    def result(self, answer: Answer, board: BoardState) -> Reply:
+        return SpaceChannelAdded(InChannel.of(answer).name(board))
 
 
 @operation(
@@ -184,8 +205,17 @@ class SetRoles(Write):
             self.space, spaces.RosterChange(role_pairs(self), self.adopts, self.resets)
         )
 
-    def result(self, answer: Answer) -> Reply:
-        return RolesChanged(answer.seq)
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.space, "espaco")]
+
+    def explain(self, refusal: Refusal, board: BoardState) -> Refusal:
+        return _with_member_at_fault(self, refusal, board)
+
+    def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
+        return board.settings.spaces.sharing_roster(self.space)
+
+    def result(self, answer: Answer, board: BoardState) -> Reply:
+        return RolesChanged(Batch.of(answer).count, left_out=_left_out(board, self))
 
 
 @operation("entrar no espaco", "join_space", result=SpaceEntered, budget=budgets.WRITE, first_level=20)
@@ -199,8 +229,14 @@ class JoinSpace(Write):
     def draft(self) -> Draft:
         return joining.JOIN_SPACE.draft("", joining.UsedLink(token_id(self.key)))
 
-    def result(self, answer: Answer) -> Reply:
-        return StreamNumber(answer.seq, answer.existing)
+    def changed_channels(self, outcome: Outcome, board: BoardState) -> Sequence[str]:
+        # A login that joins publishes nothing: next to the notice of the new user, it would reveal their space.
+        joined = InChannel.of(outcome.answer)
+        return [] if joined.existed else board.settings.spaces.sharing_roster(joined.name(board))
+
+    def result(self, answer: Answer, board: BoardState) -> Reply:
+        joined = InChannel.of(answer)
+        return SpaceEntered(joined.name(board), channels_in(board, joined.name(board)), joined.existed)
 
 
 @operation("listar espacos", "spaces", result=SpaceList, budget=budgets.NAMES, first_level=20)
@@ -237,3 +273,21 @@ class CheckMove(Query):
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, Field("canal channel", validation.name)]
     space: Annotated[str, _SPACE]
+
+
+def channels_in(board: BoardState, space: str) -> tuple[str, ...]:
+    """Return a space's first channel, and then the others in order of creation."""
+    others = board.settings.spaces.channels[space] - {space}
+    return (space, *sorted(others, key=lambda name: board.streams.by_name[name].number))
+
+
+def _left_out(board: BoardState, operation: CreateSpace | SetRoles) -> tuple[str, ...]:
+    roster = board.settings.roles.roles_in(operation.space)
+    return tuple(user for user in operation.members if user not in roster)
+
+
+def _with_member_at_fault(request: CreateSpace | SetRoles, refusal: Refusal, board: BoardState) -> Refusal:
+    for user, role in role_pairs(request) if refusal.field == "membros" else ():
+        if member_error(board, user, role) is refusal.code:
+            return attrs.evolve(refusal, member=user)
+    return with_suggestion(board, request.names(), refusal)

@@ -8,14 +8,16 @@ from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import sso
 from bulletin.core.board.identity_provider import DEFAULT_SCOPE, LOGIN_DAYS_DEFAULT, LOGIN_DAYS_MAX
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.results import Registered
 from bulletin.core.board.settings import DISPLAY_NAME, RULES
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import FLAG, Field, Fields, from_fields, list_of, string
-from bulletin.core.wire.operations import Query, Write, operation
+from bulletin.core.wire.operations import Credential, Query, Tariff, Write, operation
 from bulletin.core.wire.replies import MORE, LoggedIn, Noted, Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, SHARED, is_true, number_field
 from bulletin.core.wire.webhook_requests import NEW_KEY
@@ -78,6 +80,8 @@ class SsoLogin(Write):
     :param key: links the identity to the account ``user``, by this reset link.
     """
 
+    credential = Credential.ID_TOKEN
+
     user: Annotated[str, Field("user", validation.writable_name, "")]
     id_token: Annotated[str, Field("id_token", validation.Text(ID_TOKEN_BYTES_MAX))]
     secret: Annotated[str, Field("segredo secret", _login_secret)]
@@ -90,8 +94,8 @@ class SsoLogin(Write):
     device_key: Annotated[str | None, Field("chave_aparelho device_key", validation.secret, None)] = None
     shared: Annotated[bool, SHARED] = False
 
-    def result(self, answer: Answer) -> Reply:
-        return SsoResult(answer.existing, user=self.user)
+    def result(self, answer: Answer, _board: BoardState) -> Reply:
+        return SsoResult(Registered.of(answer).existed, user=self.user)
 
 
 @operation("ficha terminal", "terminal_token", result=Noted, budget=budgets.WRITE, first_level=20)
@@ -130,6 +134,8 @@ class ProviderShown(Reply):
 @value
 class ShowProvider(Query):
     """A request for the board's OpenID Connect provider. It needs no login."""
+
+    tariff = Tariff.FREE
 
 
 def _read_provider(fields: Fields) -> "SetProvider":

@@ -1,9 +1,14 @@
 """The operations that list, follow and resolve threads, and save read positions in them."""
 
+from collections.abc import Sequence
 from typing import Annotated, Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import threads
+from bulletin.core.board.imitations import ChannelName, NameUse
+from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.results import AtPost
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT
 from bulletin.core.value_class import value
@@ -73,6 +78,9 @@ class ResolveThread(PostMark):
     def draft(self) -> Draft:
         return threads.RESOLVE.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
+    def changed_posts(self, outcome: Outcome, _board: BoardState) -> Sequence[tuple[str, int]]:
+        return [(self.stream, AtPost.of(outcome.answer).seq)]
+
 
 @operation("seguir", "follow", result=Amended, budget=budgets.WRITE)
 @value
@@ -103,3 +111,6 @@ class MarkThread(Write):
     def draft(self) -> Draft:
         position = threads.ThreadPosition(self.root, self.seq, self.only_higher)
         return threads.MARK_THREAD_READ.draft(self.channel, position)
+
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.channel, "canal")]

@@ -1,7 +1,9 @@
 """The operation that names the busiest accounts."""
 
+from collections.abc import Iterable
 from typing import Annotated, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
@@ -56,3 +58,6 @@ class ListBusiest(Write):
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return []

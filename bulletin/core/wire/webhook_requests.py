@@ -1,12 +1,16 @@
 """Requests that manage webhooks, and post through them."""
 
 import re
+from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import posts, webhooks
+from bulletin.core.board.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -68,8 +72,14 @@ class CreateWebhook(Write):
         change = webhooks.WebhookChange(token_id(self.key), self.name)
         return webhooks.CHANGE_WEBHOOK.draft(self.channel, change)
 
-    def result(self, _answer: Answer) -> Reply:
+    def result(self, _answer: Answer, _board: BoardState) -> Reply:
         return WebhookCreated(token_id(self.key))
+
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.channel, "canal"), UserName(self.name, "nome", may_create=True)]
+
+    def check_texts(self, board: BoardState) -> Refusal | None:
+        return check_shown_name(board, self.user)
 
 
 @operation("listar ganchos", "webhooks", result=WebhookList, budget=budgets.NAMES)
@@ -92,6 +102,9 @@ class RevokeWebhook(Write):
 
     def draft(self) -> Draft:
         return webhooks.CHANGE_WEBHOOK.draft(self.channel, webhooks.WebhookChange(self.webhook))
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return [self.channel]
 
 
 @operation("ver gancho", "check_webhook", result=Noted, budget=budgets.LOOKUP, safe=False, first_level=19)

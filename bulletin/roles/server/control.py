@@ -21,6 +21,7 @@ DIR/control http://x/state``.
 import json
 from collections.abc import Callable, Coroutine
 from functools import partial
+from http import HTTPStatus
 from pathlib import Path
 from typing import Any
 
@@ -146,9 +147,8 @@ class _ControlResource(Resource):
             respond(_json(attrs.asdict(answer)))
 
         def respond_when_done(work: Coroutine[Any, Any, object]) -> None:
-            Deferred.fromCoroutine(work).addErrback(_report_etcd_failure).addCallback(_json).addCallback(
-                respond
-            )
+            result = Deferred.fromCoroutine(work).addErrback(_report_etcd_failure).addCallback(_json)
+            result.addErrback(_report_internal_error, request).addCallback(respond)
 
         match request.method, request.path:
             case b"GET", b"/state":
@@ -187,6 +187,12 @@ class _ControlResource(Resource):
 def _report_etcd_failure(failure: Failure) -> dict[str, str]:
     failure.trap(RequestFailed)
     return {"outcome": VoterChangeOutcome.NO_LEADER, "etcd": failure.getErrorMessage()}
+
+
+def _report_internal_error(failure: Failure, request: Any) -> bytes:
+    _log.failure("An administration request failed.", failure)
+    request.setResponseCode(HTTPStatus.INTERNAL_SERVER_ERROR)
+    return _json({})
 
 
 def _handle_batch(server: ServerRole, bodies: list[bytes], respond: Callable[[bytes], None]) -> None:

@@ -5,6 +5,7 @@ from typing import Final
 
 from bulletin.core.board.content.attachments import blob_hash, file_id_of, split_pieces
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import FILE
 from bulletin.core.server.cluster.membership_messages import ChangeVoter, VoterChangeOutcome, VoterChangeReply
 from bulletin.core.store.blobs import FIRST_HASH
 from bulletin.core.wire.file_requests import Upload
@@ -39,7 +40,7 @@ class FileChecks:
             self._applied, board = server.core.applied, server.replica.board
             for head in board.heads(StreamKind.FILE):
                 file = file_id_of(head.name)
-                if file not in self._deleted and board.settings.file(file) is None:
+                if file not in self._deleted and board.settings.get(FILE, file) is None:
                     self._deleted.add(file)
                     self._acknowledged.pop(file, None)
 

@@ -226,7 +226,7 @@ def _unprotected_writes(
     for position, encoded in log:
         command, outcome = decode(encoded), machine.apply(position, 1, encoded)
         is_accepted = not (outcome.answer.code or outcome.duplicate)
-        has_password = machine.settings.has_password(command.user)
+        has_password = machine.settings.users.has_password(command.user)
         if is_accepted and command.auth is AuthMethod.UNAUTHENTICATED and not has_password:
             yield command.id, command.user
 
@@ -245,7 +245,7 @@ def check_non_interference(log: Sequence[tuple[int, bytes]], document: Bootstrap
         )
         if not (answer.code and is_outsider):
             other = purged.apply(position, 1, encoded).answer
-            assert (answer.code, answer.seq, answer.existing) == (other.code, other.seq, other.existing), (
+            assert (answer.code, answer.number, answer.flag) == (other.code, other.number, other.flag), (
                 f"S18: refused requests changed the result of {command.id} by {command.user} from "
                 f"{other.code or 'success'} to {answer.code or 'success'}"
             )

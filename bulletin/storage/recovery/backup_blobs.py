@@ -15,7 +15,7 @@ from typing import Any, BinaryIO, Final
 
 import apsw
 
-from bulletin.core.board.content.attachments import StoredFile, blob_hash, file_id_of
+from bulletin.core.board.content.attachments import blob_hash, file_id_of
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import FILE
 from bulletin.core.errors import N_
@@ -104,7 +104,7 @@ def _describe_file(tables: apsw.Connection, number: int) -> str:
     id_ = file_id_of(decode_stream(number, stream, None).name)
     key = setting_key(SettingRow(FILE, id_, "", None))
     body = tables.execute("SELECT body FROM settings WHERE key = ?", (key,)).get
-    file = None if body is None else StoredFile(*decode_setting(key, body).value)
+    file = None if body is None else FILE.decode(decode_setting(key, body).value)
     return f"{file.post[0]} #{file.seq} {file.name}" if file is not None and file.stream else id_
 
 

@@ -7,6 +7,7 @@ import apsw
 import attrs
 import msgpack
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.legacy_mentions import (
     NAME_SETTINGS,
     LegacyNames,
@@ -18,7 +19,6 @@ from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import FROZEN_STREAMS
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import decode_setting, decode_stream
@@ -70,7 +70,7 @@ class LegacyMentions:
     def _read_names(self) -> tuple[LegacyNames, bool]:
         """Return the names, and whether they are frozen."""
         stored = [row for setting in (FROZEN_STREAMS, *NAME_SETTINGS) for row in self._read_setting(setting)]
-        settings = SettingsStore(stored, [])
+        settings = BoardSettings(stored, [])
         frozen_streams = settings.get(FROZEN_STREAMS)
         rows: Any = self._tables.execute(
             "SELECT number, body FROM streams WHERE number <= ? ORDER BY number",

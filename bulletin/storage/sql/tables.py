@@ -39,7 +39,7 @@ from typing import Any, Final
 import apsw
 import attrs
 
-from bulletin.core.board.content.attachments import StoredFile, referenced_hash
+from bulletin.core.board.content.attachments import referenced_hash
 from bulletin.core.board.content.hash_chain import chain_after, chain_start
 from bulletin.core.board.dedup import block_of, check_blocks, last_evicted_block, pack_operations
 from bulletin.core.board.model import Post, StreamHead, StreamKind
@@ -56,6 +56,7 @@ from bulletin.core.board.rows import (
     StreamRow,
     WriteBatch,
 )
+from bulletin.core.board.setting_values import StoredFile
 from bulletin.core.board.settings import FILE
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, BootstrapDocument
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
@@ -276,9 +277,9 @@ class _RowBatch:
 def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) -> None:
     """Update the ``attachments`` table from the setting rows that describe uploaded files."""
     for row in files:
-        if row.value is None:
+        if (stored := FILE.decode(row.value)) is None:
             connection.execute("DELETE FROM attachments WHERE id = ?", (row.subject,))
-        elif (stored := StoredFile(*row.value)).stream:
+        elif stored.stream:
             connection.execute(
                 "INSERT OR REPLACE INTO attachments VALUES (?, ?, ?)",
                 (row.subject, stored.stream, stored.seq),

@@ -1,23 +1,14 @@
 """Tests of ``bulletin user NAME export`` and ``erase``."""
 
 import json
+from typing import NamedTuple
 from unittest.mock import patch
 
 from bulletin.cli import foreground_job
 from bulletin.core.board import settings
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import bulk_deletion, erasure
-from bulletin.core.board.setting_rules import (
-    INTERNAL,
-    TRUE,
-    Audit,
-    Ends,
-    Key,
-    Personal,
-    Reader,
-    Scope,
-    Writer,
-)
+from bulletin.core.board.setting_rules import TRUE, Audit, Ends, Key, Personal, Reader, Scope, Writer, record
 from bulletin.core.server.reading import author_queries
 from bulletin.i18n import UserError
 from bulletin.storage.sql import author_scans
@@ -249,20 +240,37 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
 
     @on_three_servers
     def test_new_settings_are_exported_and_erased_by_their_declarations(self):
+        class Complaint(NamedTuple):
+            by: str
+            about: str
+            text: str
+
         self.enterContext(patch.dict(settings.RULES))
         rest = Audit.NOTHING, Ends.NEVER
         settings.declare(
             "dislike", Scope.OWN, Key.USER, TRUE, Writer.SELF, Reader.SELF, *rest, restricts=False
         )
-        complaint = "complaint", Scope.BOARD, Key.OTHER, INTERNAL, Writer.HANDLER, Reader.NOBODY, *rest
+        complaint = (
+            "complaint",
+            Scope.BOARD,
+            Key.OTHER,
+            record(Complaint),
+            Writer.HANDLER,
+            Reader.NOBODY,
+            *rest,
+        )
         self.assertRaises(ValueError, settings.declare, *complaint, restricts=False)
-        personal = [Personal(0, export=("", "", "reason")), Personal(1, export=False)]
+        misspelt = [Personal("by", export={"txet": "reason"})]
+        self.assertRaises(ValueError, settings.declare, *complaint, restricts=False, personal=misspelt)
+        personal = [Personal("by", export={"text": "reason"}), Personal("about", export=False)]
         settings.declare(*complaint, restricts=False, personal=personal)
         for who, whom in ((self.she, "ana"), (self.bia, NAME), (self.bia, "ana")):
             self.change(who, "dislike", True, which=whom)
             for server in self.cluster.servers:
                 by = who["user"]
-                server.core.replica.board.settings.set("complaint", "", by + whom, [by, whom, f"by {by}"])
+                server.core.replica.board.settings.set(
+                    "complaint", "", by + whom, Complaint(by, whom, f"by {by}")
+                )
         data = self.exported_data()
         self.assertEqual(data["dislike"], [{"user": NAME, "person": "ana", "value": True}])
         self.assertEqual(data["complaint"], [{"user": NAME, "reason": f"by {NAME}"}])

@@ -141,7 +141,7 @@ class DeviceTests(AuthenticatedTestCase):
         self.type("/devices")
         self.assertEqual(len(self.lines), 3)  # includes the echoed command
         self.type("/logout celular")
-        self.assertEqual(len(self.board.settings.tokens("ana")), 1)
+        self.assertEqual(len(self.board.settings.logins.tokens("ana")), 1)
         self.assertNotIn("seq", self.board.ask("publish", **self.ana, channel="geral", message="oi"))
 
     def test_logout_makes_the_next_session_prompt_for_the_password(self):

@@ -8,6 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access import audit_log
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import REVISION, REVISION_OF_LEVEL
 from bulletin.core.board.handlers.setting_changes import SET, SettingChange
@@ -30,7 +31,6 @@ from bulletin.core.board.settings import (
     ROLE,
     RULES,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Reason, Refusal
 
@@ -44,7 +44,7 @@ def reloaded(settings, rng):
         for subject, values in settings.by_subject(setting).items()
         for which, value in values.items()
     ]
-    return SettingsStore(rng.sample(rows, len(rows)), [])
+    return BoardSettings(rng.sample(rows, len(rows)), [])
 
 
 class CapacityTests(SynchronousTestCase):
@@ -149,6 +149,8 @@ class CapacityTests(SynchronousTestCase):
             )
             settings.set(*address, rng.choice((value, None)))
             undeleted = settings.by_subject(GROUP).keys() - settings.by_subject(REMOVED).keys()
-            orphaned = {name for name in "abcd" if settings.is_banned(settings.get(GROUP_CREATOR, name))}
+            orphaned = {
+                name for name in "abcd" if settings.users.is_banned(settings.get(GROUP_CREATOR, name))
+            }
             for groups in (settings.groups, reloaded(settings, rng).groups):
                 self.assertEqual((groups.undeleted, groups.orphaned), (undeleted, orphaned))

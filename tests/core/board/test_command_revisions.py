@@ -8,6 +8,7 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, create, login, publish
@@ -30,7 +31,7 @@ class EarlierCommandTests(SynchronousTestCase):
         return self.apply(CommandKind.REACT, "geral", [False, 1, *payload], user, **fields)
 
     def reactions(self):
-        return self.driver.board.settings.complete_post(self.post).reactions
+        return complete_post(self.driver.board.settings, self.post).reactions
 
     def test_emoji_stored_with_and_without_variation_selector_is_one_reaction(self):
         for user, emoji in (("ana", HEART), ("bia", RED_HEART), ("ana", RED_HEART)):

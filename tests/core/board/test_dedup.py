@@ -15,7 +15,7 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.board.rows import OperationRow
 from tests.core.board.command_builders import key_of, operation, session_of
 
-ANSWER = Answer("", "", "p", existing=False, seq=3, index=4, term=5, chain=b"c" * 32, clock=6)
+ANSWER = Answer("", "", "p", flag=False, number=3, index=4, term=5, chain=b"c" * 32, clock=6)
 
 
 def add_operation(window, id_, user="ana"):
@@ -35,8 +35,8 @@ def has_operation(window, id_, user="ana"):
 
 class DedupWindowTests(SynchronousTestCase):
     def test_lookup_of_a_recorded_operation_returns_its_original_answer(self):
-        refused = evolve(ANSWER, code="canal_inexistente", field="canal", seq=0, chain=b"")
-        existing = evolve(ANSWER, existing=True, seq=0, chain=b"", clock=2**53)
+        refused = evolve(ANSWER, code="canal_inexistente", field="canal", number=0, chain=b"")
+        existing = evolve(ANSWER, flag=True, number=0, chain=b"", clock=2**53)
         for answer in (ANSWER, refused, existing):
             with self.subTest(answer):
                 window = DedupWindow(2, 0, ())

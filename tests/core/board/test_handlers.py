@@ -6,11 +6,12 @@ from bulletin.core.board.access import audit_log
 from bulletin.core.board.access.audit_log import AUDIT_LOG_ENTRIES_MAX, audit
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.content.attachments import StoredFile, file_stream_name
+from bulletin.core.board.content.attachments import file_stream_name
 from bulletin.core.board.handlers.posts import remove_dependents
 from bulletin.core.board.handlers.setting_changes import SET, SettingChange
 from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.rows import StoredState
+from bulletin.core.board.setting_values import StoredFile
 from bulletin.core.board.settings import AUDIT_LOG, FILE, MUTED, REACTION, VALUES_PER_SETTING_MAX
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
@@ -51,7 +52,7 @@ class CommandHandlerTests(SynchronousTestCase):
                     id_ = f"{name} {seq}"
                     if file_stream_name(id_) not in self.streams.by_name:
                         self.streams.create(StreamKind.FILE, file_stream_name(id_), 1)
-                    self.settings.set(FILE, id_, "", StoredFile("", 5, 1.0, name, seq).pack())
+                    self.settings.set(FILE, id_, "", StoredFile("", 5, 1.0, name, seq))
             before = {what: set(self.settings.by_subject(what)) for what in (REACTION, FILE)}
             remove_dependents(self.board, "geral", 3, 20)
             for what, places in before.items():

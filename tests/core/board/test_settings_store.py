@@ -42,7 +42,7 @@ class CommandGenerator:
         )
         command = publish(str(number), user, channel)
         if kind is CommandKind.LOGIN:
-            known = board.settings.verifier_hash(user) if self.rng.random() < 0.9 else b"another"
+            known = board.settings.users.verifier_hash(user) if self.rng.random() < 0.9 else b"another"
             verifier = pick((b"", b"", b"one", b"two")) if known else b"one"
             entrance = NewToken(
                 known, verifier, self.rng.randbytes(4).hex(), "", self.time + self.rng.uniform(0, 50), ""

@@ -72,19 +72,19 @@ class RegistrationTests(SynchronousTestCase):
     def test_login_registers_the_user_only_once(self):
         driver = new_driver()
         outcome = driver.apply(login("1", "ana"))
-        self.assertFalse(outcome.answer.existing)
+        self.assertFalse(outcome.answer.flag)
         self.assertEqual(rows(outcome, StreamRow), [StreamRow(1, INBOX, "ana", position_of(1, 1))])
         again = driver.apply(login("2", "ana"))
-        self.assertTrue(again.answer.existing)
+        self.assertTrue(again.answer.flag)
         self.assertEqual(rows(again, StreamRow), [])
         self.assertEqual(again.answer.code, "")
         self.assertEqual(driver.board.users(None, 99), (("ana",), False))
 
     def test_channel_is_created_only_once(self):
         driver = new_driver()
-        self.assertFalse(driver.answer(create("1", "geral")).existing)
+        self.assertFalse(driver.answer(create("1", "geral")).flag)
         again = driver.answer(create("2", "geral", "ana"))
-        self.assertTrue(again.existing)
+        self.assertTrue(again.flag)
         self.assertEqual(again.code, "")
         self.assertEqual(driver.board.channels(None, 99), (("geral",), False))
 
@@ -98,7 +98,7 @@ class RegistrationTests(SynchronousTestCase):
         driver.apply(create("1", "geral"))
         outcome = driver.apply(publish("2", "ana", "geral"))
         self.assertEqual(rows(outcome, StreamRow), [StreamRow(2, INBOX, "ana", position_of(2, 1))])
-        self.assertEqual(outcome.answer.seq, 1)
+        self.assertEqual(outcome.answer.number, 1)
         self.assertTrue(driver.board.has_user("ana"))
         self.assertEqual(rows(driver.apply(publish("3", "ana", "geral")), StreamRow), [])
 
@@ -140,7 +140,7 @@ class RefusalTests(SynchronousTestCase):
         self.assertEqual((outcome.answer.code, outcome.answer.field), (code.value.code, field))
         self.assertIsNone(outcome.post)
         self.assertEqual(visible_state(driver.board), before)
-        self.assertEqual((outcome.answer.seq, outcome.answer.chain), (0, b""))
+        self.assertEqual((outcome.answer.number, outcome.answer.chain), (0, b""))
         return outcome
 
     def test_post_to_a_missing_channel_is_refused_and_registers_nobody(self):
@@ -171,9 +171,9 @@ class RefusalTests(SynchronousTestCase):
         self.assert_refused(driver, create("4", "rust"), Code.FULL, "canal")
         self.assert_refused(driver, publish("5", "bia", "geral"), Code.FULL, "user")
         self.assert_refused(driver, send("6", "bia", "ana"), Code.FULL, "user")
-        self.assertTrue(driver.answer(login("7", "ana")).existing)
-        self.assertTrue(driver.answer(create("8", "geral")).existing)
-        self.assertEqual(driver.answer(publish("9", "ana", "geral")).seq, 1)
+        self.assertTrue(driver.answer(login("7", "ana")).flag)
+        self.assertTrue(driver.answer(create("8", "geral")).flag)
+        self.assertEqual(driver.answer(publish("9", "ana", "geral")).number, 1)
 
     def test_refused_command_advances_the_lamport_clock_and_its_retry_gets_the_same_refusal(self):
         driver = new_driver()
@@ -208,7 +208,7 @@ class PostTests(SynchronousTestCase):
         self.assertEqual((post.clock, post.received, post.uncertainty), (40, 1000.0, 0.25))
         answer = outcome.answer
         self.assertEqual(
-            (answer.code, answer.id, answer.seq, answer.index, answer.term, answer.chain, answer.clock),
+            (answer.code, answer.id, answer.number, answer.index, answer.term, answer.chain, answer.clock),
             ("", "a:1", 1, 2, 3, post.chain, 40),
         )
         self.assertEqual(rows(outcome, PostRow), [PostRow(1, post)])
@@ -230,7 +230,7 @@ class PostTests(SynchronousTestCase):
         driver = new_driver()
         driver.apply_entry(create("1", "geral"), create("2", "rust"), login("3", "bia"))
         seqs = [
-            driver.answer(command).seq
+            driver.answer(command).number
             for command in (
                 publish("4", "ana", "geral"),
                 publish("5", "ana", "rust"),
@@ -319,7 +319,7 @@ class DeduplicationTests(SynchronousTestCase):
         driver = new_driver()
         driver.apply(create("1", "geral"))
         seqs = [
-            driver.answer(publish(id_, user, "geral")).seq
+            driver.answer(publish(id_, user, "geral")).number
             for id_, user in (("2", "ana"), ("2", "bia"), ("@2", "ana"), ("@2", "ana"))
         ]
         self.assertEqual(seqs, [1, 2, 3, 3])
@@ -334,7 +334,7 @@ class DeduplicationTests(SynchronousTestCase):
         driver = new_driver(window=2)
         driver.apply(create("1", "geral"))
         for id_, seq in (("p", 1), ("q", 2), ("p", 1), ("r", 3), ("p", 4)):
-            self.assertEqual(driver.answer(publish(id_, "ana", "geral")).seq, seq)
+            self.assertEqual(driver.answer(publish(id_, "ana", "geral")).number, seq)
 
     def test_retries_and_reused_ids_do_not_evict_other_ids_from_the_dedup_cache(self):
         driver = new_driver(window=2)
@@ -358,7 +358,7 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertEqual(visible_state(driver.board), before)
         self.assertEqual(driver.board.applied_state().ordinal, before_state.ordinal)
         self.assertTrue(driver.apply(publish("a:4", "ana", "geral")).duplicate)
-        self.assertEqual(driver.answer(publish("a:6", "ana", "geral")).seq, 6)
+        self.assertEqual(driver.answer(publish("a:6", "ana", "geral")).number, 6)
 
     def test_id_in_the_dedup_cache_keeps_its_answer_after_a_higher_numbered_id_is_evicted(self):
         driver = new_driver(window=2)
@@ -375,7 +375,7 @@ class DeduplicationTests(SynchronousTestCase):
         driver.apply(publish("a:1", "ana", "geral"))
         outcome = driver.apply(create("c", "geral"))
         self.assertEqual(rows(outcome, SessionsRow), [])
-        self.assertEqual(driver.answer(publish("a:1", "ana", "geral")).seq, 1)
+        self.assertEqual(driver.answer(publish("a:1", "ana", "geral")).number, 1)
 
     def test_request_without_a_user_is_refused_as_expired_after_its_id_leaves_the_dedup_cache(self):
         driver = new_driver(window=1)
@@ -475,7 +475,7 @@ class PropertyTests(SynchronousTestCase):
                 self.assertEqual(outcome.answer.clock, max(clock + 1, command.clock))
                 clock = outcome.answer.clock
             post = outcome.post
-            self.assertEqual(post is None, outcome.answer.seq == 0 or outcome.duplicate)
+            self.assertEqual(post is None, outcome.answer.number == 0 or outcome.duplicate)
             if post is not None:
                 seq, received = heads.get((post.kind, post.stream), (0, 0.0))
                 self.assertEqual(post.seq, seq + 1)

@@ -2,7 +2,6 @@
 
 import subprocess
 import sys
-from types import ModuleType
 from typing import Annotated
 from unittest.mock import patch
 
@@ -15,7 +14,6 @@ from bulletin.core.board.commands import NO_FINDINGS, Payload
 from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.model import post_key
 from bulletin.core.board.setting_rules import (
-    INTERNAL,
     TRUE,
     Audit,
     Closure,
@@ -26,9 +24,9 @@ from bulletin.core.board.setting_rules import (
     Reader,
     Scope,
     Writer,
+    internal,
 )
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.server.features import handles, inspects
 from bulletin.core.server.request_steps import CATCH_UP
 from bulletin.core.server.writing.post_inspection import require_post
 from bulletin.core.value_class import value
@@ -58,7 +56,7 @@ class NewFeatureTests(AccountsTestCase):
         for table in (settings.RULES, settings.CLOSURES, COMMAND_RULES, OPERATIONS_BY_NAME, RESULTS):
             self.enterContext(patch.dict(table))
         self.addCleanup(settings.RESTRICTING.discard, FROZEN)
-        settings.declare(FLAGGED, Scope.OWN, Key.POST, INTERNAL,
+        settings.declare(FLAGGED, Scope.OWN, Key.POST, internal(bool),
             Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_POST | Ends.WITH_PASSWORD, restricts=False,
             personal=[Personal(Place.SUBJECT, export=True)])  # fmt: skip
         settings.declare(FROZEN, Scope.CHANNEL, Key.NONE, TRUE,
@@ -92,13 +90,7 @@ class NewFeatureTests(AccountsTestCase):
     def flags(self, **asker):
         return self.done("settings", **asker)["settings"].get(FLAGGED)
 
-    def register(self, function):
-        module = ModuleType("feature")
-        module.function = function
-        self.cluster.leader.core.requests.register(module)
-
     def test_inspector_replaces_the_default_of_its_target(self):
-        @inspects(self.rule)
         async def refuse_own_posts(context, draft):
             post = await require_post(context.request, draft)
             if post.user == context.request.user:
@@ -106,20 +98,20 @@ class NewFeatureTests(AccountsTestCase):
             return NO_FINDINGS
 
         self.open_room()
-        self.register(refuse_own_posts)
+        features = self.cluster.leader.core.requests.features
+        features.inspect(self.rule, refuse_own_posts)
         self.refused("sem_permissao", "flag", seq=1, **self.owner)
         self.done("flag", seq=1, **self.guest)
-        self.assertRaises(ValueError, self.register, refuse_own_posts)
+        self.assertRaises(ValueError, features.inspect, self.rule, refuse_own_posts)
 
     def test_handler_takes_over_after_the_check_of_the_token(self):
-        @handles(self.request_class)
         async def flag_last_post(context, request):
             await CATCH_UP
             last = context.board.last_seq(request.channel)
             return await context.propose(self.rule.draft(request.channel, Flag(last)))
 
         self.open_room()
-        self.register(flag_last_post)
+        self.cluster.leader.core.requests.features.handle(self.request_class, flag_last_post)
         self.refused("nao_autorizado", "flag", seq=1, **self.guest | {"token": self.ana["token"]})
         self.assertEqual(self.done("flag", seq=1, **self.guest)["seq"], 3)
 

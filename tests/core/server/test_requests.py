@@ -38,9 +38,8 @@ class RequestsTests(SynchronousTestCase):
         clock = CorrectedClock(NOW, offset=5.0)
         log = SecurityLog(Notices())
         self.requests = Requests(self.lamport, clock, lambda: NOW, Random(1).randbytes, log)
-        self.requests.register(
-            PasswordLogins(clock, lambda: NOW, b"key", self.requests.command, log.record_lockout)
-        )
+        passwords = PasswordLogins(clock, lambda: NOW, b"key", self.requests.command, log.record_lockout)
+        passwords.register(self.requests.features)
         self.requests.board = StateMachine.empty(9, 9)
         Driver(self.requests.board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
 

@@ -5,6 +5,7 @@ from unittest.mock import Mock
 import attrs
 
 from bulletin.core.server import retention
+from bulletin.core.server.settings import SCAN_INTERVAL_SECONDS
 from tests.core.server.case import (
     AccountsTestCase,
 )
@@ -57,7 +58,7 @@ class RetentionTests(AccountsTestCase):
     def change_during_scan(self, setting, value):
         """Wait for a removal, make another post, and commit a change while the next scan is under way."""
         cluster, leader = self.cluster, self.cluster.leader
-        cluster.until(lambda: leader.replica.board.settings.purged_seq("geral"))
+        cluster.until(lambda: leader.replica.board.settings.posts.purged_seq("geral"))
         self.done("publish", user="caio", channel="geral", message="12")
         start_scan = Mock(wraps=retention.internal_request)
         self.patch(retention, "internal_request", start_scan)
@@ -90,7 +91,7 @@ class RetentionTests(AccountsTestCase):
     def test_new_leader_obeys_a_limit_that_its_predecessor_has_just_raised(self):
         cluster, leader = self.cluster, self.cluster.leader
         self.keep("guardar_posts", 11)
-        cluster.until(lambda: leader.replica.board.settings.purged_seq("geral"))
+        cluster.until(lambda: leader.replica.board.settings.posts.purged_seq("geral"))
         cluster.peer_delay = 0.03  # so that a tick falls between the election and the first commit
         self.keep("guardar_posts", 1)
         cluster.run(0.5)
@@ -113,7 +114,7 @@ class RetentionTests(AccountsTestCase):
             self.done("publish", user="caio", channel=name, message="um")
             self.done("publish", user="caio", channel=name, message="dois")
             self.administer("set", channel=name, setting="guardar_posts", value=1)
-        self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
+        self.cluster.run(2 * SCAN_INTERVAL_SECONDS)
         self.assertEqual([self.texts(channel=name) for name in names], [["dois"]] * len(names))
 
     def test_recent_posts_do_not_expire_when_the_leaders_clock_is_a_year_ahead(self):

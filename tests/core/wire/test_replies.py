@@ -14,6 +14,7 @@ from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.model import Poll
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.reading.history import HistoryPage
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, request_codec, requests
@@ -372,8 +373,8 @@ class AnswerTests(SynchronousTestCase):
             "code": "",
             "field": "",
             "id": "k:1",
-            "existing": True,
-            "seq": 5,
+            "flag": True,
+            "number": 5,
             "index": 7,
             "term": 2,
             "chain": RECEIPT.chain,
@@ -388,14 +389,16 @@ class AnswerTests(SynchronousTestCase):
             (requests.Publish("ana", "geral", "oi"), Posted("k:1", 5, Receipt(7, 2, RECEIPT.chain))),
             (requests.Send("ana", "bia", "oi"), Posted("k:1", 5, Receipt(7, 2, RECEIPT.chain))),
         ):
-            self.assertEqual(result_of(request, self.answer()), result)
+            self.assertEqual(result_of(request, self.answer(), StateMachine.empty(9, 9)), result)
 
     def test_state_machine_answer_with_an_error_code_becomes_a_refusal_with_that_code(self):
         request = requests.Publish("ana", "geral", "oi")
         for code in Code:
-            self.assertEqual(result_of(request, self.answer(code=code.value.code)), Refusal(code))
+            self.assertEqual(
+                result_of(request, self.answer(code=code.value.code), StateMachine.empty(9, 9)), Refusal(code)
+            )
         self.assertEqual(
-            result_of(request, self.answer(code="nome_em_uso", field="user")),
+            result_of(request, self.answer(code="nome_em_uso", field="user"), StateMachine.empty(9, 9)),
             Refusal(Code.NAME_IN_USE, "user"),
         )
 

@@ -199,3 +199,16 @@ class ControlTests(TestCase):
             await self.assert_lookup_fails(UnavailableError, seconds=0.1)
             self.listen(self.data / "alfa", fake_server("alfa"))
             self.assertEqual(await self.names(seconds=1.0), ["alfa"])
+
+    async def test_unexpected_exception_is_answered_and_logged(self):
+        async def forget_server(_name):
+            raise ZeroDivisionError
+
+        server = fake_server("alfa")
+        server.etcd = SimpleNamespace(forget_server=forget_server)
+        self.listen(self.data, server)
+        admin = SimpleNamespace(reactor=reactor, options={"data": self.data, "timeout": 30.0})
+        with self.assertRaises(UserError) as caught:
+            await ask_leader(admin, "POST /forget?name=beta")
+        self.assertNotIsInstance(caught.exception, UnavailableError)
+        self.assertEqual(len(self.flushLoggedErrors(ZeroDivisionError)), 1)

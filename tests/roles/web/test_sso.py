@@ -9,6 +9,7 @@ from ruamel.yaml import YAML
 from twisted.internet.defer import execute
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.settings import PROVIDER
 from bulletin.core.errors import Reason
 from bulletin.roles.oidc.workers import Workers
@@ -29,7 +30,7 @@ class CodeFlowTests(WebTestCase):
         self.provider, self.tokens = HttpProvider(self), TokenIssuer(lambda: WALL + self.board.time)
         self.board.fetch_keys = self.tokens.fetch_keys
         self.board.with_page().configure(
-            PROVIDER, [self.provider.issuer, CLIENT, "Escola", "openid", "", "", 7]
+            PROVIDER, Provider(self.provider.issuer, CLIENT, "Escola", "openid", "", "", 7)
         )
         self.board.run(0.3)
 
@@ -54,7 +55,7 @@ class CodeFlowTests(WebTestCase):
     def test_configured_claims_are_requested_for_the_id_token(self):
         self.provider.discovery["claims_parameter_supported"] = True
         self.board.configure(
-            PROVIDER, [self.provider.issuer, CLIENT, "Escola", "openid", "groups=a", "email", 7]
+            PROVIDER, Provider(self.provider.issuer, CLIENT, "Escola", "openid", "groups=a", "email", 7)
         )
         self.assertGreater(int(self.start()[0]["max_age"]), 0)
         requested = json.loads(self.start()[0]["claims"])["id_token"]

@@ -188,7 +188,7 @@ class RestoreTests(BackupTestCase):
         self.assertEqual(opened.notes, ())
         core = FakeServerCore(opened, seed=1)
         disk.write(core.persist([core.post("geral", "new")]), core.apply())
-        self.assertEqual(core.answers[-1][1].seq, 31)
+        self.assertEqual(core.answers[-1][1].number, 31)
         disk.stop()
         self.assertEqual(disk.failures, [])
 

@@ -2,12 +2,13 @@
 
 from collections import Counter
 from collections.abc import Container, Mapping
-from typing import Any, Final
+from typing import Final
 
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.audit_index import BY_ADMINISTRATOR, CLOCK_DIGITS, ENROLMENT, STAFFING
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.setting_values import AuditEntry
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     ARCHIVED,
@@ -23,7 +24,7 @@ from bulletin.core.board.settings import (
     TITLE,
     TOPIC,
 )
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.audit import BY_ADMINISTRATOR, CLOCK_DIGITS, ENROLMENT, STAFFING
 from bulletin.core.board.text.validation import ERASED_NAME
 
 AUDIT_LOG_ENTRIES_MAX: Final = 1000
@@ -36,56 +37,56 @@ _COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, SPACE_TIT
 
 
 def audit(
-    settings: SettingsStore, actor: Actor, *entry: Any, previous: object = None, section: str | None = None
-) -> None:
+    settings: BoardSettings, actor: Actor, action: str, channel: str, whom: str, value: object,
+    *, previous: object = None, section: str | None = None
+) -> None:  # fmt: skip
     """Add an entry to the audit log.
 
     If its section is full, the oldest entry of the account with the most entries there is evicted.
     Otherwise one busy user could push out everybody else's entries.
 
-    :param entry: the values of the last four :data:`~bulletin.core.board.settings.AUDIT_ENTRY_FIELDS`.
     :param previous: the value that the action has replaced.
     :param section: the mark of the entry's section, if the action doesn't imply it.
     """
     by = _logged_name(actor)
     suffix = (
         BY_ADMINISTRATOR
-        if actor.revision >= Gate.AUDIT_MARKS_ADMINISTRATORS and settings.is_administrator(by)
+        if actor.revision >= Gate.AUDIT_MARKS_ADMINISTRATORS and settings.users.is_administrator(by)
         else ""
     )
+    entry = AuditEntry(actor.time, by, action, channel, whom, value)
     has_sections = actor.revision >= Gate.AUDIT_SECTIONS
-    mark = (section or _section_mark(settings, by, entry, previous)) if has_sections else ""
-    key, stored = f"{actor.clock:0{CLOCK_DIGITS}x}{mark}{suffix}", [actor.time, by, *entry]
+    mark = (section or _section_mark(settings, entry, previous)) if has_sections else ""
+    key = f"{actor.clock:0{CLOCK_DIGITS}x}{mark}{suffix}"
     if has_sections:
-        peers = settings.audit_index.section_of(key, stored)
+        peers = settings.audit.section_of(key, entry)
         while peers.size >= AUDIT_LOG_ENTRIES_MAX:
             settings.set(AUDIT_LOG, "", peers.next_to_evict(), None)
     elif len(entries := settings.get_all(AUDIT_LOG)) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
-    settings.set(AUDIT_LOG, "", key, stored)
+    settings.set(AUDIT_LOG, "", key, entry)
 
 
-def _section_mark(settings: SettingsStore, by: str, entry: tuple[Any, ...], previous: object) -> str:
-    action, _channel, whom, value = entry
-    if action == MAY_INVITE:
+def _section_mark(settings: BoardSettings, entry: AuditEntry, previous: object) -> str:
+    if entry.action == MAY_INVITE:
         return STAFFING
-    if action != ROLE:
-        return ENROLMENT if action in _COURSE_SETTINGS and value else ""
-    if value and settings.account_of(whom) == settings.account_of(by):
+    if entry.action != ROLE:
+        return ENROLMENT if entry.action in _COURSE_SETTINGS and entry.value else ""
+    if entry.value and settings.bots.account_of(entry.whom) == settings.bots.account_of(entry.by):
         return ""  # An administrator who joins a private channel can read it, which no roster may cover up.
-    return ENROLMENT if {previous, value} <= {None, MEMBER} else STAFFING
+    return ENROLMENT if {previous, entry.value} <= {None, MEMBER} else STAFFING
 
 
-def audit_batch(settings: SettingsStore, actor: Actor, action: str, whom: str, count: int) -> None:
+def audit_batch(settings: BoardSettings, actor: Actor, action: str, whom: str, count: int) -> None:
     """Log one batch of a bulk action. Consecutive batches share an entry, which has their total count."""
     entries = settings.get_all(AUDIT_LOG)
     if entries and actor.revision >= Gate.FLOOD_CLEANUP:
-        latest = max(entries)
-        time, *what, total = entries[latest]
-        is_recent = actor.time - time <= _BATCH_INTERVAL_SECONDS_MAX
-        if is_recent and what == [_logged_name(actor), action, "", whom]:
-            count += total
-            settings.set(AUDIT_LOG, "", latest, None)
+        key, latest = max(entries.items())
+        is_recent = actor.time - latest.time <= _BATCH_INTERVAL_SECONDS_MAX
+        is_alike = latest == latest._replace(by=_logged_name(actor), action=action, channel="", whom=whom)
+        if is_recent and is_alike and isinstance(latest.value, int):
+            count += latest.value
+            settings.set(AUDIT_LOG, "", key, None)
     audit(settings, actor, action, "", whom, count)
 
 
@@ -93,21 +94,22 @@ def _logged_name(actor: Actor) -> str:
     return "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
 
 
-def anonymize_entries(settings: SettingsStore, names: Container[str]) -> None:
+def anonymize_entries(settings: BoardSettings, names: Container[str]) -> None:
     """Replace these users' names and display names in all entries."""
     for key, entry in sorted(settings.get_all(AUDIT_LOG).items()):
-        time, by, action, channel, whom, value = entry
-        if whom in names and action != PINNED:  # a pin has a post's number there
-            whom, value = ERASED_NAME, ERASED_NAME if action == DISPLAY_NAME and value else value
-        anonymous = [time, ERASED_NAME if by in names else by, action, channel, whom, value]
+        anonymous = entry._replace(by=ERASED_NAME) if entry.by in names else entry
+        if entry.whom in names and entry.action != PINNED:  # a pin has a post's number there
+            value = ERASED_NAME if entry.action == DISPLAY_NAME and entry.value else entry.value
+            anonymous = anonymous._replace(whom=ERASED_NAME, value=value)
         if anonymous != entry:
             settings.set(AUDIT_LOG, "", key, anonymous)
 
 
-def _audit_entry_to_evict(settings: SettingsStore, entries: Mapping[str, Any]) -> str:
+def _audit_entry_to_evict(settings: BoardSettings, entries: Mapping[str, AuditEntry]) -> str:
     """Choose from the whole log, as commands from before `Gate.AUDIT_SECTIONS` do."""
     holders = {
-        key: (settings.account_of(by), key.endswith(BY_ADMINISTRATOR)) for key, (_, by, *_) in entries.items()
+        key: (settings.bots.account_of(entry.by), key.endswith(BY_ADMINISTRATOR))
+        for key, entry in entries.items()
     }
     counts = Counter(holders.values())
     busiest = max(counts, key=lambda holder: (counts[holder], holder))

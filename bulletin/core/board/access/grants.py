@@ -5,11 +5,10 @@ from enum import StrEnum
 
 import attrs
 
-from bulletin.core.board.access.join_links import JoinLink
 from bulletin.core.board.access.links import LinkKind, stored_links
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.settings import JOIN_LINK, LINK, TOKEN, WEBHOOK
-from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
+from bulletin.core.board.settings import JOIN_LINK, LINK, TOKEN, WEBHOOK, AnySetting
 
 
 class GrantKind(StrEnum):
@@ -30,7 +29,7 @@ class StoredGrant:
     :param name: the name of the bot or the webhook, or of the user whose password a link resets.
     """
 
-    address: tuple[str, str, str]
+    address: tuple[AnySetting, str, str]
     kind: GrantKind
     name: str = ""
     channel: str = ""
@@ -43,23 +42,23 @@ class StoredGrant:
         return token_id("\n".join(self.address))
 
 
-def grants_of(settings: SettingsStore, user: str, time: float) -> list[StoredGrant]:
+def grants_of(settings: BoardSettings, user: str, time: float) -> list[StoredGrant]:
     """Return the valid grants that a user and their bots have created, in a deterministic order."""
     return sorted(_find_grants(settings, user, time), key=lambda it: (it.kind, it.name, it.address))
 
 
-def _find_grants(settings: SettingsStore, user: str, time: float) -> Iterator[StoredGrant]:
-    for bot in settings.bots_of(user):
-        for id_, token in settings.tokens(bot).items():
+def _find_grants(settings: BoardSettings, user: str, time: float) -> Iterator[StoredGrant]:
+    for bot in settings.bots.bots_of(user):
+        for id_, token in settings.logins.tokens(bot).items():
             yield StoredGrant((TOKEN, bot, id_), GrantKind.BOT, bot, created_at=token.issued_at)
-    for creator in settings.with_bots(user):
-        for channel, id_ in settings.webhooks_of(creator):
-            name, _, created_at = StoredWebhook(*settings.get(WEBHOOK, channel, id_))
-            yield StoredGrant((WEBHOOK, channel, id_), GrantKind.WEBHOOK, name, channel, created_at)
+    for creator in settings.bots.with_bots(user):
+        for channel, id_ in settings.webhooks.created_by(creator):
+            hook = settings.get_all(WEBHOOK, channel)[id_]
+            yield StoredGrant((WEBHOOK, channel, id_), GrantKind.WEBHOOK, hook.name, channel, hook.created_at)
         # The links of an archived space are included, because they work again if it is unarchived.
-        for id_ in settings.spaces.links_by_creator.get(creator, ()):
+        for id_ in settings.spaces.links_by_creator[creator]:
             space = settings.spaces.space_by_link[id_]
-            expires_at = JoinLink(space, id_, *settings.get(JOIN_LINK, space, id_)).expires_at
+            expires_at = settings.get_all(JOIN_LINK, space)[id_].expires_at
             if expires_at > time:
                 yield StoredGrant((JOIN_LINK, space, id_), GrantKind.JOIN, "", space, expires_at=expires_at)
     for id_, link in stored_links(settings).items():

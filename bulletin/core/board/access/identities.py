@@ -7,10 +7,10 @@ erasure lets somebody escape a mute or a removal with another account.
 
 from typing import Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import IDENTITY_OWNER, LINKED_IDENTITY, OPEN, PASSWORD, TERMINAL_TOKEN
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 
 UNUSABLE_VERIFIER_PREFIX: Final = b"\0"
@@ -21,67 +21,60 @@ def identity_hash(provider: Provider, subject: str) -> str:
     return secret_hash(f"{provider.identity_namespace}\n{subject}".encode(errors="surrogatepass")).hex()
 
 
-def stored_identity(settings: SettingsStore, user: str) -> LinkedIdentity | None:
-    """Return a user's identity, even at an earlier provider, since the operator may set that up again."""
-    stored = settings.get(LINKED_IDENTITY, user)
-    return None if stored is None else LinkedIdentity(*stored)
-
-
-def linked_identity(settings: SettingsStore, user: str) -> LinkedIdentity | None:
-    """Return a user's identity at the current provider, or None."""
-    identity, provider = stored_identity(settings, user), settings.provider
+def linked_identity(settings: BoardSettings, user: str) -> LinkedIdentity | None:
+    """Return a user's identity at the current provider. One at an earlier provider stays stored."""
+    identity, provider = settings.get(LINKED_IDENTITY, user), settings.logins.provider
     return identity if identity and provider and identity.namespace == provider.identity_namespace else None
 
 
-def latest_account(settings: SettingsStore, hash_: str) -> str:
+def latest_account(settings: BoardSettings, hash_: str) -> str:
     """Return the account to which an identity is or was linked, unless it has been released."""
     return settings.get(IDENTITY_OWNER, "", hash_) or ""
 
 
-def account_of_identity(settings: SettingsStore, hash_: str) -> str:
+def account_of_identity(settings: BoardSettings, hash_: str) -> str:
     """Return the account that an identity logs in to, or an empty string.
 
     :raises Refusal: its latest account was removed from the board.
     """
     user = latest_account(settings, hash_)
-    if settings.is_banned(user):
+    if settings.users.is_banned(user):
         raise Refusal(Code.USER_REMOVED, "user")
     identity = linked_identity(settings, user)
     return user if identity is not None and identity.hash == hash_ else ""
 
 
-def unlink(settings: SettingsStore, user: str) -> None:
-    if settings.get(LINKED_IDENTITY, user) is not None:
-        settings.set(LINKED_IDENTITY, user, "", None)
+def unlink(settings: BoardSettings, user: str) -> None:
+    settings.discard(LINKED_IDENTITY, user)
 
 
-def revoke_id_tokens(settings: SettingsStore, user: str, time: float) -> None:
+def revoke_id_tokens(settings: BoardSettings, user: str, time: float) -> None:
     """Refuse the ID tokens issued so far, which an intruder could keep in reserve for a new login."""
     if identity := linked_identity(settings, user):
-        settings.set(LINKED_IDENTITY, user, "", list(identity._replace(revoked_at=time)))
+        settings.set(LINKED_IDENTITY, user, "", identity._replace(revoked_at=time))
 
 
-def is_sso_required(settings: SettingsStore, user: str) -> bool:
-    provider = settings.provider
-    return bool(provider and provider.required_since) and not settings.is_administrator(user)
+def is_sso_required(settings: BoardSettings, user: str) -> bool:
+    provider = settings.logins.provider
+    return bool(provider and provider.required_since) and not settings.users.is_administrator(user)
 
 
-def can_log_in_with_password(settings: SettingsStore, user: str) -> bool:
+def can_log_in_with_password(settings: BoardSettings, user: str) -> bool:
     verifier = settings.get(PASSWORD, user)
     is_usable = verifier is not None and not verifier.startswith(UNUSABLE_VERIFIER_PREFIX)
     return is_usable and not is_sso_required(settings, user)
 
 
-def is_terminal_token(settings: SettingsStore, user: str, token: str) -> bool:
+def is_terminal_token(settings: BoardSettings, user: str, token: str) -> bool:
     return token in settings.get_all(TERMINAL_TOKEN, user).values()
 
 
-def check_password_login(settings: SettingsStore, user: str, *, is_reset: bool) -> None:
+def check_password_login(settings: BoardSettings, user: str, *, is_reset: bool) -> None:
     """Refuse a password login, or a new password, where only the provider may let the user in."""
-    provider = settings.provider
+    provider = settings.logins.provider
     if provider is None:
         return
-    is_new = not (is_reset or settings.has_password(user) or settings.is_administrator(user))
+    is_new = not (is_reset or settings.users.has_password(user) or settings.users.is_administrator(user))
     if is_sso_required(settings, user) or (provider.name_claim and is_new):
         raise Refusal(Code.FORBIDDEN, "senha", Reason.SSO_REQUIRED)
 

@@ -3,17 +3,14 @@
 from typing import NamedTuple
 
 from bulletin.core.board.access.permissions import is_moderator
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.setting_values import StoredJoinLink
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, MAY_INVITE
-from bulletin.core.board.settings_store import SettingsStore
 
 
 class JoinLink(NamedTuple):
-    """A join link. The fields after ``id`` are its stored value.
-
-    :param creator: empty if it was issued on a server's machine.
-    :param uses: how often somebody has joined with it.
-    """
+    """A `StoredJoinLink` with its address."""
 
     space: str
     id: str
@@ -21,16 +18,16 @@ class JoinLink(NamedTuple):
     expires_at: float
     uses: int = 0
 
-    def store(self, settings: SettingsStore) -> None:
-        settings.set(JOIN_LINK, self.space, self.id, [self.creator, self.expires_at, self.uses])
+    def store(self, settings: BoardSettings) -> None:
+        settings.set(JOIN_LINK, self.space, self.id, StoredJoinLink(self.creator, self.expires_at, self.uses))
 
-    def revoke(self, settings: SettingsStore) -> None:
+    def revoke(self, settings: BoardSettings) -> None:
         settings.set(JOIN_LINK, self.space, self.id, None)
 
-    def is_by_administrator(self, settings: SettingsStore) -> bool:
-        return not self.creator or settings.is_administrator(self.creator)
+    def is_by_administrator(self, settings: BoardSettings) -> bool:
+        return not self.creator or settings.users.is_administrator(self.creator)
 
-    def creates_accounts(self, settings: SettingsStore) -> bool:
+    def creates_accounts(self, settings: BoardSettings) -> bool:
         """Return whether somebody without an account can use the link now."""
         return (
             settings.policy != INVITE_ONLY
@@ -39,31 +36,35 @@ class JoinLink(NamedTuple):
         )
 
 
-def join_links(settings: SettingsStore, space: str) -> list[JoinLink]:
+def join_links(settings: BoardSettings, space: str) -> list[JoinLink]:
     """Return a space's links, including the expired ones."""
     stored = settings.get_all(JOIN_LINK, space)
     return [JoinLink(space, id_, *stored[id_]) for id_ in sorted(stored)]
 
 
-def find_join_link(settings: SettingsStore, id_: str, time: float) -> JoinLink | None:
+def find_join_link(settings: BoardSettings, id_: str, time: float) -> JoinLink | None:
     """Return a link, or None if it is unknown, revoked or expired, or its space is archived."""
     space = settings.spaces.space_by_link.get(id_)
-    if space is None or settings.is_archived(space) or not settings.get(JOIN_LINK, space, id_):
+    if (
+        space is None
+        or settings.spaces.is_archived(space)
+        or not (stored := settings.get(JOIN_LINK, space, id_))
+    ):
         return None
-    if id_ == settings.get(INVITE) or settings.get(LINK, "", id_):
+    if id_ == settings.get(INVITE) or id_ in settings.get_all(LINK):
         return None  # Clients choose keys, and a space must not capture the board's invitation.
-    link = JoinLink(space, id_, *settings.get(JOIN_LINK, space, id_))
+    link = JoinLink(space, id_, *stored)
     return link if link.expires_at > time else None
 
 
-def revoke_join_links_of(settings: SettingsStore, creator: str) -> None:
-    for id_ in sorted(settings.spaces.links_by_creator.get(creator, ())):
+def revoke_join_links_of(settings: BoardSettings, creator: str) -> None:
+    for id_ in sorted(settings.spaces.links_by_creator[creator]):
         settings.set(JOIN_LINK, settings.spaces.space_by_link[id_], id_, None)
 
 
-def revoke_unauthorized_links(settings: SettingsStore, creator: str) -> None:
+def revoke_unauthorized_links(settings: BoardSettings, creator: str) -> None:
     """Revoke a user's links to the spaces that they no longer moderate."""
-    for id_ in sorted(settings.spaces.links_by_creator.get(creator, ())):
+    for id_ in sorted(settings.spaces.links_by_creator[creator]):
         space = settings.spaces.space_by_link[id_]
         if not is_moderator(settings, creator, AuthMethod.TOKEN, space):
             settings.set(JOIN_LINK, space, id_, None)

@@ -2,12 +2,11 @@
 
 from collections.abc import Callable
 from enum import StrEnum
-from typing import Any, Final
+from typing import Final
 
-import attrs
-
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.setting_values import StoredLink
 from bulletin.core.board.settings import LINK
-from bulletin.core.board.settings_store import SettingsStore
 
 
 class LinkKind(StrEnum):
@@ -27,49 +26,29 @@ DEFAULT_DAYS: Final = {LinkKind.SETUP: 1, LinkKind.INVITE: 7, LinkKind.RESET: 1,
 """For how long each kind of link is valid, unless its issuer chooses otherwise."""
 
 
-@attrs.frozen
-class StoredLink:
-    """A link as the board stores it.
-
-    :param user: the user whose password it resets, or empty.
-    :param creator: the administrator who issued it; empty if it was issued on a server's machine.
-    :param used_by: identifies the request that used the link, so that its retry succeeds; empty until then.
-    """
-
-    kind: str
-    user: str
-    creator: str
-    expires_at: float
-    used_by: bytes = b""
-
-    def pack(self) -> list[Any]:
-        return list(attrs.astuple(self))
-
-
-def find_link(settings: SettingsStore, id_: str, time: float, request: bytes = b"") -> StoredLink | None:
+def find_link(settings: BoardSettings, id_: str, time: float, request: bytes = b"") -> StoredLink | None:
     """Return a link, or None if it is unknown, expired or used.
 
     :param request: the link is still returned if this request has used it.
     """
-    stored = settings.get(LINK, "", id_)
-    if stored is None:
+    link = settings.get(LINK, "", id_)
+    if link is None:
         return None
-    link = StoredLink(*stored)
     return link if link.expires_at > time and link.used_by in (b"", request) else None
 
 
-def stored_links(settings: SettingsStore) -> dict[str, StoredLink]:
+def stored_links(settings: BoardSettings) -> dict[str, StoredLink]:
     """Return all links by their ids, including the used and expired ones."""
-    return {id_: StoredLink(*stored) for id_, stored in sorted(settings.get_all(LINK).items())}
+    return dict(sorted(settings.get_all(LINK).items()))
 
 
-def drop_links(settings: SettingsStore, condition: Callable[[StoredLink], bool]) -> None:
+def drop_links(settings: BoardSettings, condition: Callable[[StoredLink], bool]) -> None:
     """Remove the links that meet a condition."""
     for id_, link in stored_links(settings).items():
         if condition(link):
             settings.set(LINK, "", id_, None)
 
 
-def drop_unused_links(settings: SettingsStore, kind: str, user: str = "") -> None:
+def drop_unused_links(settings: BoardSettings, kind: str, user: str = "") -> None:
     """Remove the unused links of one kind, for one user if they are reset links."""
     drop_links(settings, lambda link: (link.kind, link.user, link.used_by) == (kind, user, b""))

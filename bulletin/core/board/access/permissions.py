@@ -7,6 +7,7 @@ private one. A webhook can only post to its channel.
 
 from typing import Any, Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Access, CommandRule
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
@@ -27,7 +28,6 @@ from bulletin.core.board.settings import (
     OWNER_ERASED,
     PRIVATE,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 
 _ADMINISTRATOR: Final = AuthMethod.ADMINISTRATOR
@@ -41,50 +41,50 @@ _CHANNEL: Final = StreamKind.CHANNEL
 # These aliases are used for every post: a global is much faster to look up than an enum member.
 
 
-def has_admin_rights(settings: SettingsStore, user: str, auth: AuthMethod) -> bool:
+def has_admin_rights(settings: BoardSettings, user: str, auth: AuthMethod) -> bool:
     """Return whether a user is an administrator, who has all permissions outside group conversations."""
     if auth is _ADMINISTRATOR:
         return True
     return auth is not _UNAUTHENTICATED and settings.get(ADMINISTRATOR, "", user) is not None
 
 
-def role_of(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> str | None:
-    if has_admin_rights(settings, user, auth) and not settings.is_group(channel):
+def role_of(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> str | None:
+    if has_admin_rights(settings, user, auth) and not settings.groups.is_group(channel):
         return OWNER
-    return None if auth is _UNAUTHENTICATED else settings.role_in(channel, user)
+    return None if auth is _UNAUTHENTICATED else settings.roles.role_in(channel, user)
 
 
-def is_moderator(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
+def is_moderator(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user is a channel's moderator or owner, or an administrator."""
     return role_of(settings, user, auth, channel) in (OWNER, MODERATOR)
 
 
 def check_permission(
-    settings: SettingsStore, rule: CommandRule[Any], user: str, auth: AuthMethod, target: str, time: float
+    settings: BoardSettings, rule: CommandRule[Any], user: str, auth: AuthMethod, target: str, time: float
 ) -> Code | None:
     """Return the code with which a user's command must be refused whatever its payload, or None.
 
     :param time: the command's time.
     """
     if auth is _ADMINISTRATOR:
-        return Code.USER_REMOVED if settings.is_erased(user) else None
-    if settings.is_banned(user):
+        return Code.USER_REMOVED if settings.users.is_erased(user) else None
+    if settings.users.is_banned(user):
         return Code.USER_REMOVED
     if auth is _INVALID_TOKEN or (
-        auth is _UNAUTHENTICATED and (settings.has_password(user) or settings.policy != OPEN)
+        auth is _UNAUTHENTICATED and (settings.users.has_password(user) or settings.policy != OPEN)
     ):
         return Code.NOT_AUTHORIZED
-    if auth is _UNAUTHENTICATED and settings.is_webhook_name(user):
+    if auth is _UNAUTHENTICATED and settings.webhooks.has_name(user):
         return Code.NAME_IN_USE
     needs = rule.needs
-    if not rule.when_muted and settings.is_muted(user, "" if needs is _NO_ACCESS else target, time):
+    if not rule.when_muted and settings.roles.is_muted(user, "" if needs is _NO_ACCESS else target, time):
         return Code.MUTED
     if needs is _READ:
         return None if may_read(settings, user, auth, _CHANNEL, target) else Code.FORBIDDEN
     return None if _may_write_in(settings, user, auth, target, needs) else Code.FORBIDDEN
 
 
-def closures_of(settings: SettingsStore, channel: str, access: Access) -> list[Closure]:
+def closures_of(settings: BoardSettings, channel: str, access: Access) -> list[Closure]:
     """Return what now limits an access to a channel. Closures limit only writing and posting."""
     if access is _NO_ACCESS or access is _READ:
         return []
@@ -96,7 +96,7 @@ def closures_of(settings: SettingsStore, channel: str, access: Access) -> list[C
     ]
 
 
-def _may_write_in(settings: SettingsStore, user: str, auth: AuthMethod, channel: str, access: Access) -> bool:
+def _may_write_in(settings: BoardSettings, user: str, auth: AuthMethod, channel: str, access: Access) -> bool:
     for closure in closures_of(settings, channel, access):
         if not (
             closure.webhooks if auth is _WEBHOOK else role_of(settings, user, auth, channel) in closure.roles
@@ -106,7 +106,7 @@ def _may_write_in(settings: SettingsStore, user: str, auth: AuthMethod, channel:
 
 
 def check_channel_kind(
-    settings: SettingsStore, user: str, auth: AuthMethod, *, private: bool, announcements: bool
+    settings: BoardSettings, user: str, auth: AuthMethod, *, private: bool, announcements: bool
 ) -> None:
     """Refuse a kind of channel that the board's channel policy doesn't let a user create."""
     if private or has_admin_rights(settings, user, auth):
@@ -118,11 +118,11 @@ def check_channel_kind(
         raise Refusal(Code.FORBIDDEN, ANNOUNCEMENTS, Reason.NO_ANNOUNCEMENT_CHANNELS)
 
 
-def may_pin(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
+def may_pin(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     return is_moderator(settings, user, auth, channel) or _is_managed_by_everybody(settings, channel)
 
 
-def may_mention_all(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
+def may_mention_all(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user's ``@all`` notifies the readers of a channel."""
     if auth is _WEBHOOK or settings.get(ALL_MAY_MENTION_ALL, channel):
         return True
@@ -130,7 +130,7 @@ def may_mention_all(settings: SettingsStore, user: str, auth: AuthMethod, channe
 
 
 def may_edit(
-    settings: SettingsStore,
+    settings: BoardSettings,
     user: str,
     auth: AuthMethod,
     channel: str,
@@ -153,40 +153,42 @@ def may_edit(
     return deletes and channel != "" and is_moderator(settings, user, auth, channel)
 
 
-def may_manage_webhooks(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
+def may_manage_webhooks(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user may create, list and revoke webhooks. An empty ``channel`` means all channels."""
     if role_of(settings, user, auth, channel) == OWNER:
         return True
     return channel != "" and _is_managed_by_everybody(settings, channel)
 
 
-def _is_managed_by_everybody(settings: SettingsStore, channel: str) -> bool:
+def _is_managed_by_everybody(settings: BoardSettings, channel: str) -> bool:
     return not (
-        is_claimed(settings, channel) or is_private(settings, channel) or settings.restricts_posting(channel)
+        is_claimed(settings, channel)
+        or is_private(settings, channel)
+        or settings.channels.restricts_posting(channel)
     )
 
 
-def has_owner(settings: SettingsStore, channel: str) -> bool:
-    return OWNER in settings.roles_in(channel).values()
+def has_owner(settings: BoardSettings, channel: str) -> bool:
+    return OWNER in settings.roles.roles_in(channel).values()
 
 
-def is_claimed(settings: SettingsStore, channel: str) -> bool:
+def is_claimed(settings: BoardSettings, channel: str) -> bool:
     """Return whether a channel is in a space, has an owner, or had one until an erasure."""
-    if settings.space_of(channel):
+    if settings.spaces.space_of(channel):
         return True
     return has_owner(settings, channel) or channel in settings.by_subject(OWNER_ERASED)
 
 
-def is_private(settings: SettingsStore, channel: str) -> bool:
+def is_private(settings: BoardSettings, channel: str) -> bool:
     """Return whether only a channel's members may read it."""
     return channel in settings.by_subject(PRIVATE)
 
 
-def _is_inbox_protected(settings: SettingsStore, user: str) -> bool:
-    return settings.has_password(user) or settings.is_banned(user)
+def _is_inbox_protected(settings: BoardSettings, user: str) -> bool:
+    return settings.users.has_password(user) or settings.users.is_banned(user)
 
 
-def is_read_restricted(settings: SettingsStore, kind: StreamKind, stream: str) -> bool:
+def is_read_restricted(settings: BoardSettings, kind: StreamKind, stream: str) -> bool:
     """Return whether only some users may read a channel or a user's inbox.
 
     That is the case for a private channel, the inbox of a user who has a password or was removed, and everything on an
@@ -197,7 +199,7 @@ def is_read_restricted(settings: SettingsStore, kind: StreamKind, stream: str) -
     return is_private(settings, stream) if kind is _CHANNEL else _is_inbox_protected(settings, stream)
 
 
-def may_read(settings: SettingsStore, reader: str, auth: AuthMethod, kind: StreamKind, stream: str) -> bool:
+def may_read(settings: BoardSettings, reader: str, auth: AuthMethod, kind: StreamKind, stream: str) -> bool:
     """Return whether a user may read a stream.
 
     Even an administrator can read a private channel only after joining it, which its members can see.
@@ -206,4 +208,4 @@ def may_read(settings: SettingsStore, reader: str, auth: AuthMethod, kind: Strea
         return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:
         return not _is_inbox_protected(settings, stream) or reader == stream
-    return not is_private(settings, stream) or settings.role_in(stream, reader) is not None
+    return not is_private(settings, stream) or settings.roles.role_in(stream, reader) is not None

@@ -4,10 +4,10 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any, Final
 
-from bulletin.core.board.content.reports import StoredReport
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import ADMINISTRATOR, MODERATOR, OWNER
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.subjects.reports import OpenReport
 
 OVERDUE_DAYS: Final = 7
 
@@ -17,7 +17,7 @@ _STAFF_ROLES: Final = OWNER, MODERATOR
 class Reviewers:
     """The reviewers at one moment. It reads each roster once, so don't keep it across a change."""
 
-    def __init__(self, settings: SettingsStore) -> None:
+    def __init__(self, settings: BoardSettings) -> None:
         self._settings: Final = settings
         self._staff_by_queue: Final[dict[str, frozenset[str]]] = {}
 
@@ -29,18 +29,18 @@ class Reviewers:
         if not queue:
             return queue
         settings, moderators = self._settings, self._staff(queue)
-        is_staff = settings.is_administrator(accused) or any(
-            settings.role_in(queue, name) in _STAFF_ROLES for name in settings.with_bots(accused)
+        is_staff = settings.users.is_administrator(accused) or any(
+            settings.roles.role_in(queue, name) in _STAFF_ROLES for name in settings.bots.with_bots(accused)
         )
         return queue if moderators and not is_staff else ""
 
     def of(self, queue: str, accused: str) -> frozenset[str]:
-        """Return who reviews a queue's reports with this `StoredReport.accused`."""
+        """Return who reviews a queue's reports with this `OpenReport.accused`."""
         staff = self._staff(self.current_queue(queue, accused))
         accounts = accused.split("\n")
         return staff if staff.isdisjoint(accounts) else staff.difference(accounts)
 
-    def visible_to(self, user: str, reports: Iterable[StoredReport]) -> list[StoredReport]:
+    def visible_to(self, user: str, reports: Iterable[OpenReport]) -> list[OpenReport]:
         """Return those of the reports that an authenticated user reviews."""
         return [report for report in reports if user in self.of(report.queue, report.accused)]
 
@@ -48,50 +48,55 @@ class Reviewers:
         if queue not in self._staff_by_queue:
             settings = self._settings
             users = (
-                [user for user, role in settings.roles_in(queue).items() if role in _STAFF_ROLES]
+                [user for user, role in settings.roles.roles_in(queue).items() if role in _STAFF_ROLES]
                 if queue
                 else settings.get_all(ADMINISTRATOR)
             )
-            self._staff_by_queue[queue] = frozenset(user for user in users if not settings.owner_of(user))
+            self._staff_by_queue[queue] = frozenset(
+                user for user in users if not settings.bots.owner_of(user)
+            )
         return self._staff_by_queue[queue]
 
 
 def route_report(
     board: BoardState, stream: str, author: str, *, by_webhook: bool, to_administrators: bool
 ) -> tuple[str, str]:
-    """Return the queue and the `StoredReport.accused` for a new report of this author's post."""
+    """Return the queue and the `OpenReport.accused` for a new report of this author's post."""
     settings = board.settings
     if by_webhook or not board.has_user(author):  # A webhook speaks for the channel's owners.
-        index = settings.attention
         creators = {
-            settings.account_of(creator)
-            for creator in index.webhook_creators[author]
-            if creator and (stream, author) in index.webhooks[creator]
+            settings.bots.account_of(creator)
+            for creator in settings.webhooks.creators[author]
+            if creator and (stream, author) in settings.webhooks.ever_created[creator]
         }
         return "", "\n".join(sorted(creators)) or author
-    accused = settings.account_of(author)
-    is_channel = board.has_channel(stream) and not settings.is_group(stream)
+    accused = settings.bots.account_of(author)
+    is_channel = board.has_channel(stream) and not settings.groups.is_group(stream)
     # Administrators can't clear the moderators' queues, so they take the overflow.
     queue = stream if is_channel and not to_administrators and settings.reports.has_room(stream) else ""
     return Reviewers(settings).current_queue(queue, accused), accused
 
 
-def neglected_reports(settings: SettingsStore, time: float) -> dict[str, Any]:
+def neglected_reports(settings: BoardSettings, time: float) -> dict[str, Any]:
     """Count the reports that nobody can review, and the overdue ones of each queue, for the doctor."""
     reviewers, unreviewable, overdue = Reviewers(settings), 0, Counter[str]()
     for report in settings.reports.by_id.values():
         if not reviewers.of(report.queue, report.accused):
             unreviewable += 1
-        elif time - report.time > OVERDUE_DAYS * 86_400:
+        elif time - report.stored.time > OVERDUE_DAYS * 86_400:
             overdue[reviewers.current_queue(report.queue, report.accused)] += 1
     return {"unreviewable": unreviewable, "overdue": dict(overdue)}
 
 
-def reports_for(settings: SettingsStore, user: str) -> list[StoredReport]:
+def reports_for(settings: BoardSettings, user: str) -> list[OpenReport]:
     """Return the open reports that an authenticated user reviews, in no fixed order."""
     index = settings.reports
-    candidates: Iterable[StoredReport] = index.by_id.values()
-    if index.by_id and not settings.is_administrator(user):
-        queues = [each for each in settings.channels_of(user) if settings.role_in(each, user) in _STAFF_ROLES]
+    candidates: Iterable[OpenReport] = index.by_id.values()
+    if index.by_id and not settings.users.is_administrator(user):
+        queues = [
+            each
+            for each in settings.roles.channels_of(user)
+            if settings.roles.role_in(each, user) in _STAFF_ROLES
+        ]
         candidates = (report for queue in queues for report in index.in_queue(queue))
     return Reviewers(settings).visible_to(user, candidates)

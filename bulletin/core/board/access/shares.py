@@ -9,6 +9,7 @@ from typing import Final
 
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.rows import SettingRow
@@ -26,8 +27,8 @@ from bulletin.core.board.settings import (
     USAGE,
     USER_SHARE,
     VOTE,
+    Setting,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 
 SHARES_WITHOUT_PASSWORD: Final = 5
@@ -41,7 +42,7 @@ _REASON_OF_SHARE: Final = {
 
 
 def take_share(
-    settings: SettingsStore, actor: Actor, share: str, field: str, holder: str = "", amount: int = 1
+    settings: BoardSettings, actor: Actor, share: Setting[int], field: str, holder: str = "", amount: int = 1
 ) -> None:
     """Count further uses of a share. This changes the state, so it must be a handler's last check.
 
@@ -54,23 +55,23 @@ def take_share(
         _add_usage(settings, share, holder or actor.owner, amount)
 
 
-def check_room(settings: SettingsStore, actor: Actor, field: str) -> None:
+def check_room(settings: BoardSettings, actor: Actor, field: str) -> None:
     """Refuse to add a value of a setting if the board or the actor's share is full."""
     item_usage(settings).check(field)
     check_item_share(settings, actor, field)
 
 
-def check_item_share(settings: SettingsStore, actor: Actor, field: str) -> None:
+def check_item_share(settings: BoardSettings, actor: Actor, field: str) -> None:
     _check_share(settings, actor, ITEM_SHARE, field, actor.owner)
 
 
-def has_room_for(settings: SettingsStore, user: str) -> bool:
+def has_room_for(settings: BoardSettings, user: str) -> bool:
     """Return whether a value of a setting can be added that counts for this user."""
-    holder = user if settings.has_password(user) else ""
+    holder = user if settings.users.has_password(user) else ""
     return item_usage(settings).has_room() and not _is_used_up(settings, ITEM_SHARE, holder)
 
 
-def count_items(settings: SettingsStore, actor: Actor) -> None:
+def count_items(settings: BoardSettings, actor: Actor) -> None:
     """Count the values of settings that a command has added or removed.
 
     A reaction, a vote, and a setting of a user count for that user, whoever removes them. Other values count for the actor.
@@ -86,22 +87,22 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
             continue  # a removed file still counts towards the board's limit
         user = _user_of(row)
         if user or _is_counted(settings, actor):
-            holder = (user if settings.has_password(user) else "") if user else actor.owner
+            holder = (user if settings.users.has_password(user) else "") if user else actor.owner
             changes[holder] += -1 if row.value is None else 1
     if actor.revision >= Gate.SHARES and settings.by_subject(PASSWORD):
         for holder, amount in sorted(changes.items()):
-            if not settings.is_administrator(holder):
+            if not settings.users.is_administrator(holder):
                 _add_usage(settings, ITEM_SHARE, holder, amount)
     settings.added_or_removed.clear()
 
 
-def largest_usage(settings: SettingsStore, share: str) -> int:
+def largest_usage(settings: BoardSettings, share: Setting[int]) -> int:
     """Return the most that an invitation, or an account that is not removed, has used of a share."""
     prefix, largest = f"{share} ", 0
     for key, used in settings.get_all(USAGE).items():  # several keys per account, so cheap tests come first
         if used > largest and key.startswith(prefix):
             holder = key.removeprefix(prefix)
-            if holder and not settings.is_banned(holder):
+            if holder and not settings.users.is_banned(holder):
                 largest = used
     return largest
 
@@ -113,12 +114,12 @@ def _user_of(row: SettingRow) -> str:
     return row.which if row.setting == VOTE else row.subject if RULES[row.setting].of_user else ""
 
 
-def _is_used_up(settings: SettingsStore, share: str, holder: str, amount: int = 1) -> bool:
+def _is_used_up(settings: BoardSettings, share: Setting[int], holder: str, amount: int = 1) -> bool:
     allowed: int = settings.get_or_default(share) * (1 if holder else SHARES_WITHOUT_PASSWORD)
-    return (settings.get(USAGE, "", f"{share} {settings.account_of(holder)}") or 0) + amount > allowed
+    return (settings.get(USAGE, "", f"{share} {settings.bots.account_of(holder)}") or 0) + amount > allowed
 
 
-def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
+def _is_counted(settings: BoardSettings, actor: Actor) -> bool:
     return (
         actor.revision >= Gate.SHARES
         and bool(settings.by_subject(PASSWORD))
@@ -127,14 +128,14 @@ def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
 
 
 def _check_share(
-    settings: SettingsStore, actor: Actor, share: str, field: str, holder: str, amount: int = 1
+    settings: BoardSettings, actor: Actor, share: Setting[int], field: str, holder: str, amount: int = 1
 ) -> None:
     if _is_used_up(settings, share, holder, amount) and _is_counted(settings, actor):
         raise Refusal(Code.SHARE_USED_UP, field, _REASON_OF_SHARE[share])
 
 
-def _add_usage(settings: SettingsStore, share: str, holder: str, amount: int) -> None:
-    key = f"{share} {settings.account_of(holder)}"
+def _add_usage(settings: BoardSettings, share: Setting[int], holder: str, amount: int) -> None:
+    key = f"{share} {settings.bots.account_of(holder)}"
     used = settings.get(USAGE, "", key) or 0
     if max(0, used + amount) != used:
         settings.set(USAGE, "", key, max(0, used + amount) or None)

@@ -7,9 +7,10 @@ and deletion need to know nothing of polls. The setting ``enquete`` says that th
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from itertools import chain
-from typing import Final, NamedTuple
+from typing import Final
 
 from bulletin.core.board.model import Poll, Votes
+from bulletin.core.board.setting_values import StoredPoll
 from bulletin.core.limits import KIB
 
 OPTIONS_MIN: Final = 2
@@ -28,13 +29,6 @@ LISTED_BYTES_MAX: Final = 96 * KIB
 _VOTER_OVERHEAD_BYTES: Final = 8
 _CHOICE_BYTES: Final = 4
 """These also bound the number of values in a page."""
-
-
-class StoredPoll(NamedTuple):
-    """The number of a poll's options, and whether a voter may choose several."""
-
-    options: int
-    multiple: bool
 
 
 def poll_text(question: str, options: Sequence[str]) -> str:

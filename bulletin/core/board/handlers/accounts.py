@@ -18,23 +18,19 @@ from bulletin.core.board.access.identities import (
     unlink,
 )
 from bulletin.core.board.access.join_links import JoinLink, find_join_link
-from bulletin.core.board.access.links import (
-    LinkKind,
-    StoredLink,
-    drop_links,
-    drop_unused_links,
-    find_link,
-    stored_links,
-)
+from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links, find_link, stored_links
 from bulletin.core.board.access.permissions import check_channel_kind, has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, Target, anybody
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bots import revoke_tokens
 from bulletin.core.board.handlers.joining import admit, check_admission, new_account_refusal
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.results import Registered
+from bulletin.core.board.setting_values import Creation, StoredLink, StoredToken
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
@@ -59,7 +55,6 @@ from bulletin.core.board.settings import (
     USER_SHARE,
     VALUES_PER_SETTING_MAX,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -86,11 +81,13 @@ def _check_channel_name(board: BoardState, actor: Actor, command: Command, _kind
     board.check_channel_name(command.target, actor.revision)
 
 
-def _create_channel(board: BoardState, actor: Actor, command: Command, kind: ChannelKind | None) -> Effect:
+def _create_channel(
+    board: BoardState, actor: Actor, command: Command, kind: ChannelKind | None
+) -> Registered:
     """Create a channel, unless it exists. An existing channel keeps its kind."""
     settings, channel = board.settings, command.target
     if board.has_channel(channel):
-        return Effect(existing=True)
+        return Registered(existed=True)
     if kind is not None and actor.auth is AuthMethod.UNAUTHENTICATED:
         raise Refusal(Code.NOT_AUTHORIZED, "user")  # Without an owner, nobody could post in it.
     kind = kind or ChannelKind()
@@ -100,7 +97,7 @@ def _create_channel(board: BoardState, actor: Actor, command: Command, kind: Cha
     take_share(settings, actor, CHANNEL_SHARE, "canal")
     board.create_stream(StreamKind.CHANNEL, channel, actor.position)
     if actor.user and actor.revision >= Gate.FLOOD_CLEANUP:
-        settings.set(CREATED, channel, "", [actor.user, actor.time])
+        settings.set(CREATED, channel, "", Creation(actor.user, actor.time))
     if actor.auth is AuthMethod.TOKEN:
         settings.set(ROLE, channel, actor.user, OWNER)
     choices = {PRIVATE: kind.private, ANNOUNCEMENTS: kind.announcements, THREADED: kind.threads}
@@ -109,7 +106,7 @@ def _create_channel(board: BoardState, actor: Actor, command: Command, kind: Cha
         settings.set(setting, channel, "", True)
     if wanted:  # The audit log holds one entry for each command.
         audit(settings, actor, next(iter(wanted)), channel, "", True)
-    return Effect()
+    return Registered(existed=False)
 
 
 CREATE_CHANNEL: Final[CommandRule[ChannelKind | None]] = CommandRule(
@@ -151,7 +148,7 @@ def _check_user_name(board: BoardState, actor: Actor, _command: Command, _new_to
     board.check_user_name(actor.user)
 
 
-def _log_in(board: BoardState, actor: Actor, _command: Command, new_token: NewToken | None) -> Effect:
+def _log_in(board: BoardState, actor: Actor, _command: Command, new_token: NewToken | None) -> Registered:
     """Register a user. A password login also stores a token, and may set up the board."""
     if new_token is not None and new_token.setup and link_of_login(board.settings, actor, new_token):
         return _set_up(board, actor, new_token)
@@ -161,7 +158,7 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, new_token: NewTo
         accept_login(board, actor, new_token)
     elif not board.has_user(actor.user):
         take_share(board.settings, actor, USER_SHARE, "user")
-    return Effect(existing=board.create_stream(StreamKind.INBOX, actor.user, actor.position))
+    return Registered(existed=board.create_stream(StreamKind.INBOX, actor.user, actor.position))
 
 
 LOGIN: Final[CommandRule[NewToken | None]] = CommandRule(
@@ -189,7 +186,7 @@ def _join_link_of(
     :raises Refusal: the link doesn't admit this user.
     """
     link = find_join_link(board.settings, new_token.invite, actor.time)
-    if link is None or board.settings.has_password(actor.user):
+    if link is None or board.settings.users.has_password(actor.user):
         return None
     if not is_admitted and (refusal := new_account_refusal(board, link, actor.user)):
         raise refusal
@@ -197,14 +194,14 @@ def _join_link_of(
     return link
 
 
-def _share_holder(settings: SettingsStore, invite: str, time: float) -> str:
+def _share_holder(settings: BoardSettings, invite: str, time: float) -> str:
     """Return whose share a new account uses. All join links of a non-administrator have one share."""
     link = find_join_link(settings, invite, time)
     return invite if link is None or link.is_by_administrator(settings) else link.creator
 
 
 def _issue_token(
-    settings: SettingsStore, actor: Actor, new_token: NewToken, *, is_admitted: bool = False
+    settings: BoardSettings, actor: Actor, new_token: NewToken, *, is_admitted: bool = False
 ) -> None:
     """Store a user's new token, and the new password if there is one. This uses up the login's link, if any.
 
@@ -216,7 +213,7 @@ def _issue_token(
     if refusal is not None:
         raise refusal
     if not is_administrator:
-        if new_token.checked_verifier_hash != settings.verifier_hash(user):
+        if new_token.checked_verifier_hash != settings.users.verifier_hash(user):
             raise Refusal(Code.NOT_AUTHORIZED, "user")
         needs_invitation = not (new_token.checked_verifier_hash or link or is_admitted)
         if needs_invitation and not is_invited(settings, new_token.invite, actor.time):
@@ -230,7 +227,7 @@ def _issue_token(
                 holder=_share_holder(settings, new_token.invite, actor.time),
             )
     if link is not None:
-        settings.set(LINK, "", new_token.link, attrs.evolve(link, used_by=new_token.request).pack())
+        settings.set(LINK, "", new_token.link, link._replace(used_by=new_token.request))
         if link.kind == LinkKind.RESET:
             audit(settings, attrs.evolve(actor, user=link.creator), PASSWORD_RESET, "", user, True)
     _store_token(settings, actor, new_token)
@@ -240,21 +237,21 @@ def _issue_token(
         audit(settings, actor, PASSWORD, "", user, True)
 
 
-def _undo_intrusion(settings: SettingsStore, user: str) -> None:
+def _undo_intrusion(settings: BoardSettings, user: str) -> None:
     """After a reset, remove the ways in that an intruder may have added."""
     unlink(settings, user)
-    for bot in settings.bots_of(user):
+    for bot in settings.bots.bots_of(user):
         revoke_tokens(settings, bot)
 
 
-def login_refusal(settings: SettingsStore, user: str) -> Refusal | None:
+def login_refusal(settings: BoardSettings, user: str) -> Refusal | None:
     """Return why nobody can log in under a name, whatever the password, or None."""
-    if settings.is_webhook_name(user) or settings.owner_of(user):
+    if settings.webhooks.has_name(user) or settings.bots.owner_of(user):
         return Refusal(Code.NAME_IN_USE, "user")
-    return Refusal(Code.USER_REMOVED, "user") if settings.is_banned(user) else None
+    return Refusal(Code.USER_REMOVED, "user") if settings.users.is_banned(user) else None
 
 
-def link_of_login(settings: SettingsStore, actor: Actor, new_token: NewToken) -> StoredLink | None:
+def link_of_login(settings: BoardSettings, actor: Actor, new_token: NewToken) -> StoredLink | None:
     """Return the link that a login is about to use, or None if it has none or an earlier attempt has used it.
 
     :raises Refusal: the link is not valid for this login.
@@ -268,7 +265,7 @@ def link_of_login(settings: SettingsStore, actor: Actor, new_token: NewToken) ->
     return None if link.used_by else link
 
 
-def is_invited(settings: SettingsStore, invite: str, time: float) -> bool:
+def is_invited(settings: BoardSettings, invite: str, time: float) -> bool:
     """Return whether a new account may be created with this hash of an invitation code or a link's key."""
     if settings.policy != INVITE_ONLY or invite == settings.get(INVITE):
         return True
@@ -278,9 +275,9 @@ def is_invited(settings: SettingsStore, invite: str, time: float) -> bool:
     return link is not None and link.kind == LinkKind.INVITE
 
 
-def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> None:
+def _store_token(settings: BoardSettings, actor: Actor, new_token: NewToken) -> None:
     user = actor.user
-    tokens = settings.tokens(user)
+    tokens = settings.logins.tokens(user)
     if new_token.verifier:
         revoked = list(tokens)
     else:
@@ -300,16 +297,18 @@ def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
         settings.set(PASSWORD, user, "", new_token.verifier)
         drop_unused_links(settings, LinkKind.RESET, user)
         revoke_id_tokens(settings, user, actor.time)
-    settings.set(TOKEN, user, new_token.token, [new_token.device, actor.time, new_token.expires_at])
+    settings.set(
+        TOKEN, user, new_token.token, StoredToken(new_token.device, actor.time, new_token.expires_at)
+    )
 
 
-def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Effect:
+def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Registered:
     """Name the board, set its policy, and make the founder an administrator and the owner of a channel."""
     settings, (board_name, policy, channel, *channel_policy) = board.settings, new_token.setup
-    if channel == founder.user or settings.is_group(channel) or settings.space_of(channel):
+    if channel == founder.user or settings.groups.is_group(channel) or settings.spaces.space_of(channel):
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.check_channel_name(channel, founder.revision)
-    check_access_policy(settings.provider, policy)
+    check_access_policy(settings.logins.provider, policy)
     _issue_token(settings, founder, new_token)
     existed = board.create_stream(StreamKind.INBOX, founder.user, founder.position)
     board.create_stream(StreamKind.CHANNEL, channel, founder.position)
@@ -320,7 +319,7 @@ def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Effect:
     settings.set(ADMINISTRATOR, "", founder.user, True)
     settings.set(ROLE, channel, founder.user, OWNER)
     audit(settings, founder, SET_UP, channel, founder.user, policy)
-    return Effect(existing=existed)
+    return Registered(existed=existed)
 
 
 # Links
@@ -341,7 +340,7 @@ class LinkChange(Payload):
     days: int = 0
 
 
-def _may_change_link(settings: SettingsStore, actor: Actor, _command: Command, change: LinkChange) -> bool:
+def _may_change_link(settings: BoardSettings, actor: Actor, _command: Command, change: LinkChange) -> bool:
     """Administrators may, but a setup link can only be issued on a server's machine."""
     if change.kind == LinkKind.SETUP:
         return actor.auth is AuthMethod.ADMINISTRATOR
@@ -360,12 +359,17 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
         return
     if change.kind == LinkKind.RESET and not board.has_user(change.user):
         raise Refusal(Code.NO_SUCH_USER, "qual")
-    if settings.provider and change.kind == LinkKind.RESET and change.user == actor.user and not is_local:
+    if (
+        settings.logins.provider
+        and change.kind == LinkKind.RESET
+        and change.user == actor.user
+        and not is_local
+    ):
         # Otherwise a token alone could link an identity to its account.
         raise Refusal(Code.FORBIDDEN, "qual", Reason.SSO_OWN_RESET)
-    if settings.owner_of(change.user):
+    if settings.bots.owner_of(change.user):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
-    if settings.is_banned(change.user):
+    if settings.users.is_banned(change.user):
         raise Refusal(Code.USER_REMOVED, "qual")
     current = [id_ for id_, link in stored_links(settings).items() if link.expires_at > actor.time]
     if change.id in current:
@@ -377,7 +381,7 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
         drop_unused_links(settings, change.kind, change.user)
     expires_at = actor.time + change.days * _SECONDS_PER_DAY
     link = StoredLink(change.kind, change.user, "" if is_local else actor.user, expires_at)
-    settings.set(LINK, "", change.id, link.pack())
+    settings.set(LINK, "", change.id, link)
     audit(settings, actor, LINK, "", change.user, change.kind)
 
 

@@ -10,12 +10,14 @@ from bulletin.core.board.access.join_links import revoke_join_links_of
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.results import Registered
+from bulletin.core.board.setting_values import StoredToken
 from bulletin.core.board.settings import BOT, BOTS_RESERVED, PASSWORD, TOKEN, USER_SHARE
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import BOTS_PER_OWNER_MAX
@@ -38,47 +40,51 @@ class BotToken(Payload):
     id: str
 
 
-def _check_owner(settings: SettingsStore, actor: Actor) -> None:
+def _check_owner(settings: BoardSettings, actor: Actor) -> None:
     if actor.auth is not AuthMethod.TOKEN:
         raise Refusal(Code.NOT_AUTHORIZED, "user")
-    if settings.owner_of(actor.user):
+    if settings.bots.owner_of(actor.user):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
-    if settings.get(BOTS_RESERVED) and not settings.is_administrator(actor.user):
+    if settings.get(BOTS_RESERVED) and not settings.users.is_administrator(actor.user):
         raise Refusal(Code.FORBIDDEN, BOTS_RESERVED, Reason.BOTS_RESERVED)
 
 
 def _check_name(board: BoardState, owner: str, name: str) -> None:
     """Refuse a name unless it is new, or that of one of the owner's revoked bots."""
     settings = board.settings
-    if settings.owner_of(name) == owner:
-        if settings.is_banned(name):
+    if settings.bots.owner_of(name) == owner:
+        if settings.users.is_banned(name):
             raise Refusal(Code.USER_REMOVED, "nome")
         if settings.get_all(TOKEN, name):
             raise Refusal(Code.NAME_IN_USE, BOT, Reason.BOT_EXISTS)
     elif (
-        name in board.streams.by_name or settings.is_webhook_name(name) or settings.user_by_display_name(name)
+        name in board.streams.by_name
+        or settings.webhooks.has_name(name)
+        or settings.users.by_display_name(name)
     ):
         raise Refusal(Code.NAME_IN_USE, "nome")
     elif board.streams.is_at_user_limit():
         raise Refusal(Code.FULL, "nome", Reason.TOO_MANY_USERS)
-    elif len(settings.bots_of(owner)) >= BOTS_PER_OWNER_MAX and not settings.is_administrator(owner):
+    elif len(settings.bots.bots_of(owner)) >= BOTS_PER_OWNER_MAX and not settings.users.is_administrator(
+        owner
+    ):
         raise Refusal(Code.FULL, BOT, Reason.TOO_MANY_BOTS)
 
 
-def _add_bot(board: BoardState, actor: Actor, command: Command, token: BotToken) -> Effect:
+def _add_bot(board: BoardState, actor: Actor, command: Command, token: BotToken) -> Registered:
     settings, name = board.settings, command.target
     _check_owner(settings, actor)
     _check_name(board, actor.user, name)
-    if settings.token_owner(token.id, 0.0) is not None:
+    if settings.logins.token_owner(token.id, 0.0) is not None:
         raise Refusal(Code.INVALID_FIELD, "chave")
     if not board.has_user(name):
         take_share(settings, actor, USER_SHARE, "nome", holder=_ALL_BOTS)
     existed = board.create_stream(StreamKind.INBOX, name, actor.position)
     settings.set(BOT, name, "", actor.user)
     settings.set(PASSWORD, name, "", _NO_PASSWORD_MATCHES)
-    settings.set(TOKEN, name, token.id, [_DEVICE, actor.time, actor.time + _TOKEN_SECONDS])
+    settings.set(TOKEN, name, token.id, StoredToken(_DEVICE, actor.time, actor.time + _TOKEN_SECONDS))
     audit(settings, actor, BOT, "", name, True)
-    return Effect(existing=existed)
+    return Registered(existed=existed)
 
 
 ADD_BOT: Final = CommandRule(
@@ -87,7 +93,7 @@ ADD_BOT: Final = CommandRule(
 )  # fmt: skip
 
 
-def revoke_tokens(settings: SettingsStore, bot: str) -> None:
+def revoke_tokens(settings: BoardSettings, bot: str) -> None:
     """Revoke a bot's token, and the webhooks and join links that it has created."""
     for token in sorted(settings.get_all(TOKEN, bot)):
         settings.set(TOKEN, bot, token, None)
@@ -97,7 +103,7 @@ def revoke_tokens(settings: SettingsStore, bot: str) -> None:
 
 def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
     settings, name = board.settings, command.target
-    owner = settings.owner_of(name)
+    owner = settings.bots.owner_of(name)
     if not owner:
         raise Refusal(Code.NO_SUCH_USER, BOT, Reason.NO_SUCH_BOT)
     is_owner = actor.auth is AuthMethod.TOKEN and actor.user == owner

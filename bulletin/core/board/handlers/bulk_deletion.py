@@ -9,13 +9,16 @@ from typing import Final
 from bulletin.core.board.access.audit_log import audit_batch
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import remove_dependents
 from bulletin.core.board.handlers.setting_changes import delete_channel
 from bulletin.core.board.reading import seq_ranges
+from bulletin.core.board.results import Batch
 from bulletin.core.board.rows import EditRow
+from bulletin.core.board.setting_values import ReactionTime
 from bulletin.core.board.settings import (
     ALL_RECENT_DELETED,
     BULK_DELETED,
@@ -25,7 +28,6 @@ from bulletin.core.board.settings import (
     REACTION_TIMES,
     RECENT_DELETED,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.value_class import value
 
@@ -55,36 +57,34 @@ def delete_posts(board: BoardState, actor: Actor, posts: Iterable[tuple[str, int
     settings = board.settings
     deleted: defaultdict[str, list[int]] = defaultdict(list)
     for stream, seq in posts:
-        if seq > settings.purged_seq(stream):
+        if seq > settings.posts.purged_seq(stream):
             number = board.streams.by_name[stream].number
             board.rows.append(EditRow(number, seq, "", actor.user, actor.time, None, False))
             remove_dependents(board, stream, seq - 1, seq)
             deleted[stream].append(seq)
     for stream, seqs in deleted.items() if actor.revision >= Gate.FLOOD_CLEANUP else ():
-        settings.set(BULK_DELETED, stream, "", seq_ranges.with_numbers(settings.bulk_deleted(stream), seqs))
-
-
-def record_reaction_time(settings: SettingsStore, actor: Actor) -> None:
-    """Update `REACTION_TIMES` for a new reaction."""
-    times = settings.get(REACTION_TIMES) or []
-    if actor.revision >= Gate.FLOOD_CLEANUP and (
-        not times or abs(actor.time - times[-1][0]) >= REACTION_TIME_SECONDS
-    ):
         settings.set(
-            REACTION_TIMES,
-            "",
-            "",
-            [*times[-(RECENT_SECONDS // REACTION_TIME_SECONDS) :], [actor.time, actor.clock]],
+            BULK_DELETED, stream, "", seq_ranges.with_numbers(settings.posts.bulk_deleted(stream), seqs)
         )
 
 
-def remove_reactions(settings: SettingsStore, users: Iterable[str], first_clock: int | None = None) -> bool:
+def record_reaction_time(settings: BoardSettings, actor: Actor) -> None:
+    """Update `REACTION_TIMES` for a new reaction."""
+    times = settings.get(REACTION_TIMES) or []
+    if actor.revision >= Gate.FLOOD_CLEANUP and (
+        not times or abs(actor.time - times[-1].time) >= REACTION_TIME_SECONDS
+    ):
+        kept = times[-(RECENT_SECONDS // REACTION_TIME_SECONDS) :]
+        settings.set(REACTION_TIMES, "", "", [*kept, ReactionTime(actor.time, actor.clock)])
+
+
+def remove_reactions(settings: BoardSettings, users: Iterable[str], first_clock: int | None = None) -> bool:
     """Remove a batch of these users' reactions, from a Lamport clock on. Return whether there were any."""
     reactions = settings.by_subject(REACTION)
     selected = (
         (post, which)
         for user in users
-        for post, which in settings.reactions_by(user)
+        for post, which in settings.reactions.of_user(user)
         if first_clock is None or reactions[post][which] >= first_clock
     )
     batch = nsmallest(BATCH_SETTINGS, selected)
@@ -93,7 +93,7 @@ def remove_reactions(settings: SettingsStore, users: Iterable[str], first_clock:
     return bool(batch)
 
 
-def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: RecentPosts) -> Effect:
+def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: RecentPosts) -> Batch:
     """Delete one batch: of posts, or else of reactions, or else of channels. Only posts are counted."""
     findings, is_cleanup = actor.findings, actor.revision >= Gate.FLOOD_CLEANUP
     delete_posts(board, actor, findings.posts)
@@ -107,14 +107,14 @@ def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: R
             recent.author,
             count,
         )
-    return Effect(more=is_cleanup and bool(findings.posts or had_others), seq=count)
+    return Batch(count, has_more=is_cleanup and bool(findings.posts or had_others))
 
 
 def _delete_others(board: BoardState, actor: Actor, recent: RecentPosts) -> bool:
     """Delete a batch of recent reactions or of emptied channels, and return whether there were any."""
     settings, since = board.settings, actor.time - RECENT_SECONDS
-    clocks = [clock for time, clock in settings.get(REACTION_TIMES) or () if time >= since]
-    if clocks and remove_reactions(settings, settings.with_bots(recent.author), clocks[0]):
+    clocks = [each.clock for each in settings.get(REACTION_TIMES) or () if each.time >= since]
+    if clocks and remove_reactions(settings, settings.bots.with_bots(recent.author), clocks[0]):
         return True
     channels = _emptied_channels(board, recent.author, actor.time) if recent.everything else []
     for channel in channels:
@@ -124,18 +124,18 @@ def _delete_others(board: BoardState, actor: Actor, recent: RecentPosts) -> bool
 
 def _emptied_channels(board: BoardState, author: str, time: float) -> list[str]:
     """Return a batch of the author's new channels, and of their groups, that have only bulk-deleted posts."""
-    settings, authors = board.settings, board.settings.with_bots(author)
-    created = ((name, *row[""]) for name, row in settings.by_subject(CREATED).items())
-    new = [name for name, creator, at in created if creator in authors and at >= time - RECENT_SECONDS]
+    settings, authors = board.settings, board.settings.bots.with_bots(author)
+    created = ((name, row[""]) for name, row in settings.by_subject(CREATED).items())
+    new = [name for name, it in created if it.creator in authors and it.time >= time - RECENT_SECONDS]
     groups = settings.by_subject(GROUP_CREATOR)
-    new += [name for name, row in groups.items() if row[""] in authors and settings.bulk_deleted(name)]
+    new += [name for name, row in groups.items() if row[""] in authors and settings.posts.bulk_deleted(name)]
     emptied = (
         name
         for name in sorted(new)
         if board.has_channel(name)
-        and not settings.is_roster_shared(name)
+        and not settings.spaces.is_roster_shared(name)
         and not seq_ranges.gaps(
-            settings.bulk_deleted(name), settings.purged_seq(name) + 1, board.last_seq(name)
+            settings.posts.bulk_deleted(name), settings.posts.purged_seq(name) + 1, board.last_seq(name)
         )
     )
     return list(islice(emptied, BATCH_CHANNELS))

@@ -13,7 +13,8 @@ from typing import Any, Final
 from bulletin.core.board.access.audit_log import anonymize_entries, audit
 from bulletin.core.board.access.permissions import has_owner
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_rules import Access, CommandRule, Effect, Target, operator_only
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import Access, CommandRule, Target, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bulk_deletion import BATCH_SETTINGS, delete_posts, remove_reactions
@@ -21,21 +22,22 @@ from bulletin.core.board.handlers.setting_changes import end_membership
 from bulletin.core.board.handlers.uploads import drop_file, release_held_files
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.personal_data import values_naming
+from bulletin.core.board.personal_data import Address, values_naming
+from bulletin.core.board.results import Batch
 from bulletin.core.board.setting_rules import Erasure, Place
 from bulletin.core.board.settings import (
     BANNED,
     CHANNEL_SHARE,
+    DECLARED,
     ERASED,
     EXPORTED,
+    FILE,
     ITEM_SHARE,
     OWNER_ERASED,
     PASSWORD,
-    RULES,
     USAGE,
     USER_SHARE,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Refusal
@@ -58,34 +60,36 @@ class ErasedPosts(Payload):
     posts: tuple[Any, ...] | list[Any]
 
 
-def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts) -> Effect:
-    """Take the next step. The effect has the number of deleted posts, and whether anything may be left."""
-    settings, names = board.settings, board.settings.with_bots(command.target)
+def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts) -> Batch:
+    """Take the next step. Only posts are counted."""
+    settings, names = board.settings, board.settings.bots.with_bots(command.target)
     for name, seq in batch.posts:
         stream = board.streams.by_name.get(name)
         if stream is None or stream.kind is StreamKind.FILE or seq > stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "posts")
-    if not settings.is_erased(command.target):
+    if not settings.users.is_erased(command.target):
         _lock_out(board, names)
         audit(settings, actor, ERASED, "", ERASED_NAME, True)
     if batch.posts:
         delete_posts(board, actor, batch.posts)
-        return Effect(more=True, seq=len(batch.posts))
+        return Batch(len(batch.posts), has_more=True)
     anonymize_entries(settings, names)
     is_declared = actor.revision >= Gate.DECLARED_ERASURE
-    reported_posts = set(settings.reports.by_post)
+    reported_posts = set(settings.reports.by_post.keys())
     is_unfinished = (
         _remove_settings(settings, names, actor.revision)
         or (not is_declared and remove_reactions(settings, names))
         or _drop_uploads(board, names)
     )
     release_held_files(board, reported_posts - settings.reports.by_post.keys())
-    return Effect(more=is_unfinished or _remove_accounts(settings, names), erases=is_declared)
+    if is_declared:
+        board.note_erasure(actor)
+    return Batch(0, has_more=is_unfinished or _remove_accounts(settings, names))
 
 
 def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:
     settings = board.settings
-    owned = {each for name in names for each in settings.channels_of(name) if has_owner(settings, each)}
+    owned = {each for name in names for each in settings.roles.channels_of(name) if has_owner(settings, each)}
     for name in sorted(names):
         settings.set(ERASED, "", name, True)
         settings.set(BANNED, "", name, True)
@@ -96,10 +100,10 @@ def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:
             settings.set(OWNER_ERASED, channel, "", True)
 
 
-def _remove_settings(settings: SettingsStore, names: AbstractSet[str], revision: int) -> bool:
+def _remove_settings(settings: BoardSettings, names: AbstractSet[str], revision: int) -> bool:
     found = (
         address
-        for setting, rule in RULES.items()
+        for setting, rule in DECLARED
         for personal in rule.personal_data
         if personal.erasure is Erasure.REMOVES
         and (revision >= Gate.DECLARED_ERASURE or personal.place in (Place.SUBJECT, Place.KEY))
@@ -112,17 +116,17 @@ def _remove_settings(settings: SettingsStore, names: AbstractSet[str], revision:
 
 
 def _drop_uploads(board: BoardState, names: AbstractSet[str]) -> bool:
-    files = ((id_, board.settings.file(id_)) for id_ in board.settings.files.unattached)
+    files = ((id_, board.settings.get(FILE, id_)) for id_ in board.settings.files.unattached)
     batch = nsmallest(BATCH_SETTINGS, (id_ for id_, file in files if file and file.owner in names))
     for id_ in batch:
         drop_file(board, id_)
     return bool(batch)
 
 
-def _remove_accounts(settings: SettingsStore, names: AbstractSet[str]) -> bool:
+def _remove_accounts(settings: BoardSettings, names: AbstractSet[str]) -> bool:
     """Remove passwords and usage. Any earlier, removed values would be refunded to the anonymous share."""
     shares = CHANNEL_SHARE, ITEM_SHARE, USER_SHARE
-    addresses = [(PASSWORD, name, "") for name in names]
+    addresses: list[Address] = [(PASSWORD, name, "") for name in names]
     addresses += [(USAGE, "", f"{share} {name}") for name in names for share in shares]
     stored = sorted(address for address in addresses if settings.get(*address) is not None)
     for address in stored:
@@ -137,7 +141,7 @@ ERASE_USER: Final = CommandRule(
 
 
 def _audit_export(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
-    if board.settings.is_erased(command.target):
+    if board.settings.users.is_erased(command.target):
         raise Refusal(Code.NO_SUCH_USER, "qual")
     audit(board.settings, actor, EXPORTED, "", command.target, True)
 

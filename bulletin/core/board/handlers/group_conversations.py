@@ -10,10 +10,11 @@ from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.capacity import group_usage
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.results import InChannel
 from bulletin.core.board.settings import CHANNEL_SHARE, GROUP, GROUP_CREATOR, MEMBER, PRIVATE, ROLE
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -45,25 +46,27 @@ def _check_members(board: BoardState, members: set[str]) -> None:
     for user in sorted(members):
         if not board.has_user(user):
             raise Refusal(Code.NO_SUCH_USER, "membros")
-        if board.settings.is_banned(user):
+        if board.settings.users.is_banned(user):
             raise Refusal(Code.USER_REMOVED, "membros")
-        if not board.settings.has_password(user):
+        if not board.settings.users.has_password(user):
             raise Refusal(Code.NO_PASSWORD, "membros")
     if not GROUP_MEMBERS_MIN <= len(members) <= GROUP_MEMBERS_MAX:
         raise Refusal(Code.INVALID_FIELD, "membros", Reason.GROUP_SIZE)
 
 
-def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupMembers) -> Effect:
-    """Find or create the conversation of exactly these people. The effect's ``seq`` is the number of its stream."""
+def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupMembers) -> InChannel:
+    """Find or create the conversation of exactly these people."""
     settings, members = board.settings, {actor.user, *group.others}
     if actor.auth is not AuthMethod.TOKEN:
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     _check_members(board, members)
-    groups = settings.groups_of(actor.user)
-    existing = [board.streams.by_name[name] for name in groups if settings.roles_in(name).keys() == members]
+    groups = settings.groups.groups_of(actor.user)
+    existing = [
+        board.streams.by_name[name] for name in groups if settings.roles.roles_in(name).keys() == members
+    ]
     if existing:  # There are several if somebody has left a larger group.
         latest = max(existing, key=lambda stream: (stream.received, stream.number))
-        return Effect(existing=True, seq=latest.number)
+        return InChannel(latest.number, existed=True)
     for user in members:
         check_reachable(settings, actor.user, user, "membros")
     group_usage(board.streams, settings).check("membros")
@@ -82,7 +85,7 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
     settings.set(PRIVATE, name, "", True)
     for user in sorted(members):
         settings.set(ROLE, name, user, MEMBER)
-    return Effect(seq=board.streams.by_name[name].number)
+    return InChannel(board.streams.by_name[name].number)
 
 
 OPEN_GROUP: Final = CommandRule(

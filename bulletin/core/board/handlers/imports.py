@@ -7,18 +7,20 @@ The posts of a channel are numbered from 1. A number that was applied before cha
 is refused. Posts can therefore be pipelined, and sent again at any later time, without duplicates or reordering.
 """
 
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, operator_only
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
 from bulletin.core.board.content.reactions import StoredReaction
 from bulletin.core.board.handlers.posts import PostExtras, attach_files, check_extras
 from bulletin.core.board.model import Post, StreamKind, post_key
+from bulletin.core.board.setting_values import ImportedChannel, ImportedUser
 from bulletin.core.board.settings import (
     ARCHIVED,
     IMPORTED_CHANNEL,
@@ -29,49 +31,20 @@ from bulletin.core.board.settings import (
     REACTION,
     TOPIC,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
 
 
-class ImportedChannel(NamedTuple):
-    """The import that created a channel.
-
-    :param source: a digest of what is imported.
-    :param base: the channel's last ``seq`` before the import. It is above 0 if a deleted channel had the name.
-    :param total: the number of posts to import.
-    """
-
-    source: str
-    base: int
-    total: int
-
-
-class ImportedUser(NamedTuple):
-    """The import that created a user.
-
-    :param verifier_hash: the hash of the verifier that locked the account.
-    """
-
-    source: str
-    verifier_hash: bytes
-
-
-def imported_channel(settings: SettingsStore, channel: str) -> ImportedChannel | None:
-    stored = settings.get(IMPORTED_CHANNEL, channel)
-    return None if stored is None else ImportedChannel(*stored)
-
-
-def imported_count(settings: SettingsStore, channel: str) -> int:
+def imported_count(settings: BoardSettings, channel: str) -> int:
     """Return how many posts were imported into a channel so far."""
-    imported, done = imported_channel(settings, channel), settings.get(IMPORTING, channel)
-    return 0 if imported is None else imported.total if done is None else int(done)
+    imported, done = settings.get(IMPORTED_CHANNEL, channel), settings.get(IMPORTING, channel)
+    return 0 if imported is None else imported.total if done is None else done
 
 
-def last_imported_seq(settings: SettingsStore, channel: str) -> int:
+def last_imported_seq(settings: BoardSettings, channel: str) -> int:
     """Return the ``seq`` up to which a channel's posts are imported, or 0."""
-    imported = imported_channel(settings, channel)
+    imported = settings.get(IMPORTED_CHANNEL, channel)
     return 0 if imported is None else imported.base + imported_count(settings, channel)
 
 
@@ -90,14 +63,14 @@ def _import_user(board: BoardState, actor: Actor, _command: Command, new: NewUse
     """Register a user and lock the account in one step, so that nobody can claim the name in between."""
     settings, user = board.settings, actor.user
     stored = settings.get(IMPORTED_USER, user)
-    if stored is not None and ImportedUser(*stored).source == new.source:
+    if stored is not None and stored.source == new.source:
         return
     board.check_user_name(user)
-    if board.has_user(user) or settings.is_webhook_name(user):
+    if board.has_user(user) or settings.webhooks.has_name(user):
         raise Refusal(Code.NAME_IN_USE, "user")
     board.create_stream(StreamKind.INBOX, user, actor.position)
     settings.set(PASSWORD, user, "", new.verifier)
-    settings.set(IMPORTED_USER, user, "", [*ImportedUser(new.source, secret_hash(new.verifier))])
+    settings.set(IMPORTED_USER, user, "", ImportedUser(new.source, secret_hash(new.verifier)))
 
 
 IMPORT_USER: Final = CommandRule(
@@ -119,7 +92,7 @@ class NewChannel(Payload):
 
 def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewChannel) -> None:
     settings, channel = board.settings, command.target
-    imported = imported_channel(settings, channel)
+    imported = settings.get(IMPORTED_CHANNEL, channel)
     if imported is not None and imported.source == new.source:
         return
     board.check_channel_name(channel, actor.revision)
@@ -127,12 +100,15 @@ def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewC
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.create_stream(StreamKind.CHANNEL, channel, actor.position)
     imported = ImportedChannel(new.source, board.last_seq(channel), new.total)
-    settings.set(IMPORTED_CHANNEL, channel, "", [*imported])
+    settings.set(IMPORTED_CHANNEL, channel, "", imported)
     if new.total:
         settings.set(IMPORTING, channel, "", 0)
-    for setting, initial in ((TOPIC, new.topic), (PRIVATE, new.is_private), (ARCHIVED, new.is_archived)):
-        if initial:
-            settings.set(setting, channel, "", initial)
+    if new.topic:
+        settings.set(TOPIC, channel, "", new.topic)
+    if new.is_private:
+        settings.set(PRIVATE, channel, "", True)
+    if new.is_archived:
+        settings.set(ARCHIVED, channel, "", True)
     audit(settings, actor, IMPORTED_CHANNEL, channel, "", True)
 
 
@@ -159,13 +135,13 @@ class NewPost(Payload):
     reactions: tuple[Any, ...] | list[Any] = ()
 
 
-def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost) -> Post | Effect:
+def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost) -> Post | None:
     settings, channel = board.settings, command.target
-    imported, done = imported_channel(settings, channel), imported_count(settings, channel)
+    imported, done = settings.get(IMPORTED_CHANNEL, channel), imported_count(settings, channel)
     if imported is None or imported.source != new.source:
         raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
     if new.number <= done:
-        return Effect()
+        return None
     stream = board.streams.by_name[channel]
     if new.number != done + 1 or new.number > imported.total or stream.seq != imported.base + done:
         raise Refusal(Code.NO_SUCH_POST, "numero")
@@ -177,7 +153,7 @@ def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost
         StoredReaction(emoji, user)
         for emoji, users in new.reactions
         for user in users
-        if not settings.is_erased(user)
+        if not settings.users.is_erased(user)
     ]
     if reactions:
         item_usage(settings).check("reacoes", len(reactions))

@@ -7,8 +7,8 @@ from bulletin.core.board.access.join_links import JoinLink, find_join_link, join
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.audit_index import ENROLMENT
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody, in_channel
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.roles import assign_role
 from bulletin.core.board.handlers.setting_changes import check_list_length
@@ -19,9 +19,10 @@ from bulletin.core.board.handlers.space_settings import (
     check_room_for_roles,
 )
 from bulletin.core.board.handlers.spaces import EXISTING_SPACE
+from bulletin.core.board.results import InChannel
 from bulletin.core.board.settings import BARRED, BOT, INVITE_ONLY, ISSUED_LINK, JOIN_LINK, LINK, MEMBER, ROLE
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.subjects.audit import ENROLMENT
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import SPACE_LINKS_MAX
 from bulletin.core.value_class import value
@@ -54,11 +55,10 @@ def _change_link(board: BoardState, actor: Actor, command: Command, change: Join
     audit(settings, actor, LINK, space, "", LinkKind.JOIN.value if change.days else None, section=ENROLMENT)
 
 
-def _create_link(settings: SettingsStore, actor: Actor, space: str, change: JoinLinkChange) -> None:
+def _create_link(settings: BoardSettings, actor: Actor, space: str, change: JoinLinkChange) -> None:
     check_not_archived(settings, space)
-    if settings.spaces.space_by_link.get(change.id, space) != space or settings.get(
-        JOIN_LINK, space, change.id
-    ):
+    is_foreign = settings.spaces.space_by_link.get(change.id, space) != space
+    if is_foreign or change.id in settings.get_all(JOIN_LINK, space):
         raise Refusal(Code.INVALID_LINK, "chave")
     links = join_links(settings, space)
     obsolete = [link for link in links if change.replaces or link.expires_at <= actor.time]
@@ -93,7 +93,7 @@ def check_admission(board: BoardState, actor: Actor, link: JoinLink) -> None:
     settings = board.settings
     if settings.get(BARRED, link.space, actor.user):
         raise Refusal(Code.FORBIDDEN, "chave", Reason.REMOVED_FROM_SPACE)
-    check_list_length(ROLE, len(settings.roles_in(link.space)), actor.revision)
+    check_list_length(ROLE, len(settings.roles.roles_in(link.space)), actor.revision)
     check_room_for_roles(board, actor, link.space, {actor.user: MEMBER}, "chave")
 
 
@@ -103,7 +103,7 @@ def admit(board: BoardState, actor: Actor, link: JoinLink) -> None:
     assign_role(board, actor, link.space, actor.user, MEMBER)
     link._replace(uses=link.uses + 1).store(settings)
     # Administrators can issue a link to any space, so enrolment must not evict their entry.
-    may_self_invite = settings.is_administrator(actor.user)
+    may_self_invite = settings.users.is_administrator(actor.user)
     audit(
         settings, actor, ROLE, link.space, actor.user, MEMBER, section=None if may_self_invite else ENROLMENT
     )
@@ -116,21 +116,20 @@ class UsedLink(Payload):
     id: str
 
 
-def _join(board: BoardState, actor: Actor, _command: Command, used: UsedLink) -> Effect:
-    """Join a space. The effect's ``seq`` is the number of its first channel's stream."""
+def _join(board: BoardState, actor: Actor, _command: Command, used: UsedLink) -> InChannel:
     settings = board.settings
     if actor.auth is not AuthMethod.TOKEN:
         raise Refusal(Code.NOT_AUTHORIZED, "user")
-    if settings.owner_of(actor.user):  # or a removed member could return as their bot
+    if settings.bots.owner_of(actor.user):  # or a removed member could return as their bot
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     link = find_join_link(settings, used.id, actor.time)
     if link is None:
         raise Refusal(Code.INVALID_LINK, "chave")
-    is_member = settings.role_in(link.space, actor.user) is not None
+    is_member = settings.roles.role_in(link.space, actor.user) is not None
     if not is_member:
         check_admission(board, actor, link)
         admit(board, actor, link)
-    return Effect(existing=is_member, seq=board.streams.by_name[link.space].number)
+    return InChannel(board.streams.by_name[link.space].number, existed=is_member)
 
 
 JOIN_SPACE: Final = CommandRule(

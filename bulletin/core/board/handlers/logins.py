@@ -46,11 +46,11 @@ def _extend_login(board: BoardState, actor: Actor, command: Command, _payload: N
     settings, user, login = board.settings, actor.user, _token_id_of(command)
     if is_terminal_token(settings, user, login):
         raise Refusal(Code.FORBIDDEN, "user")  # It would outlast the login that issued it.
-    tokens = settings.tokens(user)
+    tokens = settings.logins.tokens(user)
     expires_at = min(actor.time + SHARED_LEASE_SECONDS, tokens[login].issued_at + SHARED_LOGIN_SECONDS_MAX)
-    for id_ in login, settings.get(TERMINAL_TOKEN, user, login):
+    for id_ in login, settings.get(TERMINAL_TOKEN, user, login) or "":
         if (token := tokens.get(id_)) and expires_at > token.expires_at:
-            settings.set(TOKEN, user, id_, [token.device, token.issued_at, expires_at])
+            settings.set(TOKEN, user, id_, token._replace(expires_at=expires_at))
 
 
 EXTEND_LOGIN: Final[CommandRule[None]] = CommandRule(

@@ -7,10 +7,11 @@ from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.permissions import may_pin
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
-from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Effect, anybody, in_channel
+from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
-from bulletin.core.board.content.polls import VOTERS_WITHOUT_PASSWORD_MAX, StoredPoll
+from bulletin.core.board.content.polls import VOTERS_WITHOUT_PASSWORD_MAX
 from bulletin.core.board.content.reactions import (
     EMOJIS_MAX,
     EMOJIS_PER_USER_MAX,
@@ -22,8 +23,8 @@ from bulletin.core.board.content.reactions import (
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bulk_deletion import record_reaction_time
 from bulletin.core.board.model import post_key
+from bulletin.core.board.results import AtPost
 from bulletin.core.board.settings import BOT, PINNED, POLL, REACTION, VOTE
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -45,7 +46,7 @@ class Reaction(Payload):
     removes: bool = False
 
 
-def _may_react(_settings: SettingsStore, actor: Actor, command: Command, reaction: Reaction) -> bool:
+def _may_react(_settings: BoardSettings, actor: Actor, command: Command, reaction: Reaction) -> bool:
     """Only its recipient may react to a private message."""
     return not reaction.inbox or actor.user == command.target
 
@@ -69,7 +70,7 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
     if actor.revision < Gate.SHARES:
         is_full = different > EMOJIS_PER_USER_MAX or not item_usage(settings).has_room()
     elif actor.owner:
-        names = (account := settings.account_of(actor.user), *settings.bots_of(account))
+        names = (account := settings.bots.account_of(actor.user), *settings.bots.bots_of(account))
         used = len(
             {each for each in emojis for name in names if StoredReaction(each, name).which in reactions}
         )
@@ -129,14 +130,13 @@ class Vote(Payload):
     choices: list[int]
 
 
-def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> Effect:
+def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> AtPost:
     settings, post = board.settings, post_key(command.target, vote.seq)
-    stored = settings.get(POLL, post)
-    if stored is None:
+    poll, votes = settings.get(POLL, post), settings.get_all(VOTE, post)
+    if poll is None:
         raise Refusal(Code.NO_SUCH_POST, "enquete", Reason.NOT_A_POLL)
-    if settings.owner_of(actor.user):
+    if settings.bots.owner_of(actor.user):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
-    poll, votes = StoredPoll(*stored), settings.get_all(VOTE, post)
     if not all(1 <= choice <= poll.options for choice in vote.choices):
         raise Refusal(Code.INVALID_FIELD, "opcoes", Reason.NO_SUCH_OPTION)
     if len(vote.choices) > 1 and not poll.multiple:
@@ -147,7 +147,7 @@ def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> Effe
         check_room(settings, actor, "opcoes")
     if vote.choices != votes.get(actor.user, []):
         settings.set(VOTE, post, actor.user, vote.choices or None)
-    return Effect(seq=vote.seq)
+    return AtPost(vote.seq)
 
 
 # The setting of a poll ends with its post, so the proposing server need not read that.

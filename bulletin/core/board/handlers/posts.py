@@ -9,17 +9,19 @@ from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.permissions import may_edit, may_mention_all
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import POST, Access, CommandRule, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
-from bulletin.core.board.content.polls import StoredPoll
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.threads import follow_on_reply
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
+from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.rows import EditRow
+from bulletin.core.board.setting_ends import remove_with_posts
+from bulletin.core.board.setting_values import StoredPoll
 from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, REPORT, USER_SHARE
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.names import has_everyone_word
 from bulletin.core.errors import Code, Reason, Refusal
@@ -67,11 +69,11 @@ def _destination(kind: StreamKind, missing: Code, field: str) -> Target:
     return Target(check, field, before_user=True)
 
 
-def _is_administrator_in_person(settings: SettingsStore, actor: Actor) -> bool:
+def _is_administrator_in_person(settings: BoardSettings, actor: Actor) -> bool:
     """Return whether an administrator sent a command with a login, and not through a webhook or a control socket."""
     return (
         actor.auth is _TOKEN
-        and settings.is_administrator(actor.user)
+        and settings.users.is_administrator(actor.user)
         and actor.revision >= Gate.ADMINISTRATOR_BADGE
         and not actor.findings.is_hook
     )
@@ -79,7 +81,7 @@ def _is_administrator_in_person(settings: SettingsStore, actor: Actor) -> bool:
 
 def _check_post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> None:
     stream = board.streams.by_name[command.target]
-    if stream.kind is _INBOX and board.settings.is_banned(stream.name):
+    if stream.kind is _INBOX and board.settings.users.is_banned(stream.name):
         raise Refusal(Code.USER_REMOVED if board.has_user(stream.name) else Code.NO_SUCH_USER, "receptor")
     if stream.kind is _INBOX:
         check_reachable(board.settings, actor.user, stream.name, "receptor")
@@ -104,15 +106,15 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     created = settings.get(CREATED, stream.name)
     if (
         created
-        and created[0] != actor.user
-        and settings.account_of(created[0]) != settings.account_of(actor.user)
+        and created.creator != actor.user
+        and settings.bots.account_of(created.creator) != settings.bots.account_of(actor.user)
     ):
         settings.set(CREATED, stream.name, "", None)
     has_badge = _is_administrator_in_person(settings, actor)
-    is_bot = actor.auth is _TOKEN and settings.owner_of(actor.user)
+    is_bot = actor.auth is _TOKEN and settings.bots.owner_of(actor.user)
     if extras is None:
         post = board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
-        return settings.complete_post(post) if is_bot else post
+        return complete_post(settings, post) if is_bot else post
     thread = actor.findings.thread
     if thread:
         follow_on_reply(board, actor, stream)
@@ -122,11 +124,11 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     attach_files(settings, stream.name, post.seq, extras)
     if extras.poll_options:
         poll = StoredPoll(extras.poll_options, extras.poll_multiple)
-        settings.set(POLL, post_key(stream.name, post.seq), "", list(poll))
+        settings.set(POLL, post_key(stream.name, post.seq), "", poll)
     if actor.findings.thread_authors and post.message.startswith("@"):
         post = attrs.evolve(post, parent_author=actor.findings.thread_authors[0])
     is_incomplete = extras.files or extras.poll_options or is_bot or post.parent_author
-    return settings.complete_post(post) if is_incomplete else post
+    return complete_post(settings, post) if is_incomplete else post
 
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(
@@ -141,7 +143,7 @@ SEND: Final[CommandRule[PostExtras | None]] = CommandRule(
 
 
 def _mentions(
-    settings: SettingsStore, actor: Actor, stream: StreamHead, text: str
+    settings: BoardSettings, actor: Actor, stream: StreamHead, text: str
 ) -> tuple[bool, tuple[str, ...] | None]:
     """Return the ``may_mention_all`` and ``mentions`` of a post that gets this text."""
     if "@" not in text or stream.kind is not _CHANNEL or actor.revision < Gate.MENTION_ALL_STORED:
@@ -160,7 +162,7 @@ def check_extras(board: BoardState, actor: Actor, stream: StreamHead, extras: Po
     if stream.kind is StreamKind.CHANNEL and extras.reply > stream.seq:
         raise Refusal(Code.NO_SUCH_POST, "responde")
     for id_, *_ in extras.files:
-        stored = board.settings.file(id_)
+        stored = board.settings.get(FILE, id_)
         if (
             stored is None
             or stored.stream
@@ -170,14 +172,14 @@ def check_extras(board: BoardState, actor: Actor, stream: StreamHead, extras: Po
             raise Refusal(Code.NO_SUCH_FILE, "arquivos")
 
 
-def attach_files(settings: SettingsStore, stream: str, seq: int, extras: PostExtras) -> None:
+def attach_files(settings: BoardSettings, stream: str, seq: int, extras: PostExtras) -> None:
     for place, (id_, name, type_, width, height) in enumerate(extras.files):
-        stored = settings.file(id_)
+        stored = settings.get(FILE, id_)
         assert stored is not None
-        attached = attrs.evolve(
-            stored, stream=stream, seq=seq, name=name, type=type_, width=width, height=height, index=place
+        attached = stored._replace(
+            stream=stream, seq=seq, name=name, type=type_, width=width, height=height, position=place
         )
-        settings.set(FILE, id_, "", attached.pack())
+        settings.set(FILE, id_, "", attached)
 
 
 @value
@@ -194,7 +196,7 @@ class PostEdit(Payload):
     has_secret: bool = False
 
 
-def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: PostEdit) -> bool:
+def _may_edit(settings: BoardSettings, actor: Actor, command: Command, edit: PostEdit) -> bool:
     channel, deletes = "" if edit.inbox else command.target, not command.message
     if actor.findings.by_administrator and not (deletes or _is_administrator_in_person(settings, actor)):
         return False  # The new text would get the badge.
@@ -207,7 +209,7 @@ def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: Pos
 def _check_edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> None:
     if command.message and edit.inbox:
         check_reachable(board.settings, actor.user, command.target, "receptor")
-    if command.message and board.settings.get(POLL, post_key(command.target, edit.seq)):
+    if command.message and post_key(command.target, edit.seq) in board.settings.by_subject(POLL):
         # The votes would seem to be for the new text.
         raise Refusal(Code.FORBIDDEN, "enquete", Reason.POLL_NOT_EDITABLE)
 
@@ -225,7 +227,7 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
         remove_dependents(board, stream.name, seq - 1, seq)
     author = actor.findings.author or edit.author
     if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
-        channel = "" if edit.inbox or board.settings.is_group(stream.name) else stream.name
+        channel = "" if edit.inbox or board.settings.groups.is_group(stream.name) else stream.name
         audit(board.settings, actor, EDITED if message else DELETED, channel, author, seq)
 
 
@@ -248,8 +250,8 @@ def deletes_own_post(actor: Actor, command: Command) -> bool:
 
 def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
     """Purge a channel's posts up to the number ``last``."""
-    purged_seq = board.settings.purged_seq(stream.name)
-    board.settings.mark_purged(stream, last)
+    purged_seq = board.settings.posts.purged_seq(stream.name)
+    board.mark_purged(stream, last)
     remove_dependents(board, stream.name, purged_seq, last)
 
 
@@ -257,7 +259,7 @@ def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> 
     """Remove the files and settings, such as reactions and pins, of the posts with ``after < seq <= last``."""
     for id_ in board.settings.files.between(stream, after, last):
         drop_attachment(board, id_)
-    board.settings.remove_with_posts(stream, range(after + 1, last + 1))
+    remove_with_posts(board.settings, stream, range(after + 1, last + 1))
     # Only a purge removes several posts, and `purged_seq` records that.
     for report in board.settings.reports.of_post(stream, last):
-        board.settings.set(REPORT, report.queue, report.key, report._replace(is_deleted=True).pack())
+        board.settings.set(REPORT, report.queue, report.key, report.stored._replace(is_deleted=True))

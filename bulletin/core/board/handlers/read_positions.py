@@ -6,10 +6,10 @@ generation, which outranks whatever other devices have yet to save.
 
 from typing import NamedTuple
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.handlers.threads import thread_values
 from bulletin.core.board.model import split_post_key
 from bulletin.core.board.settings import READ_GENERATION, READ_POSITION, THREAD_READ, THREADED
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 
 
@@ -20,7 +20,7 @@ class Position(NamedTuple):
     seq: int
 
 
-def stored_position(settings: SettingsStore, user: str, conversation: str) -> Position | None:
+def stored_position(settings: BoardSettings, user: str, conversation: str) -> Position | None:
     seq = settings.get(READ_POSITION, user, conversation)
     return None if seq is None else Position(settings.get(READ_GENERATION, user, conversation) or 0, seq)
 
@@ -33,7 +33,7 @@ def implied_generation(board: BoardState, user: str, conversation: str, seq: int
     return stored.generation + (may_lower and seq < stored.seq)
 
 
-def forget_thread_positions(settings: SettingsStore, user: str, channel: str, above: int) -> None:
+def forget_thread_positions(settings: BoardSettings, user: str, channel: str, above: int) -> None:
     """Remove the positions that would keep posts read which the user has marked as unread."""
     if settings.get(THREADED, channel):
         return

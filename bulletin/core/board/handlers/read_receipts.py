@@ -24,6 +24,6 @@ def update_receipts(board: BoardState, channels: Iterable[str]) -> None:
     """Begin read receipts with the next post in private announcement channels, and end them in others."""
     settings = board.settings
     for channel in sorted(channels):
-        qualifies = is_private(settings, channel) and settings.is_for_announcements(channel)
+        qualifies = is_private(settings, channel) and settings.channels.is_for_announcements(channel)
         if qualifies != bool(settings.get(RECEIPTS_FROM, channel)):
             settings.set(RECEIPTS_FROM, channel, "", board.last_seq(channel) + 1 if qualifies else None)

@@ -10,15 +10,17 @@ from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.reviewers import Reviewers, route_report
 from bulletin.core.board.access.shares import SHARES_WITHOUT_PASSWORD
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, Effect, authenticated
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
-from bulletin.core.board.content.reports import StoredReport
 from bulletin.core.board.handlers.posts import remove_dependents
 from bulletin.core.board.handlers.uploads import release_held_files
+from bulletin.core.board.results import Routed
 from bulletin.core.board.rows import EditRow
+from bulletin.core.board.setting_values import StoredReport
 from bulletin.core.board.settings import DELETED, REPORT
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.subjects.reports import OpenReport
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
@@ -35,48 +37,49 @@ class ReportedPost(Payload):
     to_administrators: bool = False
 
 
-def _may_report(_settings: SettingsStore, actor: Actor, command: Command, post: ReportedPost) -> bool:
+def _may_report(_settings: BoardSettings, actor: Actor, command: Command, post: ReportedPost) -> bool:
     return not post.inbox or command.target == actor.user
 
 
-def _new_report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> StoredReport:
-    author, holder = actor.findings.author, board.settings.account_of(actor.owner)
+def _new_report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> OpenReport:
+    author, holder = actor.findings.author, board.settings.bots.account_of(actor.owner)
     text, posted_at, by_webhook = actor.findings.copy
     queue, accused = route_report(
         board, command.target, author, by_webhook=by_webhook, to_administrators=post.to_administrators
     )
-    return StoredReport(
-        queue, actor.position, accused, actor.user, author, actor.time, command.message,
-        command.target, post.seq, holder, text, posted_at, by_webhook,
+    stored = StoredReport(
+        reporter=actor.user, holder=holder, time=actor.time, reason=command.message,
+        stream=command.target, seq=post.seq, author=author,
+        text=text, posted_at=posted_at, by_webhook=by_webhook,
     )  # fmt: skip
+    return OpenReport(queue, actor.position, accused, stored)
 
 
 def _check_report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> None:
     settings, index = board.settings, board.settings.reports
     report = _new_report(board, actor, command, post)
-    if not board.has_user(report.reporter):
+    if not board.has_user(report.stored.reporter):
         raise Refusal(Code.NO_SUCH_USER, "user")
-    if settings.is_erased(report.author):  # the erasure has overtaken this command
+    if settings.users.is_erased(report.stored.author):  # the erasure has overtaken this command
         raise Refusal(Code.NO_SUCH_POST, "seq")
-    if report.accused == settings.account_of(report.reporter):
+    if report.accused == settings.bots.account_of(report.stored.reporter):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST)
     if not Reviewers(settings).of(report.queue, report.accused):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.NO_REVIEWER)
-    allowed = OPEN_REPORTS_MAX * (1 if report.holder else SHARES_WITHOUT_PASSWORD)
+    allowed = OPEN_REPORTS_MAX * (1 if report.stored.holder else SHARES_WITHOUT_PASSWORD)
     if index.counts[report.quota_key] >= allowed:
         raise Refusal(Code.FULL, "seq", Reason.TOO_MANY_REPORTS)
     if not index.has_room(report.queue):
         raise Refusal(Code.FULL, "seq", Reason.REPORTS_FULL)
 
 
-def _report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> Effect:
-    """Store a report. The effect's ``seq`` is 1 if it goes to the moderators."""
+def _report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> Routed:
     report = _new_report(board, actor, command, post)
     # A repetition succeeds silently. A refusal would tell anybody who claims a name what it has reported.
-    content = attrgetter("reporter", "text", "reason", "queue")
-    if content(report) not in map(content, board.settings.reports.of_post(report.stream, report.seq)):
-        board.settings.set(REPORT, report.queue, report.key, report.pack())
-    return Effect(seq=int(bool(report.queue)))
+    content = attrgetter("stored.reporter", "stored.text", "stored.reason", "queue")
+    if content(report) not in map(content, board.settings.reports.of_post(*report.post)):
+        board.settings.set(REPORT, report.queue, report.key, report.stored)
+    return Routed(to_moderators=bool(report.queue))
 
 
 REPORT_POST: Final = CommandRule(
@@ -93,37 +96,44 @@ class Verdict(Payload):
     deletes: bool = False
 
 
-def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict) -> Effect:
+def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict) -> None:
     """Close a report, and this reviewer's other reports of the same version of the post."""
     settings = board.settings
     report = settings.reports.by_id.get(verdict.report)
-    of_post = settings.reports.of_post(report.stream, report.seq) if report else ()
+    of_post = settings.reports.of_post(*report.post) if report else ()
     visible = Reviewers(settings).visible_to(actor.user, of_post)
     if report is None or report not in visible:
         raise Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT)
-    if settings.is_muted(actor.user, report.queue, actor.time) and not settings.is_administrator(actor.user):
+    if settings.roles.is_muted(actor.user, report.queue, actor.time) and not settings.users.is_administrator(
+        actor.user
+    ):
         raise Refusal(Code.MUTED, "user")
     for each in visible:
-        if each.text == report.text:
+        if each.stored.text == report.stored.text:
             settings.set(REPORT, each.queue, each.key, None)
-    if verdict.deletes and not report.is_deleted and report.seq > settings.purged_seq(report.stream):
+    if (
+        verdict.deletes
+        and not report.stored.is_deleted
+        and report.stored.seq > settings.posts.purged_seq(report.stored.stream)
+    ):
         _delete_post(board, actor, report)
-    release_held_files(board, [(report.stream, report.seq)])
-    return Effect(erases=True)
+    release_held_files(board, [report.post])
+    board.note_erasure(actor)
 
 
-def _delete_post(board: BoardState, actor: Actor, report: StoredReport) -> None:
-    stream, seq = report.stream, report.seq
+def _delete_post(board: BoardState, actor: Actor, report: OpenReport) -> None:
+    stream, seq = report.post
     # The feed takes the editor of a private message for its sender.
     editor = actor.user if board.has_channel(stream) else ""
     board.rows.append(EditRow(board.streams.by_name[stream].number, seq, "", editor, actor.time, None, False))
     remove_dependents(board, stream, seq - 1, seq)
-    audit(board.settings, actor, DELETED, named_channel(board, report), report.author, seq)
+    audit(board.settings, actor, DELETED, named_channel(board, report), report.stored.author, seq)
 
 
-def named_channel(board: BoardState, report: StoredReport) -> str:
+def named_channel(board: BoardState, report: OpenReport) -> str:
     """Return the channel of a reported post, or an empty string for a private or group conversation."""
-    return "" if board.has_inbox(report.stream) or board.settings.is_group(report.stream) else report.stream
+    stream = report.stored.stream
+    return "" if board.has_inbox(stream) or board.settings.groups.is_group(stream) else stream
 
 
 CLOSE_REPORT: Final = CommandRule(
@@ -132,8 +142,8 @@ CLOSE_REPORT: Final = CommandRule(
 )  # fmt: skip
 
 
-def escalate_reports(settings: SettingsStore, channel: str) -> None:
+def escalate_reports(settings: BoardSettings, channel: str) -> None:
     """Move a deleted channel's reports to the administrators, so that its name's next owner gets none."""
     for report in settings.reports.in_queue(channel):
         settings.set(REPORT, channel, report.key, None)
-        settings.set(REPORT, "", report.key, report.pack())
+        settings.set(REPORT, "", report.key, report.stored)

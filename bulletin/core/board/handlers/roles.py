@@ -5,17 +5,17 @@ from collections.abc import Collection
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.permissions import is_private, role_of
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.handlers.arrivals import record_arrivals
 from bulletin.core.board.settings import BARRED, BOT_JOINED, MEMBER, MODERATOR, OWNER, ROLE
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 
 
-def may_assign_role(settings: SettingsStore, actor: Actor, channel: str, user: str, role: object) -> bool:
+def may_assign_role(settings: BoardSettings, actor: Actor, channel: str, user: str, role: object) -> bool:
     """Owners assign any role. A space's moderators also add and remove ordinary members."""
     own_role = role_of(settings, actor.user, actor.auth, channel)
-    if own_role == MODERATOR and settings.space_of(channel):
-        return is_enrolment(settings.role_in(channel, user), role)
+    if own_role == MODERATOR and settings.spaces.space_of(channel):
+        return is_enrolment(settings.roles.role_in(channel, user), role)
     return own_role == OWNER
 
 
@@ -25,7 +25,7 @@ def is_enrolment(old_role: object, new_role: object) -> bool:
 
 def assign_role(board: BoardState, actor: Actor, channel: str, user: str, role: str | None) -> None:
     """Store or remove a role, with its consequences. The caller has made all checks."""
-    previous = board.settings.role_in(channel, user)
+    previous = board.settings.roles.role_in(channel, user)
     if role != previous:
         board.settings.set(ROLE, channel, user, role)
     finish_role_change(board, actor, channel, user, had_role=previous is not None)
@@ -34,16 +34,16 @@ def assign_role(board: BoardState, actor: Actor, channel: str, user: str, role: 
 def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str, *, had_role: bool) -> None:
     """Update bots and join links after a user's role was stored or removed."""
     settings = board.settings
-    has_role = settings.role_in(channel, user) is not None
+    has_role = settings.roles.role_in(channel, user) is not None
     if had_role and not has_role:
-        for bot in settings.bots_of(user):
-            if settings.role_in(channel, bot):
+        for bot in settings.bots.bots_of(user):
+            if settings.roles.role_in(channel, bot):
                 settings.set(ROLE, channel, bot, None)
                 revoke_unauthorized_links(settings, bot)
     elif has_role and not had_role and is_private(settings, channel):
-        for each in settings.sharing_roster(channel):
+        for each in settings.spaces.sharing_roster(channel):
             record_access(board, actor, each, [user])
-    if settings.space_of(channel):
+    if settings.spaces.space_of(channel):
         revoke_unauthorized_links(settings, user)
         if has_role and settings.get(BARRED, channel, user):
             settings.set(BARRED, channel, user, None)
@@ -55,5 +55,5 @@ def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str,
 def record_access(board: BoardState, actor: Actor, channel: str, users: Collection[str]) -> None:
     """Record that users can read a private channel from now on, which is where their news begins."""
     record_arrivals(board, actor, channel, users)
-    for bot in sorted(filter(board.settings.owner_of, users)):
+    for bot in sorted(filter(board.settings.bots.owner_of, users)):
         board.settings.set(BOT_JOINED, channel, bot, actor.clock)

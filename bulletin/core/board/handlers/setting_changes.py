@@ -20,6 +20,7 @@ from bulletin.core.board.access.permissions import (
 )
 from bulletin.core.board.access.shares import check_item_share
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage, item_usage
 from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
 from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
@@ -43,7 +44,9 @@ from bulletin.core.board.handlers.space_settings import (
 )
 from bulletin.core.board.handlers.uploads import drop_file
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
+from bulletin.core.board.setting_ends import remove_with
 from bulletin.core.board.setting_rules import Audit, Ends, Key, Writer
+from bulletin.core.board.setting_values import AuthoredTopic
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
@@ -85,8 +88,9 @@ from bulletin.core.board.settings import (
     TOPIC_AUTHOR,
     VALUES_PER_SETTING_MAX,
     VAPID_KEY,
+    AnySetting,
+    any_setting,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
@@ -114,7 +118,7 @@ class SettingChange(Payload):
     :param whole_space: confirms that archiving a space's first channel is meant for all its channels.
     """
 
-    setting: str
+    setting: AnySetting = attrs.field(converter=any_setting)
     subject: str
     which: str
     value: Value
@@ -147,15 +151,15 @@ def _check_names(board: BoardState, actor: Actor, _command: Command, change: Set
         change.setting == RATE_EXEMPT and actor.revision >= Gate.WEBHOOKS_EXEMPTED
     )
     names_webhook = takes_webhooks and (
-        board.settings.is_webhook_name(which) or which in board.settings.get_all(change.setting, subject)
+        board.settings.webhooks.has_name(which) or which in board.settings.get_all(change.setting, subject)
     )
     if rule.key is Key.USER and not names_webhook and not board.has_user(which):
         raise Refusal(Code.NO_SUCH_USER, "qual")
 
 
-def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change: SettingChange) -> bool:
+def _may_change(settings: BoardSettings, actor: Actor, _command: Command, change: SettingChange) -> bool:
     writer, user, auth, subject = RULES[change.setting].writer, actor.user, actor.auth, change.subject
-    if settings.is_group(subject):
+    if settings.groups.is_group(subject):
         return _is_leaving(actor, change) and auth is AuthMethod.TOKEN
     if has_admin_rights(settings, user, auth):
         return True
@@ -166,18 +170,20 @@ def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change
     if (
         actor.revision >= Gate.ADMINISTRATORS_UNMUTABLE
         and change.setting == MUTED
-        and settings.is_administrator(change.which)
+        and settings.users.is_administrator(change.which)
     ):
         return False  # an owner could otherwise keep administrators from moderating the channel
     if _is_leaving(actor, change):
         return auth is not AuthMethod.UNAUTHENTICATED  # everybody may leave
-    if change.setting == TOPIC and not (is_claimed(settings, subject) or settings.restricts_posting(subject)):
+    if change.setting == TOPIC and not (
+        is_claimed(settings, subject) or settings.channels.restricts_posting(subject)
+    ):
         return not is_private(settings, subject)
     if change.setting == ROLE:
         return may_assign_role(settings, actor, subject, change.which, change.value)
     role = role_of(settings, user, auth, subject)
     if writer is Writer.MODERATOR and role == MODERATOR:
-        protected = (OWNER, MODERATOR) if settings.space_of(subject) else (OWNER,)
+        protected = (OWNER, MODERATOR) if settings.spaces.space_of(subject) else (OWNER,)
         target_role = role_of(settings, change.which, AuthMethod.TOKEN, subject)
         return change.setting != MUTED or target_role not in protected
     return role == OWNER
@@ -203,7 +209,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
         return
     if change.setting in (PRIVATE, THREADED, *ANNOUNCING):
         _check_new_kind(board.settings, actor, change)
-    if change.setting in (ADMINISTRATOR, PASSWORD) and board.settings.owner_of(
+    if change.setting in (ADMINISTRATOR, PASSWORD) and board.settings.bots.owner_of(
         change.which or change.subject
     ):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
@@ -217,11 +223,11 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
         and change.value
         and not change.keeps_webhooks
     ):
-        for name in (change.which, *board.settings.bots_of(change.which)):
+        for name in (change.which, *board.settings.bots.bots_of(change.which)):
             revoke_webhooks_of(board.settings, name)
 
 
-def _check_blocks(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
+def _check_blocks(settings: BoardSettings, actor: Actor, change: SettingChange) -> None:
     """Refuse to block oneself, and to add or promote a user who has blocked the actor."""
     if change.setting == BLOCKED and change.which == change.subject:
         raise Refusal(Code.INVALID_FIELD, "qual", Reason.BLOCKS_SELF)
@@ -231,14 +237,18 @@ def _check_blocks(settings: SettingsStore, actor: Actor, change: SettingChange) 
 
 def _resolve_in_space(board: BoardState, actor: Actor, change: SettingChange) -> SettingChange:
     """Apply the rules of the channel's space, if any. Mutes and the space's title are stored for the space."""
-    settings, space = board.settings, board.settings.space_of(change.subject)
+    settings, space = board.settings, board.settings.spaces.space_of(change.subject)
     if change.setting == SPACE_TITLE:
         check_space(settings, space, "canal")
     if change.whole_space:
         check_space(settings, change.subject, "canal")
     if not space:
         return change
-    if change.setting == ARCHIVED and settings.is_roster_shared(change.subject) and not change.whole_space:
+    if (
+        change.setting == ARCHIVED
+        and settings.spaces.is_roster_shared(change.subject)
+        and not change.whole_space
+    ):
         raise Refusal(Code.FORBIDDEN, "canal", Reason.ARCHIVES_WHOLE_SPACE)
     check_change_in_space(board, actor, change.setting, change.subject, change.which, change.value)
     return attrs.evolve(change, subject=space) if change.setting in (MUTED, SPACE_TITLE) else change
@@ -250,7 +260,11 @@ def _change_read_position(board: BoardState, actor: Actor, change: SettingChange
     if not isinstance(seq, int):
         generation = 0
     else:
-        if settings.get(RECEIPTS_FROM, name) and settings.role_in(name, user) and seq > board.last_seq(name):
+        if (
+            settings.get(RECEIPTS_FROM, name)
+            and settings.roles.role_in(name, user)
+            and seq > board.last_seq(name)
+        ):
             seq = board.last_seq(name)  # or future posts would count as seen
             change = attrs.evolve(change, value=seq)
         if generation is None:
@@ -264,16 +278,16 @@ def _change_read_position(board: BoardState, actor: Actor, change: SettingChange
             forget_thread_positions(settings, user, name, seq)
 
 
-def _is_stopped_by_mute(settings: SettingsStore, actor: Actor, change: SettingChange) -> bool:
+def _is_stopped_by_mute(settings: BoardSettings, actor: Actor, change: SettingChange) -> bool:
     """Return whether a muted user tries to manage a channel. They may still leave it, and administrators are exempt."""
     return (
         RULES[change.setting].of_channel
-        and settings.is_muted(actor.user, change.subject, actor.time)
+        and settings.roles.is_muted(actor.user, change.subject, actor.time)
         and not (_is_leaving(actor, change) or has_admin_rights(settings, actor.user, actor.auth))
     )
 
 
-def retention_limits(settings: SettingsStore, channel: str) -> list[int | None]:
+def retention_limits(settings: BoardSettings, channel: str) -> list[int | None]:
     """Return a channel's limits in days and in posts."""
     return [settings.get(KEEP_DAYS, channel), settings.get(KEEP_POSTS, channel)]
 
@@ -281,7 +295,7 @@ def retention_limits(settings: SettingsStore, channel: str) -> list[int | None]:
 def _remove_expired_posts(board: BoardState, change: SettingChange) -> None:
     channel, last = change.subject, change.value
     stream = board.streams.by_name[channel]
-    if not isinstance(last, int) or not board.settings.purged_seq(channel) < last <= stream.seq:
+    if not isinstance(last, int) or not board.settings.posts.purged_seq(channel) < last <= stream.seq:
         raise Refusal(Code.NO_SUCH_POST, "valor")
     # A limit may have been raised since the leader chose the posts. The leader then chooses again.
     if change.limits in (None, retention_limits(board.settings, channel)):
@@ -297,9 +311,9 @@ def _apply_change(board: BoardState, actor: Actor, change: SettingChange) -> Non
             drop_file(board, subject)
     elif setting == VAPID_KEY:
         if settings.get(VAPID_KEY) is None:  # a new key would void all subscriptions
-            settings.set(VAPID_KEY, "", "", value)
+            settings.set(VAPID_KEY, "", "", VAPID_KEY.decode(value))
     elif setting == STORE_CLAIM:
-        tokens = [*(value if isinstance(value, list) else ()), *(settings.get(STORE_CLAIM) or ())]
+        tokens = [*(STORE_CLAIM.decode(value) or ()), *(settings.get(STORE_CLAIM) or ())]
         settings.set(STORE_CLAIM, "", "", list(dict.fromkeys(tokens))[:CLAIM_TOKENS_MAX])
     elif setting == SPACE:
         move_channel(board, actor, subject, str(value or ""))
@@ -325,13 +339,13 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     rule, row_count = RULES[change.setting], len(board.rows)
     previous = board.settings.get(change.setting, change.subject, change.which)
     if change.setting == POLICY:
-        check_access_policy(board.settings.provider, change.value)
+        check_access_policy(board.settings.logins.provider, change.value)
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
     if change.setting == ROLE:
         finish_role_change(board, actor, change.subject, change.which, had_role=previous is not None)
     if change.setting == TOPIC and actor.revision >= Gate.TOPIC_AUTHOR_STORED and len(board.rows) > row_count:
-        authorship = [actor.user, stored] if actor.user and stored else None
+        authorship = AuthoredTopic(actor.user, stored) if actor.user and stored else None
         board.settings.set(TOPIC_AUTHOR, change.subject, "", authorship)
     if change.setting == TOKEN and actor.revision >= Gate.BOT_LOGOUT_REVOKES and previous is not None:
         _finish_logout(board.settings, change.subject)
@@ -339,16 +353,16 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     if (
         is_audited
         and rule.audit in (Audit.VALUE, Audit.REDACTED)
-        and not board.settings.is_group(change.subject)
+        and not board.settings.groups.is_group(change.subject)
     ):
         place = ("", change.subject) if rule.of_user else (change.subject, change.which)
         shown = stored if rule.audit is Audit.VALUE else stored is not None
         audit(board.settings, actor, change.setting, *place, shown, previous=previous)
 
 
-def _finish_logout(settings: SettingsStore, user: str) -> None:
+def _finish_logout(settings: BoardSettings, user: str) -> None:
     """A bot without a token is listed as revoked, so its owner would not revoke what it has created."""
-    if settings.owner_of(user):
+    if settings.bots.owner_of(user):
         revoke_tokens(settings, user)
 
 
@@ -357,7 +371,7 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
     settings = board.settings
     if change.setting == REMOVED:
         _empty_channel(board, change.subject)
-    elif change.setting == ROLE and settings.is_group(change.subject):
+    elif change.setting == ROLE and settings.groups.is_group(change.subject):
         _delete_abandoned(board, [change.subject])
     elif change.setting in _REPLACED_KIND:
         if change.value and settings.get(_REPLACED_KIND[change.setting], change.subject):
@@ -383,16 +397,16 @@ def end_membership(board: BoardState, user: str) -> None:
 
 def _empty_channel(board: BoardState, channel: str) -> None:
     stream = board.streams.by_name[channel]
-    if board.settings.purged_seq(channel) < stream.seq:
+    if board.settings.posts.purged_seq(channel) < stream.seq:
         purge_posts(board, stream, stream.seq)
-    board.settings.remove_with(Ends.WITH_CHANNEL, channel)
+    remove_with(board.settings, Ends.WITH_CHANNEL, channel)
     escalate_reports(board.settings, channel)
 
 
 def _delete_abandoned(board: BoardState, groups: Iterable[str]) -> None:
     """Delete those of these group conversations that have no member left."""
     for group in sorted(groups):
-        if not board.settings.roles_in(group):
+        if not board.settings.roles.roles_in(group):
             delete_channel(board, group)
 
 
@@ -404,20 +418,22 @@ def delete_channel(board: BoardState, channel: str) -> None:
 def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
     """End a user's logins, roles and bots, and revoke the links they issued or that reset their password."""
     settings = board.settings
-    groups = settings.groups_of(user)
-    settings.remove_with(event, user)
+    groups = settings.groups.groups_of(user)
+    remove_with(settings, event, user)
     _delete_abandoned(board, groups)
     drop_links(settings, lambda link: user in (link.user, link.creator))
     revoke_unauthorized_links(settings, user)
-    for bot in settings.bots_of(user):
+    for bot in settings.bots.bots_of(user):
         _revoke_access(board, event, bot)
 
 
-def _check_an_administrator_remains(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
+def _check_an_administrator_remains(settings: BoardSettings, actor: Actor, change: SettingChange) -> None:
     """Refuse a change that would leave the board without an administrator, unless it comes from a server's machine."""
     if change.setting == BANNED and change.value is not None:
         user = change.which
-    elif change.setting in (ADMINISTRATOR, PASSWORD) and change.value is None and settings.get(BOARD_NAME):
+    elif (
+        change.setting in (ADMINISTRATOR, PASSWORD) and change.value is None and settings.get_all(BOARD_NAME)
+    ):
         # A board that was never set up has no name, and is administered from a terminal.
         user = change.which or change.subject
     else:
@@ -434,10 +450,10 @@ def _change_display_name(board: BoardState, actor: Actor, change: SettingChange)
     """
     settings, user, name = board.settings, change.subject, change.value
     is_own = actor.user == user and actor.auth is not AuthMethod.ADMINISTRATOR
-    if is_own and settings.is_muted(user, "", actor.time):
+    if is_own and settings.roles.is_muted(user, "", actor.time):
         raise Refusal(Code.MUTED, "user")
     if isinstance(name, str) and (
-        settings.user_by_display_name(name) not in (None, user) or (name != user and board.has_inbox(name))
+        settings.users.by_display_name(name) not in (None, user) or (name != user and board.has_inbox(name))
     ):
         raise Refusal(Code.NAME_IN_USE, "valor")
     _store_value(board, actor, change)
@@ -445,24 +461,24 @@ def _change_display_name(board: BoardState, actor: Actor, change: SettingChange)
         audit(settings, actor, DISPLAY_NAME, "", user, name)
 
 
-def _change_subscription(settings: SettingsStore, change: SettingChange) -> None:
+def _change_subscription(settings: BoardSettings, change: SettingChange) -> None:
     """Store or remove the push subscription of a login. A browser has only one, so its latest user takes it over."""
-    subscription = change.value
+    subscription = PUSH.decode(change.value)
     if settings.get(PUSH, change.subject, change.which) == subscription:
         return
-    if isinstance(subscription, list):
+    if subscription is not None:
         holders = [
             (user, token)
             for user, subscriptions in settings.by_subject(PUSH).items()
-            for token, (endpoint, *_) in subscriptions.items()
-            if endpoint == subscription[0]
+            for token, other in subscriptions.items()
+            if other.endpoint == subscription.endpoint
         ]
         for user, token in holders:
             settings.set(PUSH, user, token, None)
     settings.set(PUSH, change.subject, change.which, subscription)
 
 
-def _check_new_kind(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
+def _check_new_kind(settings: BoardSettings, actor: Actor, change: SettingChange) -> None:
     """Refuse to turn a channel into a kind that the user may not create."""
     old = {setting: settings.get(setting, change.subject) is not None for setting in (PRIVATE, *ANNOUNCING)}
     if change.setting != THREADED:
@@ -479,11 +495,13 @@ def _check_new_kind(settings: SettingsStore, actor: Actor, change: SettingChange
         )
 
 
-def _check_topic_permission(settings: SettingsStore, actor: Actor, channel: str) -> None:
+def _check_topic_permission(settings: BoardSettings, actor: Actor, channel: str) -> None:
     """Refuse a topic or title from a muted user, or from a non-moderator if the channel is archived."""
-    if actor.auth is not AuthMethod.ADMINISTRATOR and settings.is_muted(actor.user, channel, actor.time):
+    if actor.auth is not AuthMethod.ADMINISTRATOR and settings.roles.is_muted(
+        actor.user, channel, actor.time
+    ):
         raise Refusal(Code.MUTED, "user")
-    if settings.is_archived(channel) and not is_moderator(settings, actor.user, actor.auth, channel):
+    if settings.spaces.is_archived(channel) and not is_moderator(settings, actor.user, actor.auth, channel):
         raise Refusal(Code.FORBIDDEN, "ajuste")
 
 
@@ -492,13 +510,13 @@ def _check_value(board: BoardState, actor: Actor, change: SettingChange) -> None
     settings = board.settings
     setting, subject, which, value = change.setting, change.subject, change.which, change.value
     if setting in (TITLE, SPACE_TITLE) and isinstance(value, str):
-        space = settings.space_of(subject) if setting == TITLE else ""
+        space = settings.spaces.space_of(subject) if setting == TITLE else ""
         if is_title_taken(board, value, subject, space):
             raise Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE if space else None)
     is_grant, grantee = setting in (ADMINISTRATOR, ROLE, MAY_INVITE), which or subject
-    if is_grant and settings.is_banned(grantee):
+    if is_grant and settings.users.is_banned(grantee):
         raise Refusal(Code.USER_REMOVED, "qual")
-    if is_grant and not settings.has_password(grantee):
+    if is_grant and not settings.users.has_password(grantee):
         raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
     if setting == ROLE and is_private(settings, subject):
         check_bots_may_join(settings, actor, subject, [which])
@@ -527,10 +545,10 @@ def check_list_length(setting: str, length: int, revision: int, added: int = 1) 
 def _check_unarchiving(board: BoardState, actor: Actor, change: SettingChange) -> None:
     """Refuse to unarchive a channel or a space if the board has no room for more active channels."""
     unarchives = (
-        change.setting == ARCHIVED and not change.value and board.settings.is_archived(change.subject)
+        change.setting == ARCHIVED and not change.value and board.settings.spaces.is_archived(change.subject)
     )
     if unarchives and actor.revision >= Gate.ONLY_ACTIVE_CHANNELS_COUNTED:
-        channels = board.settings.spaces.channels_by_space.get(change.subject, ())
+        channels = board.settings.spaces.channels[change.subject]
         inheriting = sum(not board.settings.get(ARCHIVED, channel) for channel in channels)
         channel_usage(board.streams, board.settings, actor.revision).check("ajuste", 1 + inheriting)
 
@@ -541,8 +559,7 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
     setting, subject, which, value = change.setting, change.subject, change.which, change.value
     values = settings.get_all(setting, subject)
     if value is None:
-        if which in values:
-            settings.set(setting, subject, which, None)
+        settings.discard(setting, subject, which)
         if setting == PASSWORD:
             _revoke_access(board, Ends.WITH_PASSWORD, subject)
         return None

@@ -8,7 +8,7 @@ from bulletin.core.board.access.blocking import may_enrol
 from bulletin.core.board.access.permissions import has_admin_rights, is_private, role_of
 from bulletin.core.board.access.shares import check_item_share
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.audit_index import ENROLMENT
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.roles import record_access
@@ -30,32 +30,33 @@ from bulletin.core.board.settings import (
     SPACE_TITLE,
     TITLE,
     WEBHOOK,
+    AnySetting,
 )
-from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.subjects.audit import ENROLMENT
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import SPACE_CHANNELS_MAX
 
-_ROSTER_SETTINGS: Final = (ROLE, MUTED)
+_ROSTER_SETTINGS: Final[tuple[AnySetting, ...]] = (ROLE, MUTED)
 
 
-def check_space(settings: SettingsStore, name: str, field: str = "espaco") -> None:
-    if not settings.is_space(name):
+def check_space(settings: BoardSettings, name: str, field: str = "espaco") -> None:
+    if not settings.spaces.is_space(name):
         raise Refusal(Code.NO_SUCH_CHANNEL, field, Reason.NOT_A_SPACE)
 
 
-def check_not_archived(settings: SettingsStore, space: str, field: str = "espaco") -> None:
-    if settings.is_archived(space):
+def check_not_archived(settings: BoardSettings, space: str, field: str = "espaco") -> None:
+    if settings.spaces.is_archived(space):
         raise Refusal(Code.FORBIDDEN, field, Reason.SPACE_ARCHIVED)
 
 
-def check_not_muted(settings: SettingsStore, actor: Actor, space: str) -> None:
+def check_not_muted(settings: BoardSettings, actor: Actor, space: str) -> None:
     is_exempt = has_admin_rights(settings, actor.user, actor.auth)
-    if not is_exempt and settings.is_muted(actor.user, space, actor.time):
+    if not is_exempt and settings.roles.is_muted(actor.user, space, actor.time):
         raise Refusal(Code.MUTED, "user")
 
 
-def check_room_for_items(settings: SettingsStore, actor: Actor, field: str, count: int) -> None:
+def check_room_for_items(settings: BoardSettings, actor: Actor, field: str, count: int) -> None:
     """Refuse to add this many values if the board or the actor's share is full. Administrators are exempt."""
     if count > 0 and not has_admin_rights(settings, actor.user, actor.auth):
         item_usage(settings).check(field, count)
@@ -67,13 +68,13 @@ def check_room_for_roles(
 ) -> None:
     """Check the room for a role and its arrivals for each newcomer, and for barring each non-member."""
     settings = board.settings
-    arrivals = sum(board.last_seq(each) > 0 for each in settings.spaces.channels_by_space.get(space, ()))
-    new_roles = (role for user, role in roles.items() if not settings.role_in(space, user))
+    arrivals = sum(board.last_seq(each) > 0 for each in settings.spaces.channels[space])
+    new_roles = (role for user, role in roles.items() if not settings.roles.role_in(space, user))
     check_room_for_items(settings, actor, field, sum(1 + arrivals if role else 1 for role in new_roles))
 
 
-def check_room_for_channel(settings: SettingsStore, space: str, field: str) -> None:
-    if len(settings.sharing_roster(space)) >= SPACE_CHANNELS_MAX:
+def check_room_for_channel(settings: BoardSettings, space: str, field: str) -> None:
+    if len(settings.spaces.sharing_roster(space)) >= SPACE_CHANNELS_MAX:
         raise Refusal(Code.FULL, field, Reason.TOO_MANY_SPACE_CHANNELS)
 
 
@@ -81,24 +82,24 @@ def is_title_taken(board: BoardState, title: str, channel: str, space: str) -> b
     """Return whether another channel has this title or name: in ``space``, or else on the board."""
     settings = board.settings
     if space:
-        others = (each for each in settings.sharing_roster(space) if each != channel)
+        others = (each for each in settings.spaces.sharing_roster(space) if each != channel)
         return any(title in (each, settings.get(TITLE, each)) for each in others)
     is_name = title in board.streams.by_name and title != channel
-    return is_name or settings.channel_by_title(title) not in (None, channel)
+    return is_name or settings.channels.by_title(title) not in (None, channel)
 
 
 def check_change_in_space(
     board: BoardState, actor: Actor, setting: str, channel: str, which: str, value: object
 ) -> None:
     """Refuse a change of a space's channel that would separate it from the space's roster."""
-    settings, space = board.settings, board.settings.space_of(channel)
+    settings, space = board.settings, board.settings.spaces.space_of(channel)
     if setting == ROLE and channel != space:
         raise Refusal(Code.FORBIDDEN, "canal", Reason.ROLE_OF_SPACE)
     if setting == ROLE:
         check_room_for_roles(board, actor, space, {which: value}, "qual")
     if setting == PRIVATE and not value:
         raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IS_PRIVATE)
-    if setting == REMOVED and settings.is_roster_shared(channel):
+    if setting == REMOVED and settings.spaces.is_roster_shared(channel):
         raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IN_USE)
     if setting == ARCHIVED and not value and channel != space:
         check_not_archived(settings, space, "canal")
@@ -106,14 +107,14 @@ def check_change_in_space(
 
 def check_move(board: BoardState, actor: Actor, channel: str, space: str) -> None:
     """Refuse an owner's move of a channel into ``space``, or out of its space if that is empty."""
-    settings, current = board.settings, board.settings.space_of(channel)
+    settings, current = board.settings, board.settings.spaces.space_of(channel)
     if not is_private(settings, channel):
         raise Refusal(Code.FORBIDDEN, "canal", Reason.ONLY_PRIVATE_CHANNELS)
-    if settings.is_roster_shared(channel):
+    if settings.spaces.is_roster_shared(channel):
         raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IN_USE)
     check_not_archived(settings, current, "canal")
     if space in ("", channel):
-        check_room_for_items(settings, actor, "valor", len(settings.roles_in(current)))
+        check_room_for_items(settings, actor, "valor", len(settings.roles.roles_in(current)))
     else:
         check_space(settings, space, "valor")
         if role_of(settings, actor.user, actor.auth, space) != OWNER:
@@ -127,27 +128,27 @@ def check_move(board: BoardState, actor: Actor, channel: str, space: str) -> Non
         raise Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE)
 
 
-def _newcomers(settings: SettingsStore, channel: str, space: str) -> set[str]:
-    return settings.roles_in(space).keys() - settings.roles_in(channel).keys()
+def _newcomers(settings: BoardSettings, channel: str, space: str) -> set[str]:
+    return settings.roles.roles_in(space).keys() - settings.roles.roles_in(channel).keys()
 
 
-def carried_mutes(settings: SettingsStore, channel: str, space: str, time: float) -> dict[str, float]:
+def carried_mutes(settings: BoardSettings, channel: str, space: str, time: float) -> dict[str, float]:
     """Return the end of each mute that a space takes over from a channel that moves in."""
     return {
         name: until
-        for name, until in sorted(settings.get_all(MUTED, settings.roster_of(channel)).items())
+        for name, until in sorted(settings.get_all(MUTED, settings.spaces.roster_of(channel)).items())
         if until > max(time, settings.get(MUTED, space, name) or 0)
-        and (settings.role_in(space, name) or settings.is_webhook_name(name))
+        and (settings.roles.role_in(space, name) or settings.webhooks.has_name(name))
     }
 
 
-def _drop_blockers(settings: SettingsStore, actor: Actor, channel: str) -> None:
+def _drop_blockers(settings: BoardSettings, actor: Actor, channel: str) -> None:
     """Remove those who have blocked the actor, with their bots, from a channel's copy of a roster.
 
     They would otherwise have to leave each copy separately.
     """
-    accounts = {user: settings.account_of(user) for user in settings.roles_in(channel)}
-    own = settings.account_of(actor.user)
+    accounts = {user: settings.bots.account_of(user) for user in settings.roles.roles_in(channel)}
+    own = settings.bots.account_of(actor.user)
     dropped = [
         user for user, each in accounts.items() if each != own and not may_enrol(settings, actor, each)
     ]
@@ -159,7 +160,7 @@ def _drop_blockers(settings: SettingsStore, actor: Actor, channel: str) -> None:
 
 def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> None:
     """Move a channel into a space, or out if ``space`` is empty. Its own name makes it a new space."""
-    settings, current = board.settings, board.settings.space_of(channel)
+    settings, current = board.settings, board.settings.spaces.space_of(channel)
     if space == current:
         return
     check_move(board, actor, channel, space)
@@ -183,17 +184,17 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
     audit(settings, actor, SPACE, channel, "", space or None)
 
 
-def reset_space(settings: SettingsStore, actor: Actor, space: str) -> None:
+def reset_space(settings: BoardSettings, actor: Actor, space: str) -> None:
     """Remove the mutes, retention limits and non-owners' webhooks, which a squatter may have left."""
     audit(settings, actor, SPACE_RESET, space, "", True)
-    for channel in sorted(settings.sharing_roster(space)):
+    for channel in sorted(settings.spaces.sharing_roster(space)):
         _clear(settings, channel, MUTED, KEEP_DAYS, KEEP_POSTS)
         for id_, stored in sorted(settings.get_all(WEBHOOK, channel).items()):
-            if role_of(settings, StoredWebhook(*stored).creator, AuthMethod.TOKEN, space) != OWNER:
+            if role_of(settings, stored.creator, AuthMethod.TOKEN, space) != OWNER:
                 settings.set(WEBHOOK, channel, id_, None)
 
 
-def _clear(settings: SettingsStore, channel: str, *names: str) -> None:
+def _clear(settings: BoardSettings, channel: str, *names: AnySetting) -> None:
     for setting in names:
         for which in sorted(settings.get_all(setting, channel)):
             settings.set(setting, channel, which, None)

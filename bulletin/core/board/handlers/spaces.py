@@ -12,9 +12,9 @@ from bulletin.core.board.access.blocking import check_promotion, may_enrol
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, role_of
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.audit_index import ENROLMENT, STAFFING
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, Target, anybody
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.bot_membership import check_bots_may_join
 from bulletin.core.board.handlers.roles import assign_role, is_enrolment, may_assign_role, record_access
@@ -29,6 +29,8 @@ from bulletin.core.board.handlers.space_settings import (
     reset_space,
 )
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.results import Batch, InChannel
+from bulletin.core.board.setting_values import Creation
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     CHANNEL_SHARE,
@@ -44,12 +46,15 @@ from bulletin.core.board.settings import (
     THREADED,
     TITLE,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.subjects.audit import ENROLMENT, STAFFING
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 SETTING_OF_KIND: Final = {"announcements": ANNOUNCEMENTS, "threads": THREADED, "chat": None}
+
+GENERIC_SLUG: Final = "canal"
+"""Replaces every title but the default ones in a generated name, since outsiders can list names."""
 
 EXISTING_SPACE: Final = Target(
     lambda board, _actor, command, _payload: check_space(board.settings, command.target), "espaco"
@@ -128,12 +133,11 @@ CREATE_SPACE: Final = CommandRule(
 )  # fmt: skip
 
 
-def _is_owner(settings: SettingsStore, actor: Actor, command: Command, _payload: object) -> bool:
+def _is_owner(settings: BoardSettings, actor: Actor, command: Command, _payload: object) -> bool:
     return role_of(settings, actor.user, actor.auth, command.target) == OWNER
 
 
-def _add_channel(board: BoardState, actor: Actor, command: Command, new: NewSpaceChannel) -> Effect:
-    """Add a channel. The effect's ``seq`` is the number of its stream."""
+def _add_channel(board: BoardState, actor: Actor, command: Command, new: NewSpaceChannel) -> InChannel:
     settings, space = board.settings, command.target
     check_not_muted(settings, actor, space)
     check_not_archived(settings, space)
@@ -142,9 +146,9 @@ def _add_channel(board: BoardState, actor: Actor, command: Command, new: NewSpac
         raise Refusal(Code.NAME_IN_USE, "titulo", Reason.TITLE_IN_USE)
     _reserve_channels(board, actor, 1)
     name = _create_channel(board, actor, space, new)
-    record_access(board, actor, name, settings.roles_in(space))
+    record_access(board, actor, name, settings.roles.roles_in(space))
     audit(settings, actor, SPACE, name, "", space, section=ENROLMENT)
-    return Effect(seq=board.streams.by_name[name].number)
+    return InChannel(board.streams.by_name[name].number)
 
 
 ADD_SPACE_CHANNEL: Final = CommandRule(
@@ -155,8 +159,8 @@ ADD_SPACE_CHANNEL: Final = CommandRule(
 
 def _is_free(board: BoardState, name: str) -> bool:
     settings = board.settings
-    is_reusable = settings.is_deleted(name) and not settings.is_group(name)
-    return (is_reusable or name not in board.streams.by_name) and settings.channel_by_title(name) is None
+    is_reusable = settings.channels.is_deleted(name) and not settings.groups.is_group(name)
+    return (is_reusable or name not in board.streams.by_name) and settings.channels.by_title(name) is None
 
 
 def _reserve_channels(board: BoardState, actor: Actor, number: int) -> None:
@@ -170,7 +174,7 @@ def _create_channel(board: BoardState, actor: Actor, space: str, new: NewSpaceCh
         name = f"{new.name}-{next(suffixes)}"
     board.create_stream(StreamKind.CHANNEL, name, actor.position)
     if actor.user:
-        settings.set(CREATED, name, "", [actor.user, actor.time])
+        settings.set(CREATED, name, "", Creation(actor.user, actor.time))
     settings.set(PRIVATE, name, "", True)
     settings.set(SPACE, name, "", space)
     settings.set(TITLE, name, "", new.title)
@@ -180,13 +184,13 @@ def _create_channel(board: BoardState, actor: Actor, space: str, new: NewSpaceCh
 
 
 def _without_blockers(
-    settings: SettingsStore, actor: Actor, space: str, roles: Roles
+    settings: BoardSettings, actor: Actor, space: str, roles: Roles
 ) -> dict[str, str | None]:
     """Leave out new members who have blocked the actor, so that one person can't stop a class's enrolment.
 
     A higher role is refused instead: the batch may hand the space over to that person.
     """
-    current = settings.roles_in(space)
+    current = settings.roles.roles_in(space)
     return {
         user: role
         for user, role in roles.items()
@@ -198,9 +202,9 @@ def member_error(board: BoardState, user: str, role: str | None) -> Code | None:
     """Return the error code if a user's account rules out this change of a roster."""
     if not board.has_user(user):
         return Code.NO_SUCH_USER
-    if role and board.settings.is_banned(user):
+    if role and board.settings.users.is_banned(user):
         return Code.USER_REMOVED
-    return Code.NO_PASSWORD if role and not board.settings.has_password(user) else None
+    return Code.NO_PASSWORD if role and not board.settings.users.has_password(user) else None
 
 
 def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> None:
@@ -208,9 +212,11 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
     for user, role in roles.items():
         if code := member_error(board, user, role):
             raise Refusal(code, "membros")
-    if board.has_channel(space) or not settings.owner_of(actor.user):  # A bot's new space admits its owner.
+    if board.has_channel(space) or not settings.bots.owner_of(
+        actor.user
+    ):  # A bot's new space admits its owner.
         check_bots_may_join(settings, actor, space, {user for user, role in roles.items() if role})
-    current = settings.roles_in(space)
+    current = settings.roles.roles_in(space)
     for user, role in roles.items():
         check_promotion(settings, actor, space, user, role, "membros")
     growth = sum((role is not None) - (user in current) for user, role in roles.items())
@@ -222,7 +228,7 @@ def _only_leaves(actor: Actor, change: RosterChange) -> bool:
     return dict(change.roles) == {actor.user: None} and not change.adopts
 
 
-def _may_change_roster(settings: SettingsStore, actor: Actor, command: Command, change: RosterChange) -> bool:
+def _may_change_roster(settings: BoardSettings, actor: Actor, command: Command, change: RosterChange) -> bool:
     if change.adopts or change.resets:
         return has_admin_rights(settings, actor.user, actor.auth)
     if _only_leaves(actor, change):
@@ -233,8 +239,8 @@ def _may_change_roster(settings: SettingsStore, actor: Actor, command: Command, 
     )
 
 
-def _change_roster(board: BoardState, actor: Actor, command: Command, change: RosterChange) -> Effect:
-    """Change all roles or none. The effect's ``seq`` is the number of those that differed."""
+def _change_roster(board: BoardState, actor: Actor, command: Command, change: RosterChange) -> Batch:
+    """Change all roles or none, and count those that differed."""
     settings, space, roles = board.settings, command.target, dict(change.roles)
     if not _only_leaves(actor, change):
         check_not_muted(settings, actor, space)
@@ -242,7 +248,9 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
         raise Refusal(Code.INVALID_FIELD, "redefinir")
     roles = _without_blockers(settings, actor, space, roles)
     _check_roles(board, actor, space, roles)
-    previous = {user: old for user, role in roles.items() if (old := settings.role_in(space, user)) != role}
+    previous = {
+        user: old for user, role in roles.items() if (old := settings.roles.role_in(space, user)) != role
+    }
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
     if change.adopts:
@@ -250,18 +258,18 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     if change.resets:
         reset_space(settings, actor, space)
     _audit_roles(settings, actor, space, previous, roles)
-    return Effect(seq=len(previous))
+    return Batch(len(previous))
 
 
-def _audit_roles(settings: SettingsStore, actor: Actor, space: str, previous: Roles, roles: Roles) -> None:
+def _audit_roles(settings: BoardSettings, actor: Actor, space: str, previous: Roles, roles: Roles) -> None:
     """Log a batch as one entry. A role for the actor's own account gets its own, so no batch can hide it."""
     named = list(previous)
     if len(previous) > 1:
         only_enrols = all(is_enrolment(old, roles[user]) for user, old in previous.items())
         section = ENROLMENT if only_enrols else STAFFING
         audit(settings, actor, ROSTER_CHANGED, space, "", len(previous), section=section)
-        account = settings.account_of(actor.user)
-        named = [user for user in previous if roles[user] and settings.account_of(user) == account]
+        account = settings.bots.account_of(actor.user)
+        named = [user for user in previous if roles[user] and settings.bots.account_of(user) == account]
     for user in named[:1]:  # a command can have one entry in each section
         audit(settings, actor, ROLE, space, user, roles[user], previous=previous[user])
 

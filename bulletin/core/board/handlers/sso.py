@@ -11,16 +11,18 @@ from bulletin.core.board.access.identities import (
     is_terminal_token,
     latest_account,
     linked_identity,
-    stored_identity,
     unlink,
 )
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody, operator_only
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, accept_login, link_of_login
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.results import Registered
+from bulletin.core.board.setting_values import PushTarget, UsedNonce
 from bulletin.core.board.settings import (
     BOT,
     DISPLAY_NAME,
@@ -33,7 +35,6 @@ from bulletin.core.board.settings import (
     TOKEN,
     USED_NONCES,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Reason, Refusal
@@ -81,15 +82,15 @@ class IdentityLogin(Payload):
     replaces: str = ""
 
 
-def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityLogin) -> Effect:
+def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityLogin) -> Registered:
     settings, user, new_token = board.settings, actor.user, NewToken.unpack(login.new_token)
-    if settings.provider is None or settings.provider.identity_namespace != login.namespace:
+    if settings.logins.provider is None or settings.logins.provider.identity_namespace != login.namespace:
         raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
     holder, shard = account_of_identity(settings, login.identity), login.nonce[:_SHARD_DIGITS]
-    used = [entry for entry in settings.get(USED_NONCES, "", shard) or () if entry[1] > actor.time]
-    if any(nonce == login.nonce for nonce, _ in used):
+    used = [entry for entry in settings.get(USED_NONCES, "", shard) or () if entry.kept_until > actor.time]
+    if any(entry.nonce == login.nonce for entry in used):
         if holder == user and settings.get(TOKEN, user, new_token.token) is not None:
-            return Effect(existing=True)  # a retry
+            return Registered(existed=True)  # a retry
         raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_EXPIRED)
     if len(used) >= NONCES_PER_SHARD_MAX:
         raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_EXPIRED)  # the next attempt has another shard
@@ -103,21 +104,22 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityL
     visitor = attrs.evolve(actor, auth=AuthMethod.UNAUTHENTICATED)
     accept_login(board, visitor, new_token, is_admitted=login.is_admitted)
 
-    settings.set(USED_NONCES, "", shard, [*used, [login.nonce, actor.time + NONCE_RETENTION_SECONDS]])
+    used.append(UsedNonce(login.nonce, actor.time + NONCE_RETENTION_SECONDS))
+    settings.set(USED_NONCES, "", shard, used)
     current = linked_identity(settings, user)  # A reset has just removed the earlier link.
     if identity != current:
-        settings.set(LINKED_IDENTITY, user, "", list(identity))
+        settings.set(LINKED_IDENTITY, user, "", identity)
     if current is None or not holder:
         settings.set(IDENTITY_OWNER, "", login.identity, user)
     _end_renewed_login(settings, user, login.replaces, new_token.token, subscription)
     existed, name = board.create_stream(StreamKind.INBOX, user, actor.position), login.display_name
-    if name and not (existed or settings.user_by_display_name(name) or board.has_inbox(name)):
+    if name and not (existed or settings.users.by_display_name(name) or board.has_inbox(name)):
         settings.set(DISPLAY_NAME, user, "", name)
-    return Effect(existing=existed)
+    return Registered(existed=existed)
 
 
 def _updated_identity(
-    settings: SettingsStore, actor: Actor, login: IdentityLogin, *, is_reset: bool
+    settings: BoardSettings, actor: Actor, login: IdentityLogin, *, is_reset: bool
 ) -> LinkedIdentity:
     """Return the identity to store for a login, or refuse a revoked ID token."""
     identity = linked_identity(settings, actor.user)
@@ -145,9 +147,11 @@ def _check_new_link(board: BoardState, actor: Actor, login: IdentityLogin, new_t
         raise Refusal(Code.FORBIDDEN, "user", Reason.SSO_ACCOUNT_TAKEN)
 
 
-def _end_renewed_login(settings: SettingsStore, user: str, old: str, new: str, subscription: Any) -> None:
-    if old != new and settings.get(TOKEN, user, old) is not None:
-        settings.set(TOKEN, user, old, None)
+def _end_renewed_login(
+    settings: BoardSettings, user: str, old: str, new: str, subscription: PushTarget | None
+) -> None:
+    if old != new:
+        settings.discard(TOKEN, user, old)
     if subscription is not None:
         settings.set(PUSH, user, new, subscription)
 
@@ -171,17 +175,17 @@ def _issue_terminal_token(board: BoardState, actor: Actor, command: Command, tok
     if actor.auth is not AuthMethod.TOKEN or not isinstance(command.auth, bytes):
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     parent_id = command.auth.hex()
-    if settings.owner_of(user):
+    if settings.bots.owner_of(user):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     if is_terminal_token(settings, user, parent_id):
         raise Refusal(Code.FORBIDDEN, "user")
-    if settings.token_owner(token.id, 0.0) is not None:
+    if settings.logins.token_owner(token.id, 0.0) is not None:
         raise Refusal(Code.INVALID_FIELD, "chave")
-    if (earlier := settings.get(TERMINAL_TOKEN, user, parent_id)) in settings.get_all(TOKEN, user):
-        settings.set(TOKEN, user, earlier, None)
-    parent = settings.tokens(user)[parent_id]
+    if earlier := settings.get(TERMINAL_TOKEN, user, parent_id):
+        settings.discard(TOKEN, user, earlier)
+    parent = settings.logins.tokens(user)[parent_id]
     # With the parent's time of issue, a shorter limit on logins also ends both at once.
-    settings.set(TOKEN, user, token.id, [TERMINAL_DEVICE, parent.issued_at, parent.expires_at])
+    settings.set(TOKEN, user, token.id, parent._replace(device=TERMINAL_DEVICE))
     settings.set(TERMINAL_TOKEN, user, parent_id, token.id)
 
 
@@ -206,7 +210,7 @@ class ProviderChange(Payload):
 
 
 def _set_provider(board: BoardState, actor: Actor, _command: Command, change: ProviderChange) -> None:
-    settings, old = board.settings, board.settings.provider
+    settings, old = board.settings, board.settings.logins.provider
     new = Provider(*change.fields) if change.fields else None
     if new is not None and change.is_required:
         new = new._replace(required_since=old.required_since if old and old.required_since else actor.time)
@@ -214,7 +218,7 @@ def _set_provider(board: BoardState, actor: Actor, _command: Command, change: Pr
     if new != old:
         if old is not None and 0 < old.required_since <= (cutoff := actor.time - old.login_seconds):
             settings.set(LOGIN_CUTOFF, "", "", max(cutoff, settings.get(LOGIN_CUTOFF) or 0.0))
-        settings.set(PROVIDER, "", "", None if new is None else list(new))
+        settings.set(PROVIDER, "", "", new)
         mode = "required" if change.is_required else "optional"
         audit(settings, actor, PROVIDER, "", "", None if new is None else mode)
 
@@ -228,7 +232,7 @@ SET_PROVIDER: Final = CommandRule(
 def _release(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
     """Let a user's unlinked identities get another account, and a removed user's linked one too."""
     settings, user = board.settings, command.target
-    kept = None if settings.is_banned(user) else stored_identity(settings, user)
+    kept = None if settings.users.is_banned(user) else settings.get(LINKED_IDENTITY, user)
     hashes = {hash_ for hash_, owner in settings.get_all(IDENTITY_OWNER).items() if owner == user}
     if kept:
         hashes.discard(kept.hash)
@@ -238,7 +242,7 @@ def _release(board: BoardState, actor: Actor, command: Command, _payload: None) 
         settings.set(IDENTITY_OWNER, "", hash_, None)
     if not kept:
         unlink(settings, user)
-    audit(settings, actor, IDENTITY_OWNER, "", ERASED_NAME if settings.is_erased(user) else user, None)
+    audit(settings, actor, IDENTITY_OWNER, "", ERASED_NAME if settings.users.is_erased(user) else user, None)
 
 
 RELEASE_IDENTITY: Final[CommandRule[None]] = CommandRule(

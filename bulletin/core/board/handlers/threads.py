@@ -5,25 +5,19 @@ proposing server finds the root (:mod:`bulletin.core.server.writing.post_inspect
 """
 
 from collections.abc import Mapping, Set as AbstractSet
-from typing import Final, NamedTuple
+from typing import Final
 
 from bulletin.core.board.access.permissions import is_moderator, may_read
 from bulletin.core.board.access.shares import check_room, has_room_for
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.attention import UNFOLLOWED
-from bulletin.core.board.command_rules import (
-    CHANNEL,
-    POST,
-    Access,
-    CommandRule,
-    Effect,
-    anybody,
-    authenticated,
-)
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, anybody, authenticated
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
-from bulletin.core.board.settings import FOLLOWING, READ_POSITION, RESOLVED, THREAD_READ, THREADED
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.results import AtPost
+from bulletin.core.board.setting_values import ThreadMark
+from bulletin.core.board.settings import FOLLOWING, READ_POSITION, RESOLVED, THREAD_READ, THREADED, Setting
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
@@ -35,25 +29,18 @@ THREAD_LIST: Final = 0
 """Stands for the root in the read position of a channel's list of threads; see :func:`is_read_in_thread`."""
 
 
-class _Stored(NamedTuple):
-    """A value of :data:`FOLLOWING` or :data:`THREAD_READ`, with the Lamport clock of its last change."""
-
-    seq: int
-    clock: int
-
-
-def thread_value(settings: SettingsStore, setting: str, user: str, key: str) -> int | None:
+def thread_value(settings: BoardSettings, setting: Setting[ThreadMark], user: str, key: str) -> int | None:
     """Return a user's ``seq`` of :data:`FOLLOWING` or :data:`THREAD_READ` for the thread with this `post_key`."""
     stored = settings.get(setting, user, key)
-    return None if stored is None else _Stored(*stored).seq
+    return None if stored is None else stored.seq
 
 
-def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str, int]:
+def thread_values(settings: BoardSettings, setting: Setting[ThreadMark], user: str) -> dict[str, int]:
     """Like :func:`thread_value`, for all of a user's threads."""
-    return {key: _Stored(*stored).seq for key, stored in settings.get_all(setting, user).items()}
+    return {key: stored.seq for key, stored in settings.get_all(setting, user).items()}
 
 
-def thread_followers(settings: SettingsStore, key: str, among: AbstractSet[str]) -> Mapping[str, int]:
+def thread_followers(settings: BoardSettings, key: str, among: AbstractSet[str]) -> Mapping[str, int]:
     """Return the :data:`FOLLOWING` value of each of these users who has one for a thread."""
     followers = settings.attention.followers.get(key, {})
     if followers.keys() <= among:
@@ -61,7 +48,7 @@ def thread_followers(settings: SettingsStore, key: str, among: AbstractSet[str])
     return {user: followers[user] for user in followers.keys() & among}
 
 
-def is_read_in_thread(settings: SettingsStore, user: str, post: Post, *, is_for_user: bool) -> bool:
+def is_read_in_thread(settings: BoardSettings, user: str, post: Post, *, is_for_user: bool) -> bool:
     """Return whether a user's position in a post's thread covers it, or for a first post, that in the list of threads.
 
     The list's position passes threads that were never on the screen, so it covers no post that is meant for the user.
@@ -74,15 +61,15 @@ def is_read_in_thread(settings: SettingsStore, user: str, post: Post, *, is_for_
 
 
 def _store(
-    settings: SettingsStore, setting: str, user: str, key: str, stored: _Stored
+    settings: BoardSettings, setting: Setting[ThreadMark], user: str, key: str, stored: ThreadMark
 ) -> tuple[str, int] | None:
     """Store a user's value for a thread, and return the key and the ``seq`` of the one that it evicts, if any."""
     values, evicted = settings.get_all(setting, user), None
     if key not in values and len(values) >= THREADS_PER_USER_MAX:
-        oldest = min(values, key=lambda other: (_Stored(*values[other]).clock, other))
-        evicted = oldest, _Stored(*values[oldest]).seq
+        oldest = min(values, key=lambda other: (values[other].clock, other))
+        evicted = oldest, values[oldest].seq
         settings.set(setting, user, oldest, None)
-    settings.set(setting, user, key, list(stored))
+    settings.set(setting, user, key, stored)
     return evicted
 
 
@@ -92,7 +79,7 @@ def follow_on_reply(board: BoardState, actor: Actor, channel: StreamHead) -> Non
     for user in dict.fromkeys((actor.user, *actor.findings.thread_authors)):
         after = thread_value(settings, FOLLOWING, user, key)
         if after is None:
-            auth = AuthMethod.TOKEN if settings.has_password(user) else AuthMethod.UNAUTHENTICATED
+            auth = AuthMethod.TOKEN if settings.users.has_password(user) else AuthMethod.UNAUTHENTICATED
             follows = (
                 board.has_user(user)
                 and has_room_for(settings, user)
@@ -101,7 +88,7 @@ def follow_on_reply(board: BoardState, actor: Actor, channel: StreamHead) -> Non
         else:
             follows = user == actor.user
         if follows:
-            _store(settings, FOLLOWING, user, key, _Stored(after or channel.seq, actor.clock))
+            _store(settings, FOLLOWING, user, key, ThreadMark(after or channel.seq, actor.clock))
 
 
 @value
@@ -112,7 +99,7 @@ class ThreadFlag(Payload):
     removes: bool = False
 
 
-def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> Effect:
+def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> AtPost:
     settings, root = board.settings, actor.findings.thread
     if not board.has_user(actor.user):
         raise Refusal(Code.NO_SUCH_USER, "user")
@@ -121,8 +108,8 @@ def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag)
     if after is None:
         check_room(settings, actor, "seq")
     after = UNFOLLOWED if mark.removes else after or board.last_seq(command.target)
-    _store(settings, FOLLOWING, actor.user, key, _Stored(after, actor.clock))
-    return Effect(seq=root)
+    _store(settings, FOLLOWING, actor.user, key, ThreadMark(after, actor.clock))
+    return AtPost(root)
 
 
 FOLLOW: Final = CommandRule(
@@ -131,20 +118,20 @@ FOLLOW: Final = CommandRule(
 )  # fmt: skip
 
 
-def _may_resolve(settings: SettingsStore, actor: Actor, command: Command, _mark: ThreadFlag) -> bool:
+def _may_resolve(settings: BoardSettings, actor: Actor, command: Command, _mark: ThreadFlag) -> bool:
     is_author = actor.user == actor.findings.author != ""
     return is_author or is_moderator(settings, actor.user, actor.auth, command.target)
 
 
-def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> Effect:
+def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> AtPost:
     settings, root = board.settings, actor.findings.thread
-    if root <= settings.purged_seq(command.target):
+    if root <= settings.posts.purged_seq(command.target):
         raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the value
-    if mark.removes == settings.is_resolved(command.target, root):
+    if mark.removes == settings.posts.is_resolved(command.target, root):
         if not mark.removes:
             check_room(settings, actor, "seq")
         settings.set(RESOLVED, command.target, str(root), None if mark.removes else True)
-    return Effect(seq=root)
+    return AtPost(root)
 
 
 RESOLVE: Final = CommandRule(
@@ -174,7 +161,7 @@ def _mark_read(board: BoardState, actor: Actor, command: Command, position: Thre
     if stored is None:
         check_room(settings, actor, "fio")
     seq = max(min(position.seq, last), (stored or 0) if position.only_higher else 0)
-    if evicted := _store(settings, THREAD_READ, actor.user, key, _Stored(seq, actor.clock)):
+    if evicted := _store(settings, THREAD_READ, actor.user, key, ThreadMark(seq, actor.clock)):
         # The channel's position takes over, or replies that were read would become unread again.
         channel, read = split_post_key(evicted[0])[0], evicted[1]
         if board.has_channel(channel) and read > (settings.get(READ_POSITION, actor.user, channel) or 0):

@@ -8,10 +8,9 @@ import attrs
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.capacity import file_usage
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.content.attachments import (
-    StoredFile,
     file_stream_name,
     held_stream_name,
     piece_count,
@@ -19,6 +18,8 @@ from bulletin.core.board.content.attachments import (
 )
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
+from bulletin.core.board.results import AtPost
+from bulletin.core.board.setting_values import StoredFile
 from bulletin.core.board.settings import FILE, FILE_SIZE_LIMIT, SHARED_QUOTA, USER_QUOTA
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -50,14 +51,14 @@ class UploadPiece(Payload):
     size: int
 
 
-def _upload(board: BoardState, actor: Actor, command: Command, piece: UploadPiece) -> Post | Effect:
+def _upload(board: BoardState, actor: Actor, command: Command, piece: UploadPiece) -> Post | AtPost:
     if actor.findings.lacks_blobs:
         raise Refusal(Code.TIMED_OUT)  # causes a retry, which stores the blobs first
     stream = _accept_piece(board, actor, command.target, piece)
     last, already_stored = None, stream.seq + 1 - piece.number
     for text in split_references(command.message)[already_stored:]:
         last = board.append(actor, attrs.evolve(command, message=text), stream)
-    return last or Effect(seq=stream.seq)
+    return last or AtPost(stream.seq)
 
 
 UPLOAD: Final = CommandRule(
@@ -71,7 +72,7 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
     settings, name = board.settings, file_stream_name(file)
     stream = board.streams.by_name.get(name)
     if stream is not None:
-        stored = settings.file(file)
+        stored = settings.get(FILE, file)
         if (
             stored is None
             or stored.is_held
@@ -85,8 +86,8 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
     if piece.size > settings.get_or_default(FILE_SIZE_LIMIT):
         raise Refusal(Code.TOO_LARGE, "tamanho", Reason.FILE_TOO_LARGE)
     space = settings.get_or_default(USER_QUOTA if actor.owner else SHARED_QUOTA)
-    account = settings.account_of(actor.owner)
-    used = sum(settings.files.bytes_used[each] for each in (account, *settings.bots_of(account)))
+    account = settings.bots.account_of(actor.owner)
+    used = sum(settings.files.bytes_used[each] for each in (account, *settings.bots.bots_of(account)))
     shortfall = used + piece.size - space
     evicted = (
         _choose_evictions(board, actor, shortfall)
@@ -100,7 +101,7 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
     for id_ in evicted:
         drop_file(board, id_)
     board.create_stream(StreamKind.FILE, name, actor.position)
-    settings.set(FILE, file, "", StoredFile(actor.owner, piece.size, actor.time).pack())
+    settings.set(FILE, file, "", StoredFile(actor.owner, piece.size, actor.time))
     return board.streams.by_name[name]
 
 
@@ -112,7 +113,7 @@ def _choose_evictions(board: BoardState, actor: Actor, shortfall: int) -> list[s
     """
     idle = []
     for id_ in board.settings.files.evictable.get(actor.owner, ()):
-        stored, pieces = board.settings.file(id_), board.streams.by_name[file_stream_name(id_)]
+        stored, pieces = board.settings.get(FILE, id_), board.streams.by_name[file_stream_name(id_)]
         assert stored is not None
         is_complete = pieces.seq >= piece_count(stored.size)
         idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
@@ -129,7 +130,7 @@ def _choose_evictions(board: BoardState, actor: Actor, shortfall: int) -> list[s
 
 def _cancel_upload(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
     """Remove a file that is not attached to a post. Do nothing if the file doesn't exist."""
-    stored = board.settings.file(command.target)
+    stored = board.settings.get(FILE, command.target)
     if stored is None or stored.is_held:  # a refusal would tell the author of a report
         return
     if stored.stream or stored.owner != actor.owner:
@@ -146,15 +147,15 @@ CANCEL_UPLOAD: Final[CommandRule[None]] = CommandRule(
 def drop_file(board: BoardState, id_: str) -> None:
     board.settings.set(FILE, id_, "", None)
     pieces = board.streams.by_name[file_stream_name(id_)]
-    board.settings.mark_purged(pieces, pieces.seq)
+    board.mark_purged(pieces, pieces.seq)
 
 
 def drop_attachment(board: BoardState, id_: str) -> None:
     """Remove a deleted post's file, or hold it while the post has an open report."""
-    stored = board.settings.file(id_)
+    stored = board.settings.get(FILE, id_)
     assert stored is not None
     if stored.post in board.settings.reports.by_post:
-        board.settings.set(FILE, id_, "", attrs.evolve(stored, stream=held_stream_name(stored.stream)).pack())
+        board.settings.set(FILE, id_, "", stored._replace(stream=held_stream_name(stored.stream)))
     else:
         drop_file(board, id_)
 

@@ -11,12 +11,13 @@ from bulletin.core.board.access.permissions import (
 )
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import CHANNEL, Access, CommandRule, Target, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import PUBLISH
+from bulletin.core.board.setting_values import StoredWebhook, WebhookOrigin
 from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, RATE_EXEMPT, TOKEN, WEBHOOK, WEBHOOK_CREATOR
-from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -58,11 +59,11 @@ CHANGE_WEBHOOK: Final = CommandRule(
 )  # fmt: skip
 
 
-def _create_webhook(settings: SettingsStore, actor: Actor, channel: str, change: WebhookChange) -> None:
+def _create_webhook(settings: BoardSettings, actor: Actor, channel: str, change: WebhookChange) -> None:
     code = check_permission(settings, PUBLISH, actor.user, actor.auth, channel, actor.time)
     if code is not None:
         raise Refusal(code, "user")
-    if settings.has_password(change.name) or settings.is_banned(change.name):
+    if settings.users.has_password(change.name) or settings.users.is_banned(change.name):
         raise Refusal(Code.NAME_IN_USE, "nome")
     is_exempt = actor.revision >= Gate.WEBHOOKS_EXEMPTED and settings.get(RATE_EXEMPT, "", change.name)
     if is_exempt and not has_admin_rights(settings, actor.user, actor.auth):
@@ -71,18 +72,18 @@ def _create_webhook(settings: SettingsStore, actor: Actor, channel: str, change:
         raise Refusal(Code.FULL, "canal", Reason.TOO_MANY_WEBHOOKS)
     check_room(settings, actor, "canal")
     take_share(settings, actor, CHANNEL_SHARE, "canal")
-    settings.set(WEBHOOK, channel, change.id, list(StoredWebhook(change.name, actor.user, actor.time)))
+    settings.set(WEBHOOK, channel, change.id, StoredWebhook(change.name, actor.user, actor.time))
     if actor.revision >= Gate.WEBHOOK_CREATOR_KEPT and actor.user:
         # Not under the id, which a client could use again to overwrite this.
-        settings.set(WEBHOOK_CREATOR, channel, str(actor.clock), [change.name, actor.user])
+        settings.set(WEBHOOK_CREATOR, channel, str(actor.clock), WebhookOrigin(change.name, actor.user))
 
 
-def _revoke_webhook(settings: SettingsStore, actor: Actor, channel: str, id_: str) -> str:
+def _revoke_webhook(settings: BoardSettings, actor: Actor, channel: str, id_: str) -> str:
     """Revoke a webhook, and return the name under which it posted."""
     is_owner = role_of(settings, actor.user, actor.auth, channel) == OWNER
-    if not is_owner and settings.is_muted(actor.user, channel, actor.time):
+    if not is_owner and settings.roles.is_muted(actor.user, channel, actor.time):
         raise Refusal(Code.MUTED, "user")
-    name = settings.webhook_name(channel, id_) if channel else settings.legacy_webhook_user(id_)
+    name = settings.webhooks.name_of(channel, id_) if channel else settings.logins.legacy_webhook_user(id_)
     if name is None:
         raise Refusal(Code.NO_SUCH_WEBHOOK, "gancho")
     if channel:
@@ -92,7 +93,7 @@ def _revoke_webhook(settings: SettingsStore, actor: Actor, channel: str, id_: st
     return name
 
 
-def revoke_webhooks_of(settings: SettingsStore, creator: str) -> None:
+def revoke_webhooks_of(settings: BoardSettings, creator: str) -> None:
     """Revoke the webhooks that a user has created."""
-    for channel, id_ in settings.webhooks_of(creator):
+    for channel, id_ in settings.webhooks.created_by(creator):
         settings.set(WEBHOOK, channel, id_, None)

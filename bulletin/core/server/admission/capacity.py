@@ -2,11 +2,11 @@
 
 from bulletin.core.board.access.shares import largest_usage
 from bulletin.core.board.capacity import channel_usage, file_usage, group_usage, item_usage
-from bulletin.core.board.content.reports import REPORTS_BYTES_MAX
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CHANNEL_SHARE, RULES, SHARED_QUOTA, USER_SHARE
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.subjects.reports import REPORTS_BYTES_MAX
 
 
 def measure_limits(board: StateMachine, users_max: int) -> dict[str, tuple[int, int]]:

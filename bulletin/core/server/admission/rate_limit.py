@@ -10,20 +10,15 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import RATE_EXEMPT
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.clocks import Instant
+from bulletin.core.errors import Refusal
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import KIB
 from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.directory_requests import ReadClassList
-from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.file_requests import Download, Upload
-from bulletin.core.wire.operations import Query
-from bulletin.core.wire.people_requests import CheckLink, LinkLogin, ShowAbout
-from bulletin.core.wire.requests import Login, PasswordLogin
-from bulletin.core.wire.sso_requests import ShowProvider, SsoLogin
+from bulletin.core.wire.operations import SECRETS, Query, Tariff
 
 UNITS_PER_SECOND: Final = 40
 BURST_SECONDS: Final = 10
@@ -41,8 +36,6 @@ WAIT_SECONDS: Final = 0.9
 
 WAITING_MAX: Final = 96
 """Waiting requests occupy the broker's slots, so they must leave most of those free."""
-
-_LOGIN_STEPS: Final = (PasswordLogin, LinkLogin, CheckLink, ShowAbout, ShowProvider, SsoLogin)
 
 
 @attrs.define
@@ -62,24 +55,32 @@ class _Bucket:
 
     def charge(self, request: Request) -> None:
         self.credit -= _cost(request)
-        if isinstance(request.operation, ReadClassList) and request.retry_id != self.paid_list:
+        if _tariff(request) is Tariff.RESENT and request.retry_id != self.paid_list:
             self.paid_list = request.retry_id
             self.credit -= request.size / WRITTEN_BYTES_PER_UNIT
 
 
+def _tariff(request: Request) -> Tariff:
+    return Tariff.ORDINARY if isinstance(request.operation, Refusal) else request.operation.tariff
+
+
 def _cost(request: Request) -> float:
-    if isinstance(request.operation, Upload):
+    if isinstance(request.operation, Query):
+        return 1
+    if _tariff(request) is Tariff.FILE:
         return 1 + request.size / FILE_BYTES_PER_UNIT
-    return 1 if isinstance(request.operation, Query) else WRITE_COST + request.size / WRITTEN_BYTES_PER_UNIT
+    return WRITE_COST + request.size / WRITTEN_BYTES_PER_UNIT
 
 
-def _is_exempt(request: Request, name: str, is_proven: bool, settings: SettingsStore) -> bool:
+def _is_exempt(request: Request, name: str, is_proven: bool, settings: BoardSettings) -> bool:
+    if is_proven and (settings.users.is_administrator(name) or name in settings.get_all(RATE_EXEMPT)):
+        return True
     operation = request.operation
-    if is_proven:
-        return settings.is_administrator(name) or bool(settings.get(RATE_EXEMPT, "", name))
-    if isinstance(operation, ListChanges):
-        return bool(operation.listeners)  # a web role's poll for all its pages
-    return isinstance(operation, Login)
+    if isinstance(operation, Refusal):
+        return False
+    if operation.credential in SECRETS or operation.tariff is Tariff.FREE:
+        return True
+    return not is_proven and operation.is_free_without_login()
 
 
 class RateLimit:
@@ -91,15 +92,15 @@ class RateLimit:
         """The buckets at which requests wait."""
 
     def admit(
-        self, request: Request, name: str, is_proven: bool, settings: SettingsStore, instant: Instant
+        self, request: Request, name: str, is_proven: bool, settings: BoardSettings, instant: Instant
     ) -> bool:
         """Return whether a request may start now. If not, `tick` returns it later."""
-        if isinstance(request.operation, _LOGIN_STEPS) or _is_exempt(request, name, is_proven, settings):
+        if _is_exempt(request, name, is_proven, settings):
             return True
-        now, key = instant.monotonic, settings.account_of(name) if is_proven else ""
+        now, key = instant.monotonic, settings.bots.account_of(name) if is_proven else ""
         if key and key != name:
             # A looping bot must leave its owner able to stop it, and a muted one must not slow the others.
-            key += "\nmuted" if settings.is_muted(name, "", instant.wall) else "\nbots"
+            key += "\nmuted" if settings.roles.is_muted(name, "", instant.wall) else "\nbots"
         request.bucket = key
         if (bucket := self._buckets.get(key)) is None:
             rate = UNITS_PER_SECOND * (1 if key else ANONYMOUS_FACTOR)
@@ -116,9 +117,9 @@ class RateLimit:
 
     def charge_reply(self, request: Request, size: int) -> None:
         if request.bucket in self._buckets:
-            unit = FILE_BYTES_PER_UNIT if isinstance(request.operation, Download) else READ_BYTES_PER_UNIT
+            unit = FILE_BYTES_PER_UNIT if _tariff(request) is Tariff.FILE else READ_BYTES_PER_UNIT
             bucket = self._buckets[request.bucket]
-            if isinstance(request.operation, ReadClassList):
+            if _tariff(request) is Tariff.RESENT:
                 bucket.paid_list = ""
             # A debt that outlasts the wait would get the next request of a sequential reader refused.
             floor = -inf if bucket.waiting else min(bucket.credit, -bucket.rate * WAIT_SECONDS / 2)

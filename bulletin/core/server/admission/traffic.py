@@ -5,10 +5,10 @@ from heapq import nlargest
 from math import inf
 from typing import Final
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.limits import KIB
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import check_administrator
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.fields import MessageCodec
@@ -34,17 +34,17 @@ _NO_TRAFFIC: Final = (0, 0, 0, 0)
 _HANDOVERS: Final = MessageCodec({"busiest": BusiestAccounts})
 
 
-def sender_of(request: Request, settings: SettingsStore, time: float) -> tuple[str, bool]:
+def sender_of(request: Request, settings: BoardSettings, time: float) -> tuple[str, bool]:
     """Return the name that a request counts for, which may be empty, and whether a token proves it."""
     operation, token = request.operation, request.incoming.token
     if token is not None:
-        name = settings.token_owner(id_ := token_id(token), time)
+        name = settings.logins.token_owner(id_ := token_id(token), time)
         if name is None and isinstance(operation, PublishByWebhook):
-            name = settings.webhook_name(operation.channel, id_)
+            name = settings.webhooks.name_of(operation.channel, id_)
         if name:
             return name, True
     named = getattr(operation, "user", "")
-    return "" if settings.has_password(named) else named, False
+    return "" if settings.users.has_password(named) else named, False
 
 
 class Traffic:
@@ -92,11 +92,10 @@ class Traffic:
             counts[2] += each.size
             counts[3] += each.limited
 
-    @handles(ListBusiest)
     async def list_busiest(self, context: RequestContext, _operation: ListBusiest) -> BusiestAccounts:
         check_administrator(context.board, context.request)
         accounts, settings = self.busiest(self._count_servers()).accounts, context.board.settings
-        return BusiestAccounts(tuple(one for one in accounts if not settings.is_erased(one.name)))
+        return BusiestAccounts(tuple(one for one in accounts if not settings.users.is_erased(one.name)))
 
     def busiest(self, servers: int) -> BusiestAccounts:
         """Return the busiest accounts, given the number of servers that share the reads."""
@@ -106,6 +105,9 @@ class Traffic:
             writes, reads, size, limited = map(sum, zip(*periods, strict=True))
             accounts.append(AccountTraffic(name, writes, reads * servers, size, limited))
         return BusiestAccounts(tuple(nlargest(LISTED_MAX, accounts, key=_cost)))
+
+    def register(self, features: Features) -> None:
+        features.handle(ListBusiest, self.list_busiest)
 
 
 def _cost(account: AccountTraffic) -> float:

@@ -30,7 +30,7 @@ from bulletin.core.server.auth.passwords import (
     verifier_of,
 )
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.request_steps import CATCH_UP, Derive, LoginLane, Propose, Request
 from bulletin.core.wire.login_requests import EndLogins
 from bulletin.core.wire.people_requests import LinkLogin, ResetPassword, SetUp
@@ -70,7 +70,6 @@ class PasswordLogins:
         """Each known device of a user has a count of its own. All other devices share one."""
         self._invitation_codes = Throttle(FAILED_INVITATIONS_MAX)
 
-    @handles(PasswordLogin, authenticates=True)
     async def log_in(self, context: RequestContext, login: PasswordLogin) -> Result:
         request, board = context.request, context.board
         try:
@@ -80,7 +79,6 @@ class PasswordLogins:
                 raise
         return await self._try_log_in(request, login, board)  # The password was changed concurrently.
 
-    @handles(ResetPassword, SetUp, authenticates=True)
     async def use_link(self, context: RequestContext, operation: ResetPassword | SetUp) -> Result:
         """Log in with a setup or reset link."""
         await CATCH_UP  # This server may have become the leader just after the link was created.
@@ -92,7 +90,7 @@ class PasswordLogins:
     async def verify_password(self, request: Request, login: PasswordLogin, board: StateMachine) -> None:
         """Refuse unless the account exists and has this password. This issues no token."""
         verifier = board.settings.get(PASSWORD, login.user)
-        if verifier is None or board.settings.owner_of(login.user):
+        if verifier is None or board.settings.bots.owner_of(login.user):
             raise Refusal(Code.WRONG_PASSWORD)
         device = self._known_device(request, login, verifier, board)
         lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
@@ -100,7 +98,6 @@ class PasswordLogins:
             device = "sso"  # A separate count, so that visitors' guesses can't lock the only way in.
         await self._check_password(request, login, verifier, device, lane)
 
-    @handles(EndLogins)
     async def end_logins(self, context: RequestContext, operation: EndLogins) -> Result:
         """End the other logins. Unlinking needs the password, or a login left open could lock its user out."""
         request, password = context.request, operation.unlink_password
@@ -108,7 +105,7 @@ class PasswordLogins:
         if password is not None and request.auth_method is AuthMethod.TOKEN:
             login, verifier = (
                 PasswordLogin(request.user, password),
-                context.board.settings.get(PASSWORD, request.user),
+                context.board.settings.get(PASSWORD, request.user) or b"",
             )
             await self._check_password(request, login, verifier, request.token, LoginLane.ACCOUNT)
         revocation = Revocation(operation.revokes, list(operation.kept), unlinks=password is not None)
@@ -145,7 +142,7 @@ class PasswordLogins:
             refusal = self._refusal_before_password(request, login, board, needs_invitation=needs_invitation)
             if refusal is not None:
                 raise refusal
-        verifier, known = settings.get(PASSWORD, user), settings.verifier_hash(user)
+        verifier, known = settings.get(PASSWORD, user), settings.users.verifier_hash(user)
         new_password, key = login.new or login.password, b""
         lane = LoginLane.KNOWN_DEVICE if is_local or link_fields else LoginLane.NEW_ACCOUNT
         if is_reset:
@@ -192,8 +189,8 @@ class PasswordLogins:
         # A stranger may learn that a person has the name, but not that a channel or a webhook does.
         if finding is not None and finding.similar and board.has_user(finding.similar):
             return finding
-        is_known = settings.has_password(login.user) or settings.is_banned(login.user)
-        if is_known and not settings.is_erased(login.user):
+        is_known = settings.users.has_password(login.user) or settings.users.is_banned(login.user)
+        if is_known and not settings.users.is_erased(login.user):
             return finding or refusal
         if needs_invitation and settings.policy == INVITE_ONLY:
             uninvited = self.check_invitation(request, login.user, login.invite, board)
@@ -275,6 +272,12 @@ class PasswordLogins:
     def _require_unlocked(self, secret: tuple[str, str]) -> None:
         if self._passwords.is_locked(secret, self._now()):
             raise Refusal(Code.TOO_MANY_TRIES)
+
+    def register(self, features: Features) -> None:
+        features.handle(PasswordLogin, self.log_in)
+        features.handle(ResetPassword, self.use_link)
+        features.handle(SetUp, self.use_link)
+        features.handle(EndLogins, self.end_logins)
 
 
 def invite_hash_for(code: str | None, board: StateMachine) -> str:

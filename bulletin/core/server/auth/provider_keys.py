@@ -11,7 +11,7 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.identity_provider import Provider
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import forbidden
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.wire.sso_requests import CheckProvider, ProviderChecked
@@ -101,7 +101,6 @@ class ProviderKeys:
             self._notices.add_rate_limited("id token", f"Refused an ID token: {error}.", now)
             raise Refusal(Code.FORBIDDEN, "id_token", reason) from None
 
-    @handles(CheckProvider)
     async def check(self, context: RequestContext, operation: CheckProvider) -> ProviderChecked:
         if context.request.auth_method is not AuthMethod.ADMINISTRATOR:
             raise forbidden(context.request)  # nobody else may choose a URL that a server calls
@@ -130,3 +129,6 @@ class ProviderKeys:
         elif result != download.problem:
             download.problem = result
             self._notices.add(f"Cannot fetch the keys of the single sign-on provider: {result}", urgent=True)
+
+    def register(self, features: Features) -> None:
+        features.handle(CheckProvider, self.check)

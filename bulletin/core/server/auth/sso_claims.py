@@ -14,7 +14,7 @@ from bulletin.core.board.text.chosen_text import check_name
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.server.auth.provider_keys import Claims
-from bulletin.core.server.similar_names import check_new_names
+from bulletin.core.wire.operations import check_new_names
 from bulletin.core.wire.requests import Login
 from bulletin.core.wire.setting_requests import SetSetting
 
@@ -81,8 +81,8 @@ def _is_in_use(board: StateMachine, name: str) -> bool:
     settings = board.settings
     return (
         name in board.streams.by_name
-        or settings.is_webhook_name(name)
-        or bool(settings.user_by_display_name(name))
+        or settings.webhooks.has_name(name)
+        or bool(settings.users.by_display_name(name))
     )
 
 
@@ -98,7 +98,7 @@ def colliding_account(board: StateMachine, claimed: str) -> str:
     if holders := claims.holders(claimed):
         return holders[0]
     named = _accounts_named(board, claimed)
-    return next((user for user in named if not (claims.name_of(user) or settings.owner_of(user))), "")
+    return next((user for user in named if not (claims.name_of(user) or settings.bots.owner_of(user))), "")
 
 
 def fixed_user_name(board: StateMachine, claimed: str) -> str:
@@ -123,7 +123,7 @@ def user_name_refusal(board: StateMachine, name: str) -> Refusal | None:
 
 
 def display_name_refusal(board: StateMachine, user: str, name: str) -> Refusal | None:
-    if board.settings.user_by_display_name(name):
+    if board.settings.users.by_display_name(name):
         return Refusal(Code.NAME_IN_USE, "apelido")
     return check_new_names(board, SetSetting(user, DISPLAY_NAME, "", "", name))
 

@@ -39,7 +39,7 @@ from bulletin.core.server.auth.sso_claims import (
     suggest_name,
     user_name_refusal,
 )
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.server.request_steps import CATCH_UP, Propose
 from bulletin.core.wire.replies import TOKEN_PREFIX
@@ -59,10 +59,9 @@ class SsoLogins:
     ) -> None:
         self._keys, self._passwords, self._command, self._notices = keys, passwords, command, notices
 
-    @handles(SsoLogin, authenticates=True)
     async def log_in(self, context: RequestContext, login: SsoLogin) -> SsoResult:
         await CATCH_UP  # A new leader may lack the effect of an earlier attempt.
-        settings, provider = context.board.settings, context.board.settings.provider
+        settings, provider = context.board.settings, context.board.settings.logins.provider
         if provider is None:
             raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
         if refusal := check_label(login.device, "aparelho"):
@@ -98,7 +97,7 @@ class SsoLogins:
     ) -> SsoResult:
         request, board, user = context.request, context.board, login.user
         request.operation = login  # The command takes its user from there.
-        verifier_hash = board.settings.verifier_hash(user)  # The state machine refuses if it changes.
+        verifier_hash = board.settings.users.verifier_hash(user)  # The state machine refuses if it changes.
         if login.password:
             attempt = PasswordLogin(user, login.password, device_key=login.device_key)
             await self._passwords.verify_password(request, attempt, board)
@@ -186,6 +185,9 @@ class SsoLogins:
         user = fixed_user_name(board, claimed)
         display_name = suggest_name(claims, partial(display_name_refusal, board, user), user)
         return offer(user=user, is_name_fixed=True, display_name=display_name)
+
+    def register(self, features: Features) -> None:
+        features.handle(SsoLogin, self.log_in)
 
 
 def _invitation_link_refusal(context: RequestContext, login: SsoLogin) -> Refusal | None:

@@ -78,7 +78,7 @@ class Claim:
         if blobs.is_shared and _shared(blobs).read_claim() not in self._tokens:
             raise BlobsUnavailable
 
-    def start_if_due(self, replica: Replica, now: Instant) -> Request | None:
+    def tick(self, replica: Replica, now: Instant) -> Request | None:
         """Return a request that renews the claim, if this server leads and a renewal is due."""
         if not (self._context.store.blobs.is_shared and replica.log.is_leader):
             self._tokens, self._due_at, replica.membership_manager.census.foreign_claim = (), -inf, b""
@@ -115,7 +115,7 @@ class Claim:
         # Repeating the current token keeps it among the latest, however many writes to the store fail.
         change = draft_change(STORE_CLAIM, "", "", [token] if current is None else [token, current])
         await self._requests.command(request, now, change, deduplicate=False)
-        tokens = replica.board.settings.get(STORE_CLAIM)
+        tokens = replica.board.settings.get(STORE_CLAIM) or []
         if self._tokens:
             self._tokens = tokens  # Removals go on during the write.
         if await UseBlobs(lambda blobs: _shared(blobs).write_claim(token)) is not None:

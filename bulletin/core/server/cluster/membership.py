@@ -15,6 +15,7 @@ import attrs
 
 from bulletin.core.board.content.attachments import file_id_of
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import FILE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.levels import NEWEST_LEVEL
@@ -275,7 +276,7 @@ class MembershipManager:
             FileAtRisk(stored.stream, stored.seq, copies[head.number])
             for head in (self._board.heads(StreamKind.FILE) if copies else ())
             if head.number in copies
-            and (stored := self._board.settings.file(file_id_of(head.name))) is not None
+            and (stored := self._board.settings.get(FILE, file_id_of(head.name))) is not None
             and stored.stream
         ]
         return sorted(files, key=lambda file: file.copies)

@@ -12,7 +12,7 @@ from functools import cache
 from itertools import filterfalse
 from typing import Any, Final
 
-from bulletin.core.board.attention import ANYBODY, NOTIFIES, UNFOLLOWED, Viewer
+from bulletin.core.board.attention import ANYBODY, NOTIFIES, UNFOLLOWED
 from bulletin.core.board.handlers.threads import thread_followers
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.notifications import (
@@ -25,7 +25,7 @@ from bulletin.core.board.notifications import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.feed.audience import Audience, Listeners
 
-_QUIET: Final = Viewer("", is_quiet=True)
+_NOBODY: Final[frozenset[str]] = frozenset()
 
 _Thread = list[tuple[Post, str]]
 """Posts, each with the user whom it replies to."""
@@ -81,30 +81,44 @@ class FeedAttention:
         cohorts = _cohorts(levels, usual, followers, sorted(post.seq for post, _ in thread))
 
         @cache
-        def split(users: frozenset[str] | None, second: int) -> tuple[frozenset[str], frozenset[str]]:
-            """Return a cohort's quiet users and its others. None stands for those with default settings."""
+        def quiet_outside_cohorts(second: int) -> frozenset[str]:
+            return self._quiet_readers(channel, second).difference(*cohorts.values())
+
+        @cache
+        def quiet_and_others(users: frozenset[str], second: int) -> tuple[frozenset[str], frozenset[str]]:
             quiet = self._quiet_readers(channel, second)
-            if users is None:
-                return quiet.difference(*cohorts.values()), frozenset()
             return (users & quiet, users - quiet) if quiet else (quiet, users)
 
         for post, replied_to in thread:
             default = self.defaults[post.clock] = ANYBODY.attention(post, replied_to, usual, None)
-            for (level, follows_after), cohort in (((usual, None), None), *cohorts.items()):
-                flags = ANYBODY.attention(post, replied_to, level, follows_after) if cohort else default
-                quiet, users = split(cohort, int(post.time)) if flags & NOTIFIES else (None, cohort)
-                if users and flags != default:
-                    self._overrides[users, flags].append(post.clock)
-                if quiet:
-                    flags = _QUIET.attention(post, replied_to, level, follows_after)
-                    self._overrides[quiet, flags].append(post.clock)
-            exceptions: defaultdict[int, set[str]] = defaultdict(set)
-            for user in singled_out(board, post, replied_to, readers):
-                shared = ANYBODY.attention(post, replied_to, levels.get(user, usual), followers.get(user))
-                if (flags := attention_of(board, user, post, replied_to, self._now)) != shared:
-                    exceptions[flags].add(user)
-            for flags, names in exceptions.items():
-                self._personal[frozenset(names), flags].append(post.clock)
+            if default & NOTIFIES:
+                self._override(post, quiet_outside_cohorts(int(post.time)), default & ~NOTIFIES)
+            for (level, follows_after), cohort in cohorts.items():
+                flags = ANYBODY.attention(post, replied_to, level, follows_after)
+                quiet, others = _NOBODY, cohort
+                if flags & NOTIFIES:
+                    quiet, others = quiet_and_others(cohort, int(post.time))
+                if flags != default:
+                    self._override(post, others, flags)
+                self._override(post, quiet, flags & ~NOTIFIES)
+            self._add_exceptions(post, replied_to, levels, usual, followers)
+
+    def _add_exceptions(
+        self, post: Post, replied_to: str, levels: Mapping[str, str], usual: str, followers: Mapping[str, int]
+    ) -> None:
+        """Decide the readers whose flags may differ from their cohort's."""
+        board, readers = self._board, self._listeners.readers_of(post.stream)
+        exceptions: defaultdict[int, set[str]] = defaultdict(set)
+        for user in singled_out(board, post, replied_to, readers):
+            shared = ANYBODY.attention(post, replied_to, levels.get(user, usual), followers.get(user))
+            if (flags := attention_of(board, user, post, replied_to, self._now)) != shared:
+                exceptions[flags].add(user)
+        for flags, names in exceptions.items():
+            self._personal[frozenset(names), flags].append(post.clock)
+
+    def _override(self, post: Post, users: frozenset[str], flags: int) -> None:
+        if users:
+            self._overrides[users, flags].append(post.clock)
 
 
 def _cohorts(

@@ -5,9 +5,9 @@ from itertools import chain, compress, count
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.wire.feed import NAME_PREFIX
 
 Audience = tuple[int, ...] | None
@@ -21,13 +21,13 @@ class Listeners:
     :param time: the board's time, by which tokens expire.
     """
 
-    def __init__(self, settings: SettingsStore, credentials: Sequence[str], time: float) -> None:
+    def __init__(self, settings: BoardSettings, credentials: Sequence[str], time: float) -> None:
         self._settings: Final = settings
         self.users: Final = tuple(
             [
                 self._admit_name(one.removeprefix(NAME_PREFIX))
                 if one.startswith(NAME_PREFIX)
-                else settings.login_owner(token_id(one), time)
+                else settings.logins.login_owner(token_id(one), time)
                 for one in credentials
             ]
         )
@@ -60,7 +60,7 @@ class Listeners:
         if not is_private(self._settings, channel):
             return self._positions.keys()
         # An intersection iterates over the smaller side, which for a page that catches up is one name.
-        return self._settings.roles_in(channel).keys() & self._positions.keys()
+        return self._settings.roles.roles_in(channel).keys() & self._positions.keys()
 
     def of_channel(self, channel: str) -> Audience:
         """Return the listeners who may read a channel."""

@@ -7,7 +7,7 @@ from itertools import takewhile
 from typing import Final, NamedTuple
 
 from bulletin.core.board.access.permissions import is_private
-from bulletin.core.board.content.reports import split_report_key
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import StreamKind, split_post_key
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import EditRow, PurgeRow, SettingRow, StreamRow
@@ -38,8 +38,8 @@ from bulletin.core.board.settings import (
     THREAD_READ,
     VOTE,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
+from bulletin.core.board.subjects.reports import split_report_key
 
 CHANGES_MAX: Final = 20_000
 """Beyond this, the oldest change is forgotten. Repeated changes of one thing count once, and channel posts not at all."""
@@ -88,7 +88,7 @@ class Journal:
     """
 
     def __init__(
-        self, streams: StreamIndex, board_id: str, applied: int, clock: int, settings: SettingsStore
+        self, streams: StreamIndex, board_id: str, applied: int, clock: int, settings: BoardSettings
     ) -> None:
         self._streams: Final = streams
         self._settings: Final = settings
@@ -196,8 +196,8 @@ class Journal:
     def _changes_in_space(self, row: SettingRow) -> list[Change]:
         """Return what a channel's setting changes for the other channels and the members of its space."""
         if row.setting == SPACE:
-            return [Change(Kind.ACCOUNT, user) for user in self._settings.roles_in(row.subject)]
-        channels = self._settings.channels_affected(row.setting, row.subject)
+            return [Change(Kind.ACCOUNT, user) for user in self._settings.roles.roles_in(row.subject)]
+        channels = self._settings.spaces.channels_affected(row.setting, row.subject)
         return [Change(Kind.CHANNEL, channel) for channel in channels if channel != row.subject]
 
     def _put(self, change: Change, index: int) -> None:

@@ -5,12 +5,12 @@ from functools import partial
 
 from bulletin.core.board.access.permissions import check_permission
 from bulletin.core.board.handlers.accounts import LOGIN
+from bulletin.core.board.imitations import check_shown_name
 from bulletin.core.errors import Refusal
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.query import list_changes
 from bulletin.core.server.feed.updates import list_updates
-from bulletin.core.server.similar_names import check_shown_name
 from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.wire.bot_requests import ListUpdates
 from bulletin.core.wire.feed import ListChanges
@@ -27,18 +27,15 @@ class FeedOperations:
     def __init__(self, publisher: Publisher, journal: Callable[[], Journal]) -> None:
         self._publisher, self._journal = publisher, journal
 
-    @handles(ListChanges)
     async def changes(self, context: RequestContext, query: ListChanges) -> Result:
         announce = partial(self._publisher.publish_presence, now=context.now())
         return await list_changes(
             context.request, query, context.board, self._journal(), announce, lambda: context.now().monotonic
         )
 
-    @handles(ListUpdates)
     async def updates(self, context: RequestContext, query: ListUpdates) -> Result:
         return await list_updates(context.request, query, context.board, self._journal())
 
-    @handles(Present)
     async def announce_presence(self, context: RequestContext, present: Present) -> Result:
         board, now = context.board, context.now()
         code = check_permission(
@@ -50,3 +47,8 @@ class FeedOperations:
             raise refusal
         self._publisher.publish_presence(present.user, now)
         return Noted()
+
+    def register(self, features: Features) -> None:
+        features.handle(ListChanges, self.changes)
+        features.handle(ListUpdates, self.updates)
+        features.handle(Present, self.announce_presence)

@@ -36,12 +36,12 @@ def erased_users(board: StateMachine, changes: list[Change]) -> set[str]:
     users = {one.name for one in changes if one.kind is Kind.PERSON}
     users.update(one.detail for one in changes if one.kind is Kind.VOTE)
     users.update(one.detail.partition(" ")[2] for one in changes if one.kind is Kind.REACTION)
-    return set(filter(board.settings.is_erased, users))
+    return set(filter(board.settings.users.is_erased, users))
 
 
 def _count_people(board: StateMachine) -> int:
     """Return a lower bound of the number of listed people."""
-    unlisted = len(board.settings.webhook_names) + len(board.settings.get_all(ERASED))
+    unlisted = len(board.settings.webhooks.names) + len(board.settings.get_all(ERASED))
     return board.streams.count(StreamKind.INBOX) - unlisted
 
 
@@ -55,9 +55,9 @@ def _neighbours(board: StateMachine, user: str, listeners: Listeners) -> set[int
     settings = board.settings
     partners = settings.get_all(READ_POSITION, user)
     readers = (name for name in listeners.users if name and user in settings.get_all(READ_POSITION, name))
-    users = chain((user, settings.account_of(user)), settings.get_all(ADMINISTRATOR), partners, readers)
+    users = chain((user, settings.bots.account_of(user)), settings.get_all(ADMINISTRATOR), partners, readers)
     positions = set(listeners.of_users(users))
-    for audience in map(listeners.of_channel, settings.channels_of(user)):
+    for audience in map(listeners.of_channel, settings.roles.channels_of(user)):
         positions.update(range(len(listeners.users)) if audience is None else audience)
     return positions
 
@@ -92,7 +92,7 @@ def people_events(
         yield None, named(joined)
     if is_partial and len(changed) <= ADDRESSED_PEOPLE_MAX:
         for name in changed:
-            if name in public_authors or name in appointed or board.settings.is_administrator(name):
+            if name in public_authors or name in appointed or board.settings.users.is_administrator(name):
                 yield None, described([name])
             else:
                 near = _neighbours(board, name, listeners)

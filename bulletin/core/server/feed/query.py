@@ -15,7 +15,7 @@ from typing import Any, Final
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
 from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.attention import parent_author
-from bulletin.core.board.content.polls import StoredPoll, count_votes
+from bulletin.core.board.content.polls import count_votes
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import stored_position
 from bulletin.core.board.handlers.threads import thread_value
@@ -95,7 +95,9 @@ async def list_changes(
         return Changes("", listeners.users, is_complete=False, deliveries=())
     for user in dict.fromkeys(filter(None, listeners.users[: query.present])):
         # A name without a password can't write under every policy.
-        if board.has_user(user) and (board.settings.has_password(user) or board.settings.policy == OPEN):
+        if board.has_user(user) and (
+            board.settings.users.has_password(user) or board.settings.policy == OPEN
+        ):
             announce(user)
     incomplete = Changes(cursor, listeners.users, is_complete=False, deliveries=())
     if since is None or not journal.horizon <= since <= applied:
@@ -184,7 +186,7 @@ class _ChangedPosts:
         """Yield the posts whose attention flags can be decided, each with the user whom it replies to."""
         for is_new, found in ((True, self.new), (False, self.edited)):
             for post in found:
-                gone = self._board.settings.purged_seq(post.stream)
+                gone = self._board.settings.posts.purged_seq(post.stream)
                 author = self._parent_authors.get((post.stream, post.reply))
                 if post.kind is StreamKind.INBOX:
                     yield post, ""
@@ -320,7 +322,7 @@ def _events(
     for user in dict.fromkeys(chain(names(Kind.ACCOUNT), *notified)):
         yield listeners.of_users([user]), {"event": "account"}
     for kind, user, _, conversation in changes:
-        if kind is Kind.READ and user in listeners and not board.settings.is_erased(conversation):
+        if kind is Kind.READ and user in listeners and not board.settings.users.is_erased(conversation):
             generation, seq = stored_position(board.settings, user, conversation) or (0, 0)
             event = {"event": "read", "conversation": conversation, "seq": seq}
             yield listeners.of_users([user]), event | ({"generation": generation} if generation else {})
@@ -335,7 +337,7 @@ def _post_events(
             if post.clock in attention:
                 event["attention"] = attention[post.clock]
             # A private channel may have been deleted after the read, and its name given to a public one.
-            gone = board.settings.purged_seq(post.stream)
+            gone = board.settings.posts.purged_seq(post.stream)
             if post.kind is StreamKind.INBOX:
                 yield _parties(board, post, listeners), event
             elif post.seq > gone:
@@ -355,7 +357,7 @@ def _post_events(
 def _parties(board: StateMachine, message: Post, listeners: Listeners) -> Audience:
     """Return the recipient of a private message, and its sender if they may read it."""
     settings, recipient = board.settings, message.stream
-    may_sender_read = settings.has_password(message.user) or not is_read_restricted(
+    may_sender_read = settings.users.has_password(message.user) or not is_read_restricted(
         settings, message.kind, recipient
     )
     return listeners.of_users([recipient, message.user] if may_sender_read else [recipient])
@@ -367,16 +369,16 @@ def _reaction_events(
     """Yield an event for each post, with only the reactions that were added or removed."""
     events: dict[tuple[str, int], Event] = {}
     for _, channel, seq, which in changes:
-        if board.has_channel(channel) and seq > board.settings.purged_seq(channel):
+        if board.has_channel(channel) and seq > board.settings.posts.purged_seq(channel):
             empty = {"event": "reactions", "channel": channel, "seq": seq, "added": {}, "removed": {}}
             exists = board.settings.get(REACTION, post_key(channel, seq), which) is not None
             emoji, user = which.split(" ", 1)
             event = events.setdefault((channel, seq), empty)
-            if not board.settings.is_erased(user):
+            if not board.settings.users.is_erased(user):
                 event["added" if exists else "removed"].setdefault(emoji, []).append(user)
     for (channel, seq), event in events.items():
         if with_counts:
-            event["counts"] = dict(board.settings.reaction_counts(post_key(channel, seq)))
+            event["counts"] = dict(board.settings.reactions.counts(post_key(channel, seq)))
         yield listeners.of_channel(channel), event
 
 
@@ -392,8 +394,10 @@ def _vote_events(
         key = post_key(channel, seq)
         if stored := board.settings.get(POLL, key):
             votes = board.settings.get_all(VOTE, key)
-            result = {"counts": list(count_votes(StoredPoll(*stored), votes)), "voters": len(votes)}
-            changed = {user: votes.get(user, []) for user in users if not board.settings.is_erased(user)}
+            result = {"counts": list(count_votes(stored, votes)), "voters": len(votes)}
+            changed = {
+                user: votes.get(user, []) for user in users if not board.settings.users.is_erased(user)
+            }
             yield (
                 listeners.of_channel(channel),
                 {"event": "votes", "channel": channel, "seq": seq, **result, "votes": changed},
@@ -424,7 +428,9 @@ def _thread_events(
 def _creation_events(board: StateMachine, channels: list[str]) -> Iterator[tuple[Audience, Event]]:
     """Yield one event for all new private channels, which a gateway need not pass to their outsiders."""
     settings = board.settings
-    if private := [name for name in channels if is_private(settings, name) and not settings.is_group(name)]:
+    if private := [
+        name for name in channels if is_private(settings, name) and not settings.groups.is_group(name)
+    ]:
         yield None, {"event": "created", "channels": private}
 
 
@@ -433,17 +439,17 @@ def _channel_events(
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield a channel's settings for its readers, and what everybody may know of it if that has changed."""
     if not board.has_channel(channel):
-        if not board.settings.is_group(channel):  # Its last member gets an `account` event.
+        if not board.settings.groups.is_group(channel):  # Its last member gets an `account` event.
             yield None, {"event": "channel", "channel": channel, "deleted": True}
         return
     readers = listeners.of_channel(channel)
-    if is_listed and is_private(board.settings, channel) and not board.settings.is_group(channel):
+    if is_listed and is_private(board.settings, channel) and not board.settings.groups.is_group(channel):
         yield (
             tuple(sorted(set(range(len(listeners.users))).difference(readers or ()))),
             {"event": "channel", "channel": channel},
         )
-    heads: Event = {"seq": board.last_seq(channel), "apagado_ate": board.settings.purged_seq(channel)}
-    if deleted := board.settings.bulk_deleted(channel):
+    heads: Event = {"seq": board.last_seq(channel), "apagado_ate": board.settings.posts.purged_seq(channel)}
+    if deleted := board.settings.posts.bulk_deleted(channel):
         heads["em_massa"] = [seq for pair in deleted for seq in pair]
     if imported := last_imported_seq(board.settings, channel):
         heads["importado_ate"] = imported

@@ -53,7 +53,7 @@ async def list_updates(
         return Updates((), at_end, was_reset=True)
     names = journal.streams_posted_after(after)
     if names is None:
-        names = [reader.user, *board.settings.readable_by(reader.user)]
+        names = [reader.user, *board.settings.channels.readable_by(reader.user)]
     streams = {board.streams.by_name[name].number for name in names if reader.follows(name)}
     if not streams:
         return Updates((), at_end)

@@ -7,7 +7,7 @@ from math import inf
 from typing import Final
 
 from bulletin.core.board.notifications import StoredSubscription, is_quiet, subscriptions
-from bulletin.core.board.settings import PAGE_URL, TOKEN
+from bulletin.core.board.settings import PAGE_URL, TOKEN, VAPID_KEY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.server.context import ServerContext
@@ -109,7 +109,7 @@ class Dispatcher:
             payload = report_payload(page, subscription.language)
         else:
             payload = post_payload(settings, push.audience.post, push.user, page)
-        private_key, contact = settings.vapid_key().private, vapid_contact(board_page, page)
+        private_key, contact = settings.get_all(VAPID_KEY)[""].private, vapid_contact(board_page, page)
         topic = push.conversation if push.endpoint.suits_topics else ""
         return PushRequest(
             push.endpoint, subscription.p256dh, subscription.auth, payload, private_key, contact, topic

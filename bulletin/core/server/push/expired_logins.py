@@ -11,6 +11,7 @@ from bulletin.core.board.notifications import StoredSubscription, expired_subscr
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.server.push.dispatcher import Dispatcher
+from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import CATCH_UP, Request, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import STEP_TIMEOUT_SECONDS, trusted_time
@@ -31,9 +32,9 @@ class ExpiredLogins:
         self._scanned_at = -inf
         self._is_notifying = False
 
-    def start_if_due(self, now: Instant) -> Request | None:
-        """Continue the scan, and return a request if it finds work. Only the leader may call this."""
-        if self._is_notifying:
+    def tick(self, replica: Replica, now: Instant) -> Request | None:
+        """Continue the scan, and return a request if it finds work."""
+        if self._is_notifying or replica.is_draining or not replica.log.is_leader:
             return None
         if not self._unchecked and now.monotonic - self._scanned_at >= SCAN_INTERVAL_SECONDS:
             self._unchecked = sorted(self._dispatcher.board.settings.by_subject(PUSH))

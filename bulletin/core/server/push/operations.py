@@ -9,7 +9,7 @@ from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.settings import PUSH, VAPID_KEY
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
 from bulletin.core.server.push.outbox import Push
@@ -31,13 +31,17 @@ def _check_login(request: Request, operation: SubscribePush) -> None:
 class DisabledPush:
     """Handles the push requests of a server that sends no pushes. A device can still end its subscription."""
 
-    @handles(ShowPushKey, SendTestPush, SubscribePush)
     async def refuse(self, context: RequestContext, operation: Write) -> Result:
         if isinstance(operation, SubscribePush):
             _check_login(context.request, operation)
             if operation.subscription is None:
                 return await context.propose(draft_change(PUSH, operation.user, context.request.token, None))
         raise Refusal(Code.FORBIDDEN, reason=Reason.PUSH_OFF)
+
+    def register(self, features: Features) -> None:
+        features.handle(ShowPushKey, self.refuse)
+        features.handle(SendTestPush, self.refuse)
+        features.handle(SubscribePush, self.refuse)
 
 
 class PushOperations:
@@ -53,11 +57,9 @@ class PushOperations:
         self._tests: list[Request] = []
         dispatcher.on_test_answered = self._on_test_answered
 
-    @handles(ShowPushKey)
     async def show_key(self, context: RequestContext, _operation: ShowPushKey) -> PushKey:
         return PushKey(await self._public_key(context.request))
 
-    @handles(SubscribePush)
     async def subscribe(self, context: RequestContext, operation: SubscribePush) -> Result:
         request, subscription, stored = context.request, operation.subscription, None
         _check_login(request, operation)
@@ -82,9 +84,8 @@ class PushOperations:
             change = draft_change(VAPID_KEY, "", "", list(self._dispatcher.gateway.new_key()))
             now = self._requests.now()
             await self._requests.command(as_server, now, change, deduplicate=False)
-        return self._dispatcher.board.settings.vapid_key().public
+        return self._dispatcher.board.settings.get_all(VAPID_KEY)[""].public
 
-    @handles(SendTestPush)
     async def send_test(self, context: RequestContext, _operation: SendTestPush) -> PushTested:
         request = context.request
         if request.auth_method is not AuthMethod.TOKEN:
@@ -110,3 +111,8 @@ class PushOperations:
         for test in tests:
             self._tests.remove(test)
             self._finished.append((test, response))
+
+    def register(self, features: Features) -> None:
+        features.handle(ShowPushKey, self.show_key)
+        features.handle(SubscribePush, self.subscribe)
+        features.handle(SendTestPush, self.send_test)

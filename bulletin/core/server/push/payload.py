@@ -7,9 +7,9 @@ import json
 from typing import Any, Final
 from urllib.parse import quote
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.settings import TITLE
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.chosen_text import LAYOUT_CONTROLS, SHIELD
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.formatting.captions import split_attachment_lines
@@ -41,12 +41,12 @@ def conversation_of(post: Post) -> str:
     return f"#{post.stream}" if post.kind is StreamKind.CHANNEL else f"@{post.user}"
 
 
-def post_payload(settings: SettingsStore, post: Post, user: str, page: str) -> bytes:
+def post_payload(settings: BoardSettings, post: Post, user: str, page: str) -> bytes:
     """Return the push that tells a user of a post.
 
     :param page: the URL of the web page.
     """
-    title = _in_title(settings.display_name(post.user))
+    title = _in_title(settings.users.display_name(post.user))
     if post.kind is StreamKind.CHANNEL or post.by_administrator:
         # The isolates keep a right-to-left name from reordering the title.
         title = f"\u2068{title}\u2069"
@@ -61,14 +61,16 @@ def post_payload(settings: SettingsStore, post: Post, user: str, page: str) -> b
     return _encode(title, _preview(post), conversation_of(post), f"{_with_slash(page)}#{place}", data)
 
 
-def _channel_label(settings: SettingsStore, post: Post, user: str) -> str:
+def _channel_label(settings: BoardSettings, post: Post, user: str) -> str:
     """Return a channel's name and space, or for a group conversation the first few of its other members."""
-    if not settings.is_group(post.stream):
+    if not settings.groups.is_group(post.stream):
         label = f"\u2068#{_in_title(settings.get(TITLE, post.stream) or post.stream)}\u2069"
-        space = settings.space_of(post.stream)
-        return f"{label} · \u2068{_in_title(settings.space_label(space))}\u2069" if space else label
-    others = sorted(settings.roles_in(post.stream).keys() - {user, post.user})
-    names = [f"\u2068{_in_title(settings.display_name(other))}\u2069" for other in others[:GROUP_NAMES_MAX]]
+        space = settings.spaces.space_of(post.stream)
+        return f"{label} · \u2068{_in_title(settings.spaces.space_label(space))}\u2069" if space else label
+    others = sorted(settings.roles.roles_in(post.stream).keys() - {user, post.user})
+    names = [
+        f"\u2068{_in_title(settings.users.display_name(other))}\u2069" for other in others[:GROUP_NAMES_MAX]
+    ]
     return "👥 " + ", ".join(names + ["…"] * (len(others) > GROUP_NAMES_MAX))
 
 

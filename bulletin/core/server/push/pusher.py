@@ -29,6 +29,7 @@ from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.operations import PushOperations
 from bulletin.core.server.push.outbox import Audience
 from bulletin.core.server.push.payload import conversation_of
+from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Read, Request, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire.operations import Query, ReadLevel
@@ -83,7 +84,7 @@ class Pusher:
         self._round: Request | None = None
         self._is_hurrying = False
         context.proposals.on_applied = self._note
-        requests.register(self._operations)
+        self._operations.register(requests.features)
 
     def _note(self, outcome: Outcome, now: Instant) -> None:
         """Remember a new post or report. This takes constant time, since the reply waits for it."""
@@ -123,7 +124,7 @@ class Pusher:
             f"unanswered: {outbox.in_flight_count}, posts not pushed: {posts}). No posts are lost."
         )
 
-    def tick(self, now: Instant) -> Request | None:
+    def tick(self, _replica: Replica, now: Instant) -> Request | None:
         """Return a request that runs the next round, if there is work for one."""
         dispatcher = self.dispatcher
         self._operations.tick(now)
@@ -166,7 +167,8 @@ class Pusher:
             user
             for report in filter(None, map(settings.reports.by_id.get, self._reports))
             for user in reviewers.of(report.queue, report.accused)
-            if is_reachable(settings, report.reporter, user) and not is_quiet(settings, user, report.time)
+            if is_reachable(settings, report.stored.reporter, user)
+            and not is_quiet(settings, user, report.stored.time)
         }
         self._reports, self._reports_due_at = [], inf
         audience = Audience(post=None, users=self._not_quiet(users), checked_at=now.monotonic)

@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
+from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.personal_data import exported_values
 from bulletin.core.board.reading.history import HistoryPage, ScanPage, post_bytes, take_within_size
@@ -19,7 +20,6 @@ from bulletin.core.server.reading.erased_conversation import (
 )
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.store.records import post_key
 from bulletin.core.wire.channel_requests import ListLeftPosts
 from bulletin.core.wire.erasure_requests import ListUserData, ListUserPosts, UserData, UserPosts
@@ -31,7 +31,7 @@ ENTRIES_PER_PAGE: Final = 2000
 def _list_user_data(board: StateMachine, _request: Request, query: ListUserData) -> UserData:
     if not board.has_user(query.author):
         raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
-    users = board.settings.with_bots(query.author)
+    users = board.settings.bots.with_bots(query.author)
     found = exported_values(board.settings, users, query.cursor, ENTRIES_PER_PAGE)
     page, _ = take_within_size(found, lambda each: len(json.dumps(each)), PAGE_BYTES_MAX)
     return UserData(tuple(entry for _, entry in page), page[-1][0]) if page else UserData()
@@ -41,7 +41,7 @@ def _list_user_data(board: StateMachine, _request: Request, query: ListUserData)
 def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPosts) -> SearchQuery:
     if not board.has_inbox(query.author):
         raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
-    selection = ByAuthors(board.settings.with_bots(query.author), query.cursor)
+    selection = ByAuthors(board.settings.bots.with_bots(query.author), query.cursor)
     return SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=selection)
 
 
@@ -49,7 +49,7 @@ def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPost
 def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts) -> SearchQuery:
     if request.auth_method is not AuthMethod.TOKEN:
         raise forbidden(request)
-    readable = board.settings.readable_by(request.user)
+    readable = board.settings.channels.readable_by(request.user)
     filters = Filters(authors=frozenset({request.user}), without_webhooks=True, only_unreadable=True)
     return SearchQuery("", None, readable, "", query.before, query.limit, filters)
 
@@ -58,7 +58,9 @@ def authors_page(
     board: StateMachine, query: ListUserPosts | ListLeftPosts, page: HistoryPage
 ) -> HistoryPage | UserPosts:
     """Add the attachments to an author's posts, but not what others added, such as reactions and votes."""
-    completed = (attrs.evolve(post, files=board.settings.files_of(post)) for post in page.posts)
+    completed = (
+        attrs.evolve(post, files=board.settings.files.files_at(post.stream, post.seq)) for post in page.posts
+    )
     posts, is_cut = take_within_size(completed, post_bytes, PAGE_BYTES_MAX)
     if not isinstance(page, ScanPage):
         return HistoryPage(tuple(posts), page.more or is_cut)

@@ -19,9 +19,9 @@ def _list_bots(board: StateMachine, request: Request, query: ListBots) -> BotLis
     sees_all = has_admin_rights(settings, request.user, request.auth_method)
     if not (sees_all or request.user):
         raise forbidden(request)
-    visible = settings.by_subject(BOT) if sees_all else settings.bots_of(request.user)
+    visible = settings.by_subject(BOT) if sees_all else settings.bots.bots_of(request.user)
     names = nsmallest(
         BOTS_PER_PAGE + 1, (name for name in visible if name > query.after and board.has_user(name))
     )
-    bots = [Bot(name, settings.owner_of(name), not settings.get_all(TOKEN, name)) for name in names]
+    bots = [Bot(name, settings.bots.owner_of(name), not settings.get_all(TOKEN, name)) for name in names]
     return BotList(tuple(bots[:BOTS_PER_PAGE]), len(bots) > BOTS_PER_PAGE)

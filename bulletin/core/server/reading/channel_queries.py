@@ -36,7 +36,7 @@ COUNTED_MAX: Final = 1000
 @resolves(ListPins, Askers.CHANNEL_READERS)
 def _list_pins(board: StateMachine, _request: Request, query: ListPins) -> SearchQuery:
     stream = board.streams.by_name[query.channel].number
-    selection = Listed(tuple((stream, seq) for seq in board.settings.pinned(query.channel)))
+    selection = Listed(tuple((stream, seq) for seq in board.settings.posts.pinned(query.channel)))
     return _select(query, selection, PAGE_POSTS_MAX)
 
 
@@ -47,18 +47,18 @@ def _list_files(_board: StateMachine, _request: Request, query: ListFiles) -> Se
 
 @resolves(CountReplies, Askers.CHANNEL_READERS)
 def _count_replies(board: StateMachine, _request: Request, query: CountReplies) -> SearchQuery:
-    head, gone = board.streams.by_name[query.channel], board.settings.purged_seq(query.channel)
+    head, gone = board.streams.by_name[query.channel], board.settings.posts.purged_seq(query.channel)
     selection = ThreadSizes(head.number, max(gone, query.since or 0), query.before, query.up_to)
     return _select(query, selection, COUNTED_MAX)
 
 
 @resolves(ShowThread, Askers.CHANNEL_READERS)
 def _show_thread(board: StateMachine, _request: Request, query: ShowThread) -> SearchQuery:
-    head, gone = board.streams.by_name[query.channel], board.settings.purged_seq(query.channel)
+    head, gone = board.streams.by_name[query.channel], board.settings.posts.purged_seq(query.channel)
     if not gone < query.seq <= head.seq:
         raise Refusal(Code.NO_SUCH_POST, "seq")
     backwards = query.since is None and query.before is not None
-    skipped = board.settings.bulk_deleted(query.channel) if query.skips_bulk_deleted else ()
+    skipped = board.settings.posts.bulk_deleted(query.channel) if query.skips_bulk_deleted else ()
     selection = Thread(
         head.number,
         query.seq,
@@ -81,11 +81,11 @@ def _check_mentions(board: StateMachine, request: Request, query: CheckMentions)
     reached = {
         user
         for user in mentions.users
-        if not (settings.is_banned(user) or settings.is_webhook_name(user))
+        if not (settings.users.is_banned(user) or settings.webhooks.has_name(user))
         and may_read(
             settings,
             user,
-            AuthMethod.TOKEN if settings.has_password(user) else AuthMethod.UNAUTHENTICATED,
+            AuthMethod.TOKEN if settings.users.has_password(user) else AuthMethod.UNAUTHENTICATED,
             StreamKind.CHANNEL,
             query.channel,
         )

@@ -6,6 +6,7 @@ from typing import Final
 
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.search import SearchQuery
@@ -22,7 +23,6 @@ from bulletin.core.server.reading.erased_conversation import (
 from bulletin.core.server.reading.people_queries import describe_person
 from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.directory_requests import (
     CLASS_LIST_BYTES_MAX,
     ClassListEntry,
@@ -47,12 +47,17 @@ PARTNERS_PER_PAGE: Final = 5000
 def neighbours(board: StateMachine, user: str) -> Iterator[str]:
     """Yield those who share a conversation with a user, small conversations first. Names may repeat."""
     settings = board.settings
-    yield from settings.bots_of(user)
+    yield from settings.bots.bots_of(user)
     yield from filter(board.has_user, settings.get_all(READ_POSITION, user))
     channels = sorted(
-        {*map(settings.roster_of, filterfalse(settings.is_archived, settings.channels_of(user)))}
+        {
+            *map(
+                settings.spaces.roster_of,
+                filterfalse(settings.spaces.is_archived, settings.roles.channels_of(user)),
+            )
+        }
     )
-    for members in sorted(map(settings.roles_in, channels), key=len):
+    for members in sorted(map(settings.roles.roles_in, channels), key=len):
         yield from members
 
 
@@ -119,7 +124,7 @@ def _matching(board: StateMachine, request: Request, query: FindPeople, channel:
 
     near = board.settings.get_all(ADMINISTRATOR) if query.manage else neighbours(board, request.user)
     yield from filter(is_offered, names.meant_by(typed))
-    for group in (iter(board.settings.roles_in(channel)), islice(near, NEIGHBOURS_MAX)):
+    for group in (iter(board.settings.roles.roles_in(channel)), islice(near, NEIGHBOURS_MAX)):
         yield from ranked(dict.fromkeys(names.words.among(group, prefixes)))
     strangers = filter(is_offered, names.words.with_prefixes(prefixes))
     yield from ranked(_first(strangers, max(query.limit + 1, RANKED_MIN)))
@@ -128,9 +133,9 @@ def _matching(board: StateMachine, request: Request, query: FindPeople, channel:
 def _totals(board: StateMachine) -> tuple[int, int, int]:
     """Count all people, the removed ones, and the others who have no password."""
     names, settings = board.names, board.settings
-    unlisted = {user for user in chain(names.erased, settings.webhook_names) if user in names.words}
+    unlisted = {user for user in chain(names.erased, settings.webhooks.names) if user in names.words}
     total, removed = len(names.words) - len(unlisted), set(filter(names.is_listed, names.removed))
-    protected = len(settings.by_subject(PASSWORD)) - sum(map(settings.has_password, unlisted | removed))
+    protected = len(settings.by_subject(PASSWORD)) - sum(map(settings.users.has_password, unlisted | removed))
     return total, len(removed), total - len(removed) - protected
 
 
@@ -189,7 +194,7 @@ def _partners_reply(board: StateMachine, request: Request, page: PartnerPage) ->
         if is_proven or may_read(board.settings, request.user, request.auth_method, StreamKind.INBOX, name)
     }
     partners = set(filter(board.has_user, {*page.senders, *receivers}))
-    if has_erased_conversation(board) and any(map(board.settings.is_erased, receivers)):
+    if has_erased_conversation(board) and any(map(board.settings.users.is_erased, receivers)):
         partners.add(ERASED_NAME)
     users = sorted(name for name in partners if name > query.after)
     return Partners(tuple(users[:PARTNERS_PER_PAGE]), len(users) > PARTNERS_PER_PAGE)

@@ -1,7 +1,8 @@
 """Answers the query that lists a user's bots, webhooks and links."""
 
 from bulletin.core.board.access.grants import grants_of
-from bulletin.core.board.access.identities import can_log_in_with_password, linked_identity, stored_identity
+from bulletin.core.board.access.identities import can_log_in_with_password, linked_identity
+from bulletin.core.board.settings import LINKED_IDENTITY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
@@ -18,7 +19,11 @@ def _list_grants(board: StateMachine, request: Request, _query: ListGrants) -> G
         Grant(each.id, each.kind, each.name, each.channel, each.created_at, each.expires_at)
         for each in stored[:GRANTS_LISTED_MAX]
     )
-    more, identity, provider = len(stored) > len(listed), stored_identity(settings, user), settings.provider
+    more, identity, provider = (
+        len(stored) > len(listed),
+        settings.get(LINKED_IDENTITY, user),
+        settings.logins.provider,
+    )
     if identity is None:
         return GrantList(listed, more)
     label = provider.label if provider and linked_identity(settings, user) else identity.namespace

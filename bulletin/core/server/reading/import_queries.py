@@ -1,6 +1,6 @@
 """Resolves the query in :mod:`bulletin.core.wire.import_requests`."""
 
-from bulletin.core.board.handlers.imports import ImportedChannel, ImportedUser, imported_count
+from bulletin.core.board.handlers.imports import imported_count
 from bulletin.core.board.settings import ERASED, IMPORTED_CHANNEL, IMPORTED_USER
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.reading.read_access import Askers, resolves
@@ -12,11 +12,13 @@ from bulletin.core.wire.import_requests import ImportProgress, ListImports
 def _list_imports(board: StateMachine, _request: Request, query: ListImports) -> ImportProgress:
     settings = board.settings
     channels = settings.by_subject(IMPORTED_CHANNEL)
-    users = {name: ImportedUser(*stored[""]) for name, stored in settings.by_subject(IMPORTED_USER).items()}
+    users = {name: stored[""] for name, stored in settings.by_subject(IMPORTED_USER).items()}
     return ImportProgress(
-        {name: ImportedChannel(*stored[""]).source for name, stored in channels.items()},
+        {name: stored[""].source for name, stored in channels.items()},
         {name: imported_count(settings, name) for name in channels},
         tuple(name for name, user in users.items() if user.source == query.source),
-        tuple(name for name, user in users.items() if user.verifier_hash == settings.verifier_hash(name)),
+        tuple(
+            name for name, user in users.items() if user.verifier_hash == settings.users.verifier_hash(name)
+        ),
         tuple(settings.get_all(ERASED)),
     )

@@ -7,6 +7,7 @@ from bulletin.core.board.access.links import LinkKind, find_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.space_settings import check_space
+from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -23,7 +24,6 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.people_replies import About, ClaimedName, Link, LinkChecked, LinkList, People, Person
 from bulletin.core.wire.people_requests import CheckLink, ListLinks, ListPeople, ShowAbout
 
@@ -33,7 +33,7 @@ PEOPLE_PER_PAGE: Final = 1000
 
 @resolves(ShowAbout, Askers.ANYBODY)
 def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
-    settings, provider = board.settings, board.settings.provider
+    settings, provider = board.settings, board.settings.logins.provider
     return About(
         settings.get(BOARD_NAME) or "",
         settings.policy,
@@ -48,7 +48,7 @@ def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
 def _check_link(board: StateMachine, request: Request, query: CheckLink) -> LinkChecked:
     settings, id_ = board.settings, token_id(query.key)
     if join := find_join_link(settings, id_, request.time):
-        label = settings.space_label(join.space)
+        label = settings.spaces.space_label(join.space)
         return LinkChecked(LinkKind.JOIN, join.space, join.expires_at, label, join.creates_accounts(settings))
     link = find_link(settings, id_, request.time)
     if link is None:
@@ -96,14 +96,14 @@ def _board_links(board: StateMachine, request: Request) -> list[Link]:
 def _list_people(board: StateMachine, request: Request, query: ListPeople) -> People:
     settings = board.settings
     if not query.which:
-        unlisted = {*settings.webhook_names, *settings.get_all(ERASED)}
+        unlisted = {*settings.webhooks.names, *settings.get_all(ERASED)}
         names, more = board.streams.names(StreamKind.INBOX, query.after, PEOPLE_BYTES_PER_PAGE, unlisted)
     elif board.has_user(query.which):
         names, more = (query.which,), False
     else:
         raise unknown_name_refusal(board, StreamKind.INBOX, query.which, "qual")
     # A name that was registered before a webhook took it can no longer be used by a person.
-    people = [name for name in names if not settings.is_webhook_name(name)]
+    people = [name for name in names if not settings.webhooks.has_name(name)]
     listed = tuple(describe_person(board, name, request.time) for name in people[:PEOPLE_PER_PAGE])
     claimed = board.names.claimed
     shows_claims = claimed.is_enabled and has_admin_rights(settings, request.user, request.auth_method)
@@ -122,10 +122,10 @@ def describe_person(board: StateMachine, name: str, time: float) -> Person:
     return Person(
         name,
         settings.get(DISPLAY_NAME, name) or "",
-        settings.has_password(name),
-        settings.is_administrator(name),
-        settings.is_banned(name),
+        settings.users.has_password(name),
+        settings.users.is_administrator(name),
+        settings.users.is_banned(name),
         muted_until if muted_until > time else 0.0,
-        settings.owner_of(name),
+        settings.bots.owner_of(name),
         may_invite=bool(settings.get(MAY_INVITE, name)),
     )

@@ -25,17 +25,21 @@ from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.handlers.threads import thread_values
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK
+from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.notifications import is_quiet, watches_new_threads
 from bulletin.core.board.reading.history import PageQuery, conversation_sides, take_within_size
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.setting_rules import Key, Reader, Scope
+from bulletin.core.board.setting_values import AuditEntry
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
     ARCHIVED,
     AUDIT_ENTRY_FIELDS,
     AUDIT_LOG,
+    DECLARED,
+    FILE,
     FOLLOWING,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
@@ -47,7 +51,6 @@ from bulletin.core.board.settings import (
     PUSH,
     READ_POSITION,
     ROLE,
-    RULES,
     SPACE_TITLE,
     THREAD_READ,
     THREADED,
@@ -55,6 +58,7 @@ from bulletin.core.board.settings import (
     TOKEN,
     VALUES_PER_SETTING_MAX,
     WEBHOOK,
+    AnySetting,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.streams import NAME_OVERHEAD_BYTES
@@ -77,7 +81,6 @@ from bulletin.core.server.reading.read_access import (
 from bulletin.core.server.reading.search_filters import extract_filters
 from bulletin.core.server.reading.sso_queries import own_sso_settings
 from bulletin.core.server.request_steps import IndexQuery, Request
-from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import Query
@@ -126,11 +129,11 @@ def _may_read(board: StateMachine, request: Request, kind: StreamKind, stream: s
 def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
     """Check that a history query's channel or users exist, and make it skip posts purged as too old."""
     if query.kind is StreamKind.FILE:  # only the server's own reads can name a file
-        return attrs.evolve(query, gone=board.settings.purged_seq(query.stream))
+        return attrs.evolve(query, gone=board.settings.posts.purged_seq(query.stream))
     if query.kind is StreamKind.CHANNEL:
         if not board.has_channel(query.stream):
             raise unknown_name_refusal(board, query.kind, query.stream, "canal")
-        gone = board.settings.purged_seq(query.stream)
+        gone = board.settings.posts.purged_seq(query.stream)
         return attrs.evolve(query, gone=gone) if gone else query
     for name, field in ((query.stream, "user"), (query.partner, "com")):
         if name is not None and not board.has_inbox(name):
@@ -148,7 +151,7 @@ def _history(board: StateMachine, request: Request, history: History) -> PageQue
     query = _history_query(board, history.query)
     if query.skips_bulk_deleted:
         names = filter(None, (query.stream, query.partner))
-        query = attrs.evolve(query, skipped={name: board.settings.bulk_deleted(name) for name in names})
+        query = attrs.evolve(query, skipped={name: board.settings.posts.bulk_deleted(name) for name in names})
     if not board.settings.has_restrictions:
         return query
     if query.partner is None:
@@ -172,7 +175,7 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
     """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
     if search.channel is not None:
         check_channel(board, request, search.channel)
-    readable = board.settings.readable_by(request.user)
+    readable = board.settings.channels.readable_by(request.user)
     words, filters = extract_filters(board, request, search, readable)
     inbox = "" if (search.channel or filters.channels) and not filters.partners else request.user
     return SearchQuery(words, search.channel, readable, inbox, search.before, search.limit, filters)
@@ -181,7 +184,7 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
 @resolves(Download, Askers.MEMBERS)
 def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery | FileRead:
     """Return the query for a file's pieces, if the user may read its post or reviews a report of it."""
-    stored = board.settings.file(download.file)
+    stored = board.settings.get(FILE, download.file)
     if stored is None or not stored.stream:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
     reports = board.settings.reports.of_post(*stored.post)
@@ -214,7 +217,7 @@ def _list_users(board: StateMachine, request: Request, query: ListUsers) -> User
     settings = board.settings
     if not has_admin_rights(settings, request.user, request.auth_method):
         return UserNames(names, more)
-    accounts = tuple(filter(settings.has_password, names))
+    accounts = tuple(filter(settings.users.has_password, names))
     administrators = tuple(name for name in accounts if settings.get(ADMINISTRATOR, "", name))
     return UserNames(names, more, accounts, administrators)
 
@@ -228,14 +231,14 @@ def _list_channels(board: StateMachine, request: Request, query: ListChannels) -
     }
     seqs = tuple(map(readable.get, names))
     titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
-    archived = tuple(filter(settings.is_archived, readable))
+    archived = tuple(filter(settings.spaces.is_archived, readable))
     return ChannelNames(names, more, seqs, titles, archived, *_spaces_of(board, readable))
 
 
 def _spaces_of(board: StateMachine, channels: Iterable[str]) -> tuple[dict[str, str], dict[str, str]]:
     """Return the space of each channel that has one, and the titles of those spaces."""
     settings = board.settings
-    spaces = {name: space for name in channels if (space := settings.space_of(name))}
+    spaces = {name: space for name in channels if (space := settings.spaces.space_of(name))}
     return spaces, {space: title for space in spaces.values() if (title := settings.get(SPACE_TITLE, space))}
 
 
@@ -246,7 +249,7 @@ def _channel_names(
     if name := query.which:
         if not board.has_channel(name):
             name = board.streams.similar_name(StreamKind.CHANNEL, name) or ""
-        needs_access = query.mine or board.settings.is_group(name)
+        needs_access = query.mine or board.settings.groups.is_group(name)
         is_hidden = needs_access and not _may_read(board, request, StreamKind.CHANNEL, name)
         return (name,) if board.has_channel(name) and not is_hidden else (), False
     if not query.mine:
@@ -277,13 +280,13 @@ def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -
     webhooks = [
         Webhook(id_, place, webhook.name, webhook.creator, webhook.created_at)
         for place in ([channel] if channel else settings.by_subject(WEBHOOK))
-        for id_, webhook in settings.webhooks(place).items()
+        for id_, webhook in settings.get_all(WEBHOOK, place).items()
     ]
     if not channel:
         webhooks += [
             Webhook(id_, "", user, "", token.issued_at)
             for user in settings.by_subject(TOKEN)
-            for id_, token in settings.tokens(user).items()
+            for id_, token in settings.logins.tokens(user).items()
             if token.device == LEGACY_WEBHOOK_DEVICE
         ]
     webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
@@ -293,7 +296,7 @@ def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -
 @resolves(CheckWebhook, Askers.ANYBODY)
 def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -> Noted:
     settings, key = board.settings, token_id(query.key)
-    if not (settings.webhook_name(query.channel, key) or settings.token_owner(key, request.time)):
+    if not (settings.webhooks.name_of(query.channel, key) or settings.logins.token_owner(key, request.time)):
         raise Refusal(Code.NOT_AUTHORIZED)
     return Noted()
 
@@ -309,18 +312,16 @@ def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -
     return _user_settings(board, request, query)
 
 
-def _audit_entry(board: StateMachine, request: Request, stored: list[Any]) -> dict[str, Any]:
+def _audit_entry(board: StateMachine, request: Request, entry: AuditEntry) -> dict[str, Any]:
     """Return an entry of the audit log. It has a title only if the user can see that on the channel now.
 
     An earlier title may be from when the channel was private, or from a deleted channel of the same name.
     """
-    entry = dict(zip(AUDIT_ENTRY_FIELDS, stored, strict=True))
-    channel, title = entry["canal"], entry["valor"]
-    if entry["ajuste"] == TITLE and title:
-        is_current = title == board.settings.get(TITLE, channel)
-        if not (is_current and _may_read(board, request, StreamKind.CHANNEL, channel)):
-            entry["valor"] = True
-    return entry
+    if entry.action == TITLE and entry.value:
+        is_current = entry.value == board.settings.get(TITLE, entry.channel)
+        if not (is_current and _may_read(board, request, StreamKind.CHANNEL, entry.channel)):
+            entry = entry._replace(value=True)
+    return dict(zip(AUDIT_ENTRY_FIELDS, entry, strict=True))
 
 
 def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope, str]) -> dict[str, Any]:
@@ -329,7 +330,7 @@ def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope,
         setting: board.settings.get_or_default(setting, subjects[rule.scope])
         if rule.key is Key.NONE
         else dict(board.settings.get_all(setting, subjects[rule.scope]))
-        for setting, rule in RULES.items()
+        for setting, rule in DECLARED
         if rule.reader is reader and rule.scope in subjects
     }
 
@@ -338,15 +339,15 @@ def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool
     """Return the settings of a channel that are the same for all its readers."""
     subjects = {Scope.CHANNEL: channel, Scope.CHANNEL_OR_BOARD: channel}
     shown = declared_settings(board, Reader.MEMBERS, subjects)
-    if space := board.settings.space_of(channel):
+    if space := board.settings.spaces.space_of(channel):
         shown[MUTED] = dict(board.settings.get_all(MUTED, space))
-        shown[ARCHIVED] = board.settings.is_archived(channel)
+        shown[ARCHIVED] = board.settings.spaces.is_archived(channel)
         shown[SPACE_TITLE] = board.settings.get_or_default(SPACE_TITLE, space)
-    roles = board.settings.roles_in(channel)
+    roles = board.settings.roles.roles_in(channel)
     if is_brief and len(roles) > BRIEF_ROLES_MAX:
         shown["total_membros"] = len(roles)
         roles = {user: role for user, role in roles.items() if role != MEMBER}
-    return shown | {ROLE: dict(roles), "fixados": list(board.settings.pinned(channel))}
+    return shown | {ROLE: dict(roles), "fixados": list(board.settings.posts.pinned(channel))}
 
 
 def _channel_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
@@ -354,7 +355,7 @@ def _channel_settings(board: StateMachine, request: Request, query: ShowSettings
     check_channel(board, request, channel)
     settings, user, auth = board.settings, request.user or query.user, request.auth_method
     shared = shared_channel_settings(board, channel, is_brief=query.brief)
-    if own_role := settings.role_in(channel, user):
+    if own_role := settings.roles.role_in(channel, user):
         shared[ROLE][user] = own_role
 
     def permits(rule: CommandRule[Any]) -> bool:
@@ -376,19 +377,19 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
     settings, user = board.settings, query.user or request.user
     if request.auth_method is AuthMethod.ADMINISTRATOR and user and not board.has_user(user):
         raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
-    if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
+    if settings.users.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise Refusal(Code.USER_REMOVED, "user")
     subjects = {Scope.BOARD: "", Scope.CHANNEL_OR_BOARD: "", Scope.OWN: user, Scope.USER: user}
     readable = board.readable_channels(request.user)
 
-    def readable_with(setting: str) -> list[str]:
+    def readable_with(setting: AnySetting) -> list[str]:
         channels = settings.by_subject(setting)
         return [head.name for head in readable if head.name in channels]
 
     shown = declared_settings(board, Reader.MEMBERS, subjects) | {
-        PASSWORD: settings.has_password(user),
+        PASSWORD: settings.users.has_password(user),
         ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
-        and settings.is_administrator(user),
+        and settings.users.is_administrator(user),
         "privados": readable_with(PRIVATE) if query.mine else _all_private_channels(board, request.user),
         "grupos": _members_of_groups(board, request.user),
     }
@@ -398,10 +399,10 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         shown["grupos_recebido"] = times
     shown |= {kind: sorted(readable_with(kind)) for kind in (ANNOUNCEMENTS, THREADED)}
     if has_admin_rights(settings, request.user, request.auth_method):
-        shown["sem_dono"] = sorted(settings.ownerless_channels)
+        shown["sem_dono"] = sorted(settings.channels.ownerless)
     if imported := {name: last_imported_seq(settings, name) for name in readable_with(IMPORTED_CHANNEL)}:
         shown["importados"] = imported
-    if request.user == user or not settings.has_password(user):
+    if request.user == user or not settings.users.has_password(user):
         shown |= declared_settings(board, Reader.SELF, subjects)
         shown |= {setting: thread_values(settings, setting, user) for setting in (FOLLOWING, THREAD_READ)}
         shown["autores_bloqueados"] = blocked = sorted(blocked_authors(settings, user))
@@ -415,7 +416,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
                 "ate": token.expires_at,
                 "este": id_ == request.token,
             }
-            for id_, token in settings.tokens(user).items()
+            for id_, token in settings.logins.tokens(user).items()
         }
     if request.user == user != "":
         shown |= own_sso_settings(settings, user)
@@ -431,13 +432,15 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
 
 
 def _all_private_channels(board: StateMachine, user: str) -> list[str]:
-    others_groups = board.settings.groups_without(user)
+    others_groups = board.settings.groups.groups_without(user)
     return [name for name in board.settings.by_subject(PRIVATE) if name not in others_groups]
 
 
 def _members_of_groups(board: StateMachine, user: str) -> dict[str, list[str]]:
     """Return the members of a user's group conversations. If they don't all fit, the largest groups are left out."""
-    groups = {name: sorted(board.settings.roles_in(name)) for name in board.settings.groups_of(user)}
+    groups = {
+        name: sorted(board.settings.roles.roles_in(name)) for name in board.settings.groups.groups_of(user)
+    }
 
     def size(name: str) -> int:
         return len("".join([name, *groups[name]]).encode()) + NAME_OVERHEAD_BYTES * len(groups[name])

@@ -6,6 +6,7 @@ from typing import Any, Final, TypeVar
 
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
@@ -13,7 +14,6 @@ from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.operations import Query
 from bulletin.core.wire.replies import Result
 

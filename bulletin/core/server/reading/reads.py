@@ -25,6 +25,7 @@ import attrs
 
 from bulletin.core.board.access.permissions import may_read
 from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.reading.history import (
     HistoryPage,
     InterruptedSearch,
@@ -37,6 +38,7 @@ from bulletin.core.board.reading.history import (
     take_within_size,
 )
 from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.settings import FILE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
@@ -51,6 +53,7 @@ from bulletin.core.server.reading import (
     people_queries,  # noqa: F401 - they declare resolvers
     receipt_queries,  # noqa: F401 - they declare resolvers
     report_queries,  # noqa: F401 - they declare resolvers
+    space_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
 from bulletin.core.server.reading.erased_conversation import (
@@ -244,7 +247,7 @@ class Reads:
 
     def _reply(self, reading: PendingRead, page: HistoryPage) -> Result | Refusal:
         if isinstance(reading.query, Download):
-            stored = self._board.settings.file(reading.query.file)
+            stored = self._board.settings.get(FILE, reading.query.file)
             assert stored is not None
             pieces = tuple(post.message for post in page.posts)  # References, which the request resolves.
             return FileRead(stored.name, stored.type, stored.size, pieces, page.more)
@@ -281,7 +284,7 @@ class Reads:
         return any(map(self._is_purged, page.posts))
 
     def _is_purged(self, post: Post) -> bool:
-        return post.seq <= self._board.settings.purged_seq(post.stream)
+        return post.seq <= self._board.settings.posts.purged_seq(post.stream)
 
     def _decorate(self, page: HistoryPage, reading: PendingRead) -> HistoryPage:
         """Add attachments and reactions to a page's posts, and shorten the page if it becomes too large.
@@ -289,7 +292,7 @@ class Reads:
         Posts are dropped from the far end, in the direction of paging.
         """
         table_query = reading.table_query
-        complete = self._board.settings.complete_post
+        complete = partial(complete_post, self._board.settings)
         if isinstance(query := reading.query, _QUERIES_WITH_SUMMARIES):
             complete = partial(complete, voter=query.voter, summary_for=query.summary_for)
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1

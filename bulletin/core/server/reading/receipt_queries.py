@@ -18,7 +18,7 @@ def _seen_by(board: StateMachine, request: Request, query: ShowSeenBy) -> SeenBy
     settings, channel, seq = board.settings, query.channel, query.seq
     if not is_moderator(settings, request.user, request.auth_method, channel):
         raise forbidden(request)
-    if not settings.purged_seq(channel) < seq <= board.last_seq(channel):
+    if not settings.posts.purged_seq(channel) < seq <= board.last_seq(channel):
         raise Refusal(Code.NO_SUCH_POST, "seq")
     first = settings.get(RECEIPTS_FROM, channel)
     if first is None or seq < first or seq <= last_imported_seq(settings, channel):
@@ -32,8 +32,8 @@ def _seen_by(board: StateMachine, request: Request, query: ShowSeenBy) -> SeenBy
         return user in reacted or any((position or 0) >= seq for position in positions)
 
     seen, unseen, later = 0, [], []
-    for user, role in sorted(settings.roles_in(channel).items()):
-        if role != MEMBER or settings.owner_of(user):
+    for user, role in sorted(settings.roles.roles_in(channel).items()):
+        if role != MEMBER or settings.bots.owner_of(user):
             continue
         if arrival_of(settings, channel, user).seq >= seq:
             later.append(user)

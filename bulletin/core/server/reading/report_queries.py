@@ -5,10 +5,10 @@ from typing import Final
 
 from bulletin.core.board.access.reviewers import Reviewers, reports_for, route_report
 from bulletin.core.board.content.attachments import held_stream_name
-from bulletin.core.board.content.reports import StoredReport
 from bulletin.core.board.handlers.reports import named_channel
 from bulletin.core.board.reading.history import take_within_size
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.subjects.reports import OpenReport
 from bulletin.core.limits import KIB
 from bulletin.core.server.reading.read_access import Askers, check_channel, forbidden, resolves
 from bulletin.core.server.request_steps import Request
@@ -40,7 +40,7 @@ def _list_reports(board: StateMachine, request: Request, query: ListReports) -> 
     if not request.user:
         raise forbidden(request)
     visible = sorted(reports_for(board.settings, request.user), key=attrgetter("id"))
-    version = attrgetter("stream", "seq", "text")
+    version = attrgetter("post", "stored.text")
     cases = {version(report): report.id for report in reversed(visible)}
     remaining = [report for report in visible if report.id > query.after]
     page, more = take_within_size(remaining, attrgetter("size"), REPORT_PAGE_BYTES_MAX)
@@ -48,22 +48,22 @@ def _list_reports(board: StateMachine, request: Request, query: ListReports) -> 
     return ReportList(tuple(_describe(board, reviewers, each, cases[version(each)]) for each in page), more)
 
 
-def _describe(board: StateMachine, reviewers: Reviewers, report: StoredReport, case: int) -> Report:
-    settings, stream, seq, channel = board.settings, report.stream, report.seq, named_channel(board, report)
+def _describe(board: StateMachine, reviewers: Reviewers, report: OpenReport, case: int) -> Report:
+    settings, (stream, seq), channel = board.settings, report.post, named_channel(board, report)
     return Report(
         id=report.id,
         case=case,
-        timestamp=report.time,
-        reporter=report.reporter,
-        reason=report.reason,
+        timestamp=report.stored.time,
+        reporter=report.stored.reporter,
+        reason=report.stored.reason,
         to_moderators=bool(reviewers.current_queue(report.queue, report.accused)),
         channel=channel,
         seq=seq if channel else 0,
-        in_group=settings.is_group(stream),
-        author=report.author,
-        accused=report.author if "\n" in report.accused else report.accused,
-        by_webhook=report.by_webhook,
-        posted_at=report.posted_at,
-        message=report.text,
-        files=settings.files_at(stream, seq) or settings.files_at(held_stream_name(stream), seq),
+        in_group=settings.groups.is_group(stream),
+        author=report.stored.author,
+        accused=report.stored.author if "\n" in report.accused else report.accused,
+        by_webhook=report.stored.by_webhook,
+        posted_at=report.stored.posted_at,
+        message=report.stored.text,
+        files=settings.files.files_at(stream, seq) or settings.files.files_at(held_stream_name(stream), seq),
     )

@@ -155,7 +155,7 @@ class _Authors:
     def called(self, typed: str) -> Collection[str]:
         board = self._board
         for name in (typed, typed.removeprefix("@")):
-            if board.has_user(name) or board.settings.is_webhook_name(name):
+            if board.has_user(name) or board.settings.webhooks.has_name(name):
                 return (name,)
         if self._caller and name.lower() in _SELF:
             return (self._caller,)
@@ -198,7 +198,7 @@ class _Channels:
     def called(self, typed: str) -> Collection[str]:
         settings, found = self._board.settings, self._called_on_board(typed)
         if not typed.startswith("#"):
-            found = {each for name in found for each in settings.spaces.channels_by_space.get(name, (name,))}
+            found = {each for name in found for each in settings.spaces.channels[name] or (name,)}
         return found or self._titles_in_spaces.get(search_form(typed), ())
 
     @cached_property
@@ -206,7 +206,7 @@ class _Channels:
         """The channels by the search form of their title. The board's index of titles omits those in spaces."""
         settings, fold = self._board.settings, cache(search_form)
         channels: dict[str, list[str]] = {}
-        for channel in filter(settings.space_of, self._readable):
+        for channel in filter(settings.spaces.space_of, self._readable):
             channels.setdefault(fold(settings.get(TITLE, channel) or channel), []).append(channel)
         return channels
 
@@ -241,8 +241,8 @@ class _Channels:
     def _spaces(self) -> list[_Space]:
         """The readable spaces. A user who has too many to fold must type whole titles."""
         settings = self._board.settings
-        channels = settings.spaces.channels_by_space
-        titles = {name: settings.space_label(name) for name in self._readable if name in channels}
+        channels = settings.spaces.channels
+        titles = {name: settings.spaces.space_label(name) for name in self._readable if name in channels}
         if len(titles) > _FOLDED_CHANNELS_MAX:
             return []
         return [

@@ -4,8 +4,8 @@ from typing import Any, Final
 
 from bulletin.core.board.access.identities import can_log_in_with_password, linked_identity
 from bulletin.core.board.access.permissions import has_admin_rights
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import PAGE_URL, PROVIDER
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import KIB
 from bulletin.core.server.reading.read_access import Askers, resolves
@@ -18,7 +18,7 @@ NAME_BYTES_PER_PAGE: Final = 16 * KIB
 @resolves(ShowProvider, Askers.ANYBODY)
 def _show_provider(board: StateMachine, request: Request, _query: ShowProvider) -> ProviderShown:
     settings = board.settings
-    provider, page = settings.provider, settings.get(PAGE_URL)
+    provider, page = settings.logins.provider, settings.get(PAGE_URL)
     is_administrator = has_admin_rights(settings, request.user, request.auth_method)
     redirect_uri = f"{page.rstrip('/')}/" if page else ""
     if provider is None:
@@ -45,16 +45,20 @@ def _list_unlinked(board: StateMachine, _request: Request, query: ListUnlinked) 
     unlinked = (
         name
         for name in names
-        if settings.has_password(name)
+        if settings.users.has_password(name)
         and linked_identity(settings, name) is None
-        and not (settings.is_administrator(name) or settings.owner_of(name) or settings.is_banned(name))
+        and not (
+            settings.users.is_administrator(name)
+            or settings.bots.owner_of(name)
+            or settings.users.is_banned(name)
+        )
     )
     return UnlinkedAccounts(tuple(unlinked), names[-1] if more else "", more)
 
 
-def own_sso_settings(settings: SettingsStore, user: str) -> dict[str, Any]:
+def own_sso_settings(settings: BoardSettings, user: str) -> dict[str, Any]:
     """Return what an authenticated user's settings say about single sign-on: nothing without a provider."""
-    provider = settings.provider
+    provider = settings.logins.provider
     if provider is None:
         return {}
     return {

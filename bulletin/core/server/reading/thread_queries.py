@@ -3,12 +3,12 @@
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_moderator
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.reading.history import HistoryPage, ThreadPage, ThreadReplies
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ThreadRoots
 from bulletin.core.board.settings import MEMBER, RESOLVED
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.reading.read_access import Askers, resolves
 from bulletin.core.server.request_steps import Request
@@ -24,11 +24,11 @@ def _list_threads(board: StateMachine, _request: Request, query: ListThreads) ->
     resolved = settings.get_all(RESOLVED, channel) if query.only_open else None
     selection = ThreadRoots(
         board.streams.by_name[channel].number,
-        settings.purged_seq(channel),
+        settings.posts.purged_seq(channel),
         query.before,
         resolved,
         query.by_last_reply,
-        settings.last_reopening,
+        settings.posts.last_reopening,
     )
     return SearchQuery("", channel, frozenset(), "", None, query.limit, selection=selection)
 
@@ -39,7 +39,7 @@ def one_thread(board: StateMachine, channel: str, root: int) -> SearchQuery:
     return SearchQuery("", channel, frozenset(), "", None, 1, selection=selection)
 
 
-def thread_list(settings: SettingsStore, query: Query, found: ThreadPage, page: HistoryPage) -> ThreadList:
+def thread_list(settings: BoardSettings, query: Query, found: ThreadPage, page: HistoryPage) -> ThreadList:
     """Return the reply to `ListThreads`.
 
     :param page: the posts of ``found`` that fit into the reply, with their attachments and reactions.
@@ -48,7 +48,9 @@ def thread_list(settings: SettingsStore, query: Query, found: ThreadPage, page: 
         _summarize(settings, post.stream, post.seq, replies)
         for post, replies in zip(page.posts, found.replies, strict=False)
     )
-    roles = settings.roles_in(query.channel) if isinstance(query, ListThreads) else {}  # The feed needs none.
+    roles = (
+        settings.roles.roles_in(query.channel) if isinstance(query, ListThreads) else {}
+    )  # The feed needs none.
     return ThreadList(
         page.posts,  # type: ignore[arg-type]  # a Post is encoded alike
         page.more,
@@ -57,7 +59,7 @@ def thread_list(settings: SettingsStore, query: Query, found: ThreadPage, page: 
     )
 
 
-def _summarize(settings: SettingsStore, channel: str, root: int, replies: ThreadReplies) -> ThreadSummary:
+def _summarize(settings: BoardSettings, channel: str, root: int, replies: ThreadReplies) -> ThreadSummary:
     is_answered = replies.has_badge or any(
         is_moderator(settings, user, AuthMethod.TOKEN, channel) for user in replies.authenticated
     )

@@ -12,8 +12,10 @@ from bulletin.core.board.handlers.arrivals import arrival_of, newcomer_backlog, 
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.handlers.threads import THREAD_LIST, thread_value, thread_values
+from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind, post_key, split_post_key
 from bulletin.core.board.notifications import is_quiet, notification_level, viewer_of
+from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.reading.history import PostCounts, UnreadPage, UnreadPosts, as_quote
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import (
@@ -24,6 +26,7 @@ from bulletin.core.board.reading.selections import (
     UnreadState,
 )
 from bulletin.core.board.reading.seq_ranges import count_above, range_of
+from bulletin.core.board.setting_values import ThreadMark
 from bulletin.core.board.settings import (
     FOLLOWING,
     NOTIFY,
@@ -33,6 +36,7 @@ from bulletin.core.board.settings import (
     RULES,
     THREAD_READ,
     THREADED,
+    Setting,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
@@ -43,7 +47,6 @@ from bulletin.core.server.reading.erased_conversation import (
 )
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.channel_replies import ConversationState, ReplyCounts, Unread, UnreadChannels
 from bulletin.core.wire.channel_requests import POSITION_LINE, CountReplies, CountUnread, ListMentions
 from bulletin.core.wire.replies import Reply
@@ -62,7 +65,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
     settings, user = board.settings, query.user or request.user
     if not user:
         raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
-    if user != request.user and settings.has_password(user):
+    if user != request.user and settings.users.has_password(user):
         raise forbidden(request)
     if not board.has_user(user):
         raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
@@ -72,7 +75,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
             raise forbidden(request)
         messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
         return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
-    viewer = viewer_of(board, user, channels=settings.channels_of(user))
+    viewer = viewer_of(board, user, channels=settings.roles.channels_of(user))
     streams = board.streams.by_name
     for_user = ForUser(
         viewer,
@@ -80,7 +83,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         arrivals={streams[name].number: seq for name, seq in viewer.arrivals.items()},
         webhook_channels={streams[name].number: name for name, _ in viewer.blocked_webhooks},
     )
-    readable = board.settings.readable_by(request.user)
+    readable = board.settings.channels.readable_by(request.user)
     if isinstance(query, ListMentions):
         selection = attrs.evolve(for_user, with_roots=query.with_roots)
         return SearchQuery("", None, readable, "", query.before, query.limit, selection=selection)
@@ -116,7 +119,7 @@ def _uncounted_ranges(
     return tuple((number, after) for _, number, after in unread[:UNCOUNTED_CHANNELS_MAX])
 
 
-def _thread_values(board: StateMachine, setting: str, user: str) -> ThreadValues:
+def _thread_values(board: StateMachine, setting: Setting[ThreadMark], user: str) -> ThreadValues:
     split = ((split_post_key(key), seq) for key, seq in thread_values(board.settings, setting, user).items())
     return frozenset((board.streams.by_name[channel].number, root, seq) for (channel, root), seq in split)
 
@@ -133,11 +136,11 @@ def _unread_state(
             head.number,
             head.seq,
             positions.get(head.name, Position(0, 0) if head.position >= joined else None),
-            max(settings.purged_seq(head.name), last_imported_seq(settings, head.name)),
-            0 if settings.is_archived(head.name) else newcomer_backlog(settings, head.name),
+            max(settings.posts.purged_seq(head.name), last_imported_seq(settings, head.name)),
+            0 if settings.spaces.is_archived(head.name) else newcomer_backlog(settings, head.name),
             threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, head.name) else 0,
-            settings.bulk_deleted(head.name),
-            settings.is_for_announcements(head.name),
+            settings.posts.bulk_deleted(head.name),
+            settings.channels.is_for_announcements(head.name),
         )
         for head in board.readable_channels(request.user)
         if head.seq
@@ -149,14 +152,14 @@ def _unread_state(
         if request.user == user
         or may_read(settings, request.user, request.auth_method, StreamKind.INBOX, name)
     }
-    groups = [channel for channel in channels if settings.is_group(channel.name)]
+    groups = [channel for channel in channels if settings.groups.is_group(channel.name)]
     return UnreadState(
         attrs.evolve(mentions, thread_positions=frozenset((*thread, seq) for thread, seq in threads.items())),
         joined,
         tuple(channels),
         partners,
         inboxes,
-        {name: settings.bulk_deleted(name) for name in inboxes},
+        {name: settings.posts.bulk_deleted(name) for name in inboxes},
         tuple(sorted(groups, key=lambda group: -streams[group.name].received)),
         erased_receivers(board, request, user),
     )
@@ -167,7 +170,7 @@ def _positions(board: StateMachine, user: str) -> dict[str, Position]:
     settings = board.settings
     generations, stored = settings.get_all(READ_GENERATION, user), settings.get_all(READ_POSITION, user)
     positions = {name: Position(generations.get(name, 0), seq) for name, seq in stored.items()}
-    for name in settings.channels_of(user):
+    for name in settings.roles.channels_of(user):
         if arrival_of(settings, name, user).seq:
             start = starting_position(settings, name, user)
             positions[name] = max(start, positions.get(name, start))
@@ -196,7 +199,7 @@ def _merge_positions(
 
 def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> UnreadChannels:
     """Return the reply to a request for final counts. The page's posts must be readable by the caller."""
-    readable, room, states = board.settings.readable_by(request.user), RANGES_MAX, []
+    readable, room, states = board.settings.channels.readable_by(request.user), RANGES_MAX, []
     assert isinstance(request.operation, CountUnread)
     viewer = viewer_of(board, request.operation.user or request.user)
     for found in page.conversations:
@@ -213,9 +216,9 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
             )
         )
     latest: Any = tuple(
-        as_quote(mask_receiver(board, board.settings.complete_post(post)))
+        as_quote(mask_receiver(board, complete_post(board.settings, post)))
         for post in page.posts
-        if not any(map(board.settings.is_erased, (post.user, mask_receiver(board, post).stream)))
+        if not any(map(board.settings.users.is_erased, (post.user, mask_receiver(board, post).stream)))
     )
     return UnreadChannels((), tuple(states), latest, board.level >= RULES[READ_GENERATION].first_level)
 
@@ -243,7 +246,7 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
     mentions: defaultdict[str, dict[int, int]] = defaultdict(dict)
     uncounted: defaultdict[str, list[int]] = defaultdict(list)
     for channel, seq, root in sorted(page.counts):
-        if not query.private and range_of(settings.bulk_deleted(channel), seq):
+        if not query.private and range_of(settings.posts.bulk_deleted(channel), seq):
             continue  # The index may still have it as a mention.
         if root:
             mentions[channel][seq] = root
@@ -256,12 +259,12 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
         name = head.name
         if notification_level(board, user, name) == NOTIFY_NONE:
             continue
-        position, gone = positions.get(name, 0), settings.purged_seq(name)
+        position, gone = positions.get(name, 0), settings.posts.purged_seq(name)
         read = max(position, gone, last_imported_seq(settings, name))
         seqs = tuple(seq for seq in mentions[name] if seq > read)
         if settings.get(THREADED, name):
             read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
-        deleted = settings.bulk_deleted(name)
+        deleted = settings.posts.bulk_deleted(name)
         bounds = (
             tuple(seq for pair in deleted if pair[1] > position for seq in pair) if query.uncounted else ()
         )

@@ -6,7 +6,6 @@ from heapq import nlargest
 from math import inf
 from typing import Final
 
-from bulletin.core.board.audit_index import BY_ADMINISTRATOR, CLOCK_DIGITS
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import SettingRow
@@ -20,9 +19,10 @@ from bulletin.core.board.settings import (
     PASSWORD,
 )
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.subjects.audit import BY_ADMINISTRATOR, CLOCK_DIGITS
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import check_administrator
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.server.request_steps import Request
@@ -81,7 +81,7 @@ class SecurityLog:
             account = name if board.has_user(name) else None  # An unknown name may be a misplaced password.
             self._write("login_refused", account, reason, operation=method, reason=reason)
         elif isinstance(result, LoggedIn) and result.token:
-            account = board.settings.token_owner(token_id(result.token), 0.0) or name
+            account = board.settings.logins.token_owner(token_id(result.token), 0.0) or name
             event = "password_changed" if getattr(operation, "new", None) else "login"
             self._write(event, account, method, operation=method, device=getattr(operation, "device", ""))
 
@@ -99,26 +99,25 @@ class SecurityLog:
                 self._write("identity_linked", row.value, "")
             elif row.setting == LINKED_IDENTITY and row.value is None:
                 self._write("identity_unlinked", row.subject, "")
-            if row.setting != AUDIT_LOG or row.value is None:
+            if row.setting != AUDIT_LOG or (entry := AUDIT_LOG.decode(row.value)) is None:
                 continue
             if int(row.which[:CLOCK_DIGITS], 16) != outcome.answer.clock:
                 continue  # An erasure rewrites old entries.
-            _time, by, action, channel, target, value = row.value
+            by, action = entry.by, entry.action
             if not by or row.which.endswith(BY_ADMINISTRATOR) or action in _DEMOTING_ACTIONS:
                 self._write(
                     "administration",
                     by or None,
                     action,
                     action=english.SETTINGS.get(action, action),
-                    channel=channel,
-                    target=target,
-                    value=_loggable_value(action, value),
+                    channel=entry.channel,
+                    target=entry.whom,
+                    value=_loggable_value(action, entry.value),
                 )
 
-    @handles(ListLockouts)
     async def list_lockouts(self, context: RequestContext, _operation: ListLockouts) -> LockoutList:
         check_administrator(context.board, context.request)
-        names = [name for name in self._lockouts if not context.board.settings.is_erased(name)]
+        names = [name for name in self._lockouts if not context.board.settings.users.is_erased(name)]
         listed = nlargest(LOCKOUTS_LISTED_MAX, names, key=self._lockouts.__getitem__)
         return LockoutList(tuple(Lockout(name, self._lockouts[name][0]) for name in listed), len(names))
 
@@ -133,6 +132,9 @@ class SecurityLog:
         self._lines_by_event[event] += 1
         self._lines_by_source[source] += 1
         self._notices.add(_format(event, account=account, **fields), urgent=event == "lockout")
+
+    def register(self, features: Features) -> None:
+        features.handle(ListLockouts, self.list_lockouts)
 
 
 def _loggable_value(action: str, value: object) -> object:

@@ -16,7 +16,7 @@ from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ReceivedSince
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, UNGUESSABLE_LENGTH, Throttle
-from bulletin.core.server.features import RequestContext, inspects
+from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
 from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.people_requests import DeleteRecent
@@ -89,14 +89,12 @@ async def require_post(request: Request, draft: Draft, *, may_be_deleted: bool =
     return post
 
 
-@inspects(POST)
 async def _inspect_post(context: RequestContext, draft: Draft) -> Findings:
     is_unpinning = isinstance(draft.payload, Pin) and draft.payload.removes
     await require_post(context.request, draft, may_be_deleted=is_unpinning)
     return NO_FINDINGS
 
 
-@inspects(REPORT_POST)
 async def _copy_reported_post(context: RequestContext, draft: Draft) -> Findings:
     post = await require_post(context.request, draft)
     if post is None:
@@ -104,7 +102,6 @@ async def _copy_reported_post(context: RequestContext, draft: Draft) -> Findings
     return Findings(author=post.user, copy=(post.message, post.time, post.by_webhook))
 
 
-@inspects(FOLLOW, RESOLVE)
 async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
     """Find the thread of a post. Resolving also needs its first post undeleted, and that post's author."""
     request, needs_first_post = context.request, draft.rule is RESOLVE
@@ -124,7 +121,6 @@ def _replied_seq(draft: Draft) -> int:
     return getattr(draft.payload, "reply", 0)
 
 
-@inspects(PUBLISH, when=lambda draft: draft.payload is not None and _replied_seq(draft) > 0)
 async def _inspect_reply(context: RequestContext, draft: Draft) -> Findings:
     """Return the findings for a reply in a channel. The state machine refuses one to a post that doesn't exist."""
     request, board, channel = context.request, context.board, draft.target
@@ -142,7 +138,6 @@ async def _inspect_reply(context: RequestContext, draft: Draft) -> Findings:
     return found
 
 
-@inspects(DELETE_RECENT)
 async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings:
     """Return the findings for the deletion of an author's recent posts. Only an administrator's request costs a search."""
     request, board, time = context.request, context.board, context.time()
@@ -156,15 +151,15 @@ async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings
     settings, since = board.settings, time - RECENT_SECONDS
 
     def is_included(kind: StreamKind, name: str) -> bool:
-        is_private = kind is StreamKind.INBOX or settings.is_group(name)
+        is_private = kind is StreamKind.INBOX or settings.groups.is_group(name)
         return kind is not StreamKind.FILE and (operation.everything or not is_private)
 
     streams = tuple(
-        (head.number, settings.purged_seq(name), tuple(map(tuple, settings.bulk_deleted(name))))
+        (head.number, settings.posts.purged_seq(name), tuple(map(tuple, settings.posts.bulk_deleted(name))))
         for name, head in board.streams.by_name.items()
         if head.received >= since and is_included(head.kind, name)
     )
-    authors = settings.with_bots(operation.author)
+    authors = settings.bots.with_bots(operation.author)
     recent = ReceivedSince(since, authors, streams, with_deleted=operation.everything)
     query = SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=recent)
     page = await read_for_write(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
@@ -183,7 +178,6 @@ class ReactionInspector:
         self._found: tuple[tuple[StreamKind, str, int], int] | None = None
         """The last post that was found, and the board's ``erased_index`` before that read."""
 
-    @inspects(REACT)
     async def inspect(self, context: RequestContext, draft: Draft) -> Findings:
         request, board = context.request, context.board
         payload: Any = draft.payload
@@ -205,7 +199,6 @@ class EditInspector:
     def __init__(self) -> None:
         self._throttle: Final = Throttle(FAILED_GUESSES_MAX)
 
-    @inspects(EDIT)
     async def inspect(self, context: RequestContext, draft: Draft) -> Findings:
         operation = context.request.operation
         assert isinstance(operation, EditPost)
@@ -233,3 +226,16 @@ class EditInspector:
             if not is_right:
                 self._throttle.record_failure(post.clock, (request.retry_id, edit.secret), now)
         return is_right
+
+
+def register(features: Features) -> None:
+    features.inspect(POST, _inspect_post)
+    features.inspect(REPORT_POST, _copy_reported_post)
+    features.inspect(FOLLOW, _inspect_thread)
+    features.inspect(RESOLVE, _inspect_thread)
+    features.inspect(
+        PUBLISH, _inspect_reply, when=lambda draft: draft.payload is not None and _replied_seq(draft) > 0
+    )
+    features.inspect(DELETE_RECENT, _find_recent_posts)
+    features.inspect(REACT, ReactionInspector().inspect)
+    features.inspect(EDIT, EditInspector().inspect)

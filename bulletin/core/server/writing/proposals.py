@@ -3,11 +3,8 @@
 from collections.abc import Callable, Hashable, Sequence
 from typing import Any, Final
 
-import attrs
-
 from bulletin.core.board.access.permissions import is_read_restricted
 from bulletin.core.board.outcome import Outcome
-from bulletin.core.board.rows import EditRow
 from bulletin.core.board.settings import IMPORTING
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
@@ -23,20 +20,10 @@ from bulletin.core.log.interface import (
 )
 from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import add_suggestion
 from bulletin.core.server.writing.publisher import Publisher
-from bulletin.core.wire.erasure_requests import EraseUser
 from bulletin.core.wire.operations import Write
-from bulletin.core.wire.people_replies import GroupOpened
-from bulletin.core.wire.people_requests import DeleteRecent
-from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Head
-from bulletin.core.wire.report_requests import CloseReport
 from bulletin.core.wire.request_codec import result_of
-from bulletin.core.wire.requests import CreateChannel, EditPost, React
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
-from bulletin.core.wire.thread_requests import ResolveThread
 
 ENTRY_BYTES_MAX: Final = 128 * KIB
 """The maximum total size of the commands that are batched into one entry."""
@@ -83,13 +70,11 @@ class Proposals:
         self._announce(operation, outcome, board, now)
         if self.on_applied is not None:
             self.on_applied(outcome, now)
-        result = result_of(operation, outcome.answer)
+        result = result_of(operation, outcome.answer, board)
         if isinstance(result, Refusal):
             finding = request.finding
             is_finding = finding is not None and (finding.code, finding.field) == (result.code, result.field)
-            result = finding if finding and is_finding else add_suggestion(board, operation, result)
-        elif isinstance(result, GroupOpened):
-            result = attrs.evolve(result, channel=board.streams.by_number(outcome.answer.seq).name)
+            result = finding if finding and is_finding else operation.explain(result, board)
         self._finished.append((request, result))
 
     def _announce(self, operation: Write, outcome: Outcome, board: StateMachine, now: Instant) -> None:
@@ -101,11 +86,13 @@ class Proposals:
         elif post is not None:
             is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)
             self._publisher.publish(post, now, secret=is_hidden)
-        elif not outcome.answer.code and (changed := _changed_posts(board, operation, outcome)):
-            for head in changed:
-                self._publisher.publish_post_change(head, now)
-        elif channels := _changed_channels(board, operation, outcome):
-            self._publisher.publish_settings_change(channels, now)
+        elif not outcome.answer.code:
+            for stream, seq in operation.changed_posts(outcome, board):
+                self._publisher.publish_post_change(
+                    Head(board.streams.by_name[stream].kind, stream, seq), now
+                )
+            if channels := operation.changed_channels(outcome, board):
+                self._publisher.publish_settings_change(channels, now)
         if post is None:
             self._publisher.publish_changed_rows(outcome.rows, now)
             self._security_log.record_command(outcome)
@@ -117,34 +104,3 @@ class Proposals:
             requests += batch
         self.queued, self.in_flight = [], {}
         return requests
-
-
-def _changed_channels(board: StateMachine, operation: Write, outcome: Outcome) -> list[str]:
-    """Return the channels whose settings a request has changed."""
-    settings = board.settings
-    if isinstance(operation, CreateChannel):
-        has_settings = operation.private or operation.announcements or operation.threads
-        return [operation.channel] if has_settings and outcome.rows else []
-    if outcome.answer.code:
-        return []
-    if isinstance(operation, SetSetting):
-        return settings.channels_affected(operation.what, operation.channel) if operation.channel else []
-    if isinstance(operation, CreateSpace | AddSpaceChannel | SetRoles):
-        return settings.sharing_roster(operation.space)
-    # A login that joins is left out: next to the notice of the new user, it would reveal their space.
-    if isinstance(operation, JoinSpace) and not outcome.answer.existing:
-        return settings.sharing_roster(board.streams.by_number(outcome.answer.seq).name)
-    return []
-
-
-def _changed_posts(board: StateMachine, operation: Write, outcome: Outcome) -> list[Head]:
-    """Return the existing posts that a successful request has changed.
-
-    A retry names its post again, since the first attempt's server may have died before it notified the readers.
-    """
-    if isinstance(operation, EditPost | React | CastVote | ResolveThread):
-        stream = board.streams.by_name[operation.stream]
-        return [Head(stream.kind, stream.name, outcome.answer.seq)]
-    rows = outcome.rows if isinstance(operation, DeleteRecent | EraseUser | CloseReport) else ()
-    edits = ((board.streams.by_number(row.number), row.seq) for row in rows if isinstance(row, EditRow))
-    return [Head(stream.kind, stream.name, seq) for stream, seq in edits]

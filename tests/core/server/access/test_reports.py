@@ -4,8 +4,9 @@ import json
 
 from bulletin.core.board.access.reviewers import neglected_reports
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.content import reports as stored_reports
 from bulletin.core.board.handlers import reports
+from bulletin.core.board.settings import FILE
+from bulletin.core.board.subjects import reports as stored_reports
 from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.support.memory_cluster import MemoryCluster
@@ -60,7 +61,7 @@ class ReportTests(AttachmentTestCase):
         self.by(user, "close_report", report=self.listed(user)[0]["id"], **fields)
 
     def has_file(self):
-        return self.cluster.leader.core.replica.board.settings.file(PHOTO) is not None
+        return self.cluster.leader.core.replica.board.settings.get(FILE, PHOTO) is not None
 
     def test_preview_list_event_and_push_agree_on_the_reviewers(self):
         self.done("channel", channel="livre")

@@ -3,11 +3,11 @@
 import unicodedata
 from copy import copy
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.accounts import TOKENS_MAX
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import TOKEN
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.auth.passwords import derive_at_once, token_of
 from tests.core.server.case import AccountsTestCase
@@ -136,7 +136,7 @@ class PasswordTests(AccountsTestCase):
         self.done("set", user="ana", setting="ficha", which=token_id(lost), token=kept)
         for each in requests:
             late = copy(each.board)
-            late.settings = SettingsStore(before, [])
+            late.settings = BoardSettings(before, [])
             self.patch(each, "board", late)
         self.refused("nao_autorizado", "publish", user="ana", channel="geral", message="dois", token=lost)
         self.refused("nao_autorizado", "delete", user="ana", channel="geral", seq=1, token=lost)

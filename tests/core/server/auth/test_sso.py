@@ -53,7 +53,7 @@ class SsoTestCase(AccountsTestCase):
         return self.holder(reply.get("token", ""))
 
     def holder(self, token, days=0):
-        return self.settings.token_owner(token_id(token), self.provider.now() + days * DAY)
+        return self.settings.logins.token_owner(token_id(token), self.provider.now() + days * DAY)
 
     def assert_reason(self, reply, reason):
         self.assertEqual(reply.get("motivo"), reason.word, reply)
@@ -345,7 +345,7 @@ class FixedNameTests(SsoTestCase):
             claims = {"uid": uid, "name": "Bia Lima"}
             self.assertEqual(self.sso(str(uid), claims)["display_name"], expected)
             self.assertEqual(self.holder(self.join(str(uid), "x", claims, display_name=expected)), str(uid))
-            self.assertEqual(self.settings.display_name(str(uid)), expected)
+            self.assertEqual(self.settings.users.display_name(str(uid)), expected)
 
     def test_claim_opens_no_account_but_a_reset_link_settles_the_collision(self):
         for uid in ("ana", "ANA", "imported"):

@@ -6,6 +6,7 @@ from random import Random
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.content.attachments import blob_hash, references_to, split_pieces
+from bulletin.core.board.settings import FILE
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.server.blobs import inventory
 from bulletin.core.server.cluster.membership_messages import (
@@ -151,7 +152,7 @@ class UploadTests(BlobTestCase):
             server.disk.blobs.is_full = True
         self.assertEqual(self.send_as_board_opens()["status"], "erro")
         self.cluster.run(2)
-        self.assertIsNone(self.cluster.leader.replica.board.settings.file(PHOTO))
+        self.assertIsNone(self.cluster.leader.replica.board.settings.get(FILE, PHOTO))
         for server in self.cluster.servers:
             server.disk.blobs.is_full = False
         self.assertEqual(self.send(PHOTO, id="first")["partes"], 3)

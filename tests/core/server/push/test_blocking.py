@@ -127,7 +127,7 @@ class BlockingTests(PushCase):
             self.assertEqual(delivery["events"], [{"event": "account"}])
         self.done("history", channel="7A", **self.ana)
         audited = self.cluster.leader.core.replica.board.settings.get_all(AUDIT_LOG).values()
-        self.assertIn(["bia", "papeis", one, "", 2], [entry[1:] for entry in audited])
+        self.assertIn(("bia", "papeis", one, "", 2), [entry[1:] for entry in audited])
 
     def test_only_its_owner_reads_the_list(self):
         self.administer("set", setting="administrador", which="caio", value=True)

@@ -1,6 +1,7 @@
 """Tests of posts with many reactions."""
 
-from bulletin.core.board.content import reaction_index, reactions
+from bulletin.core.board.content import reactions
+from bulletin.core.board.subjects import reactions as reaction_index
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
 

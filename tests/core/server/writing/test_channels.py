@@ -1,6 +1,6 @@
 """Tests of channel titles, archiving and deletion."""
 
-from bulletin.core.server import retention
+from bulletin.core.server.settings import SCAN_INTERVAL_SECONDS
 from tests.core.server.case import PHOTO, AttachmentTestCase
 
 
@@ -60,7 +60,7 @@ class ChannelTests(AttachmentTestCase):
         self.done("edit", **edit, id="1")
         self.post(channel="turma", token=self.ana)
         self.set("guardar_posts", 1)
-        self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
+        self.cluster.run(2 * SCAN_INTERVAL_SECONDS)
         answers = [self.ask("edit", **edit, id=id_) for id_ in ("1", "2")]
         self.assertEqual([answer.get("erro") for answer in answers], [None, "mensagem_inexistente"])
 
@@ -79,7 +79,7 @@ class ChannelTests(AttachmentTestCase):
 
     def test_periodic_removal_of_old_posts_does_not_fail_on_a_deleted_channel(self):
         self.set("guardar_posts", 1)
-        self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
+        self.cluster.run(2 * SCAN_INTERVAL_SECONDS)
         self.set("removido", True)
-        self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
+        self.cluster.run(2 * SCAN_INTERVAL_SECONDS)
         self.assertEqual(self.done("channels")["channels"], ["geral"])

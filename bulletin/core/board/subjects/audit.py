@@ -6,8 +6,12 @@ is most of a large board's log, evicts nothing else.
 
 from bisect import bisect_left, insort
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Final
+from typing import Final
+
+from bulletin.core.board.setting_values import AuditEntry
+from bulletin.core.board.settings import AUDIT_LOG, BOT
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.bots import Bots
 
 BY_ADMINISTRATOR: Final = "+"
 """The suffix of an entry's key if its user was an administrator at the time."""
@@ -51,25 +55,25 @@ class Section:
 
 
 class AuditIndex:
-    """The sections of the audit log.
+    """The sections of the audit log. A bot's entries count for its owner."""
 
-    :param account_of: maps a bot to its owner. The index must be rebuilt when that mapping changes.
-    """
-
-    def __init__(self, entries: Mapping[str, Any], account_of: Callable[[str], str]) -> None:
-        self._account_of: Final = account_of
+    def __init__(self, store: SettingsStore, bots: Bots) -> None:
+        self._store, self._bots = store, bots
         self._sections: Final[defaultdict[str, Section]] = defaultdict(Section)
-        for key, entry in entries.items():
-            self.put(key, None, entry)
+        store.watch(AUDIT_LOG, self._index_entry)
+        store.watch(BOT, self._follow_new_owner, replays=False)
 
-    def has_entries_of(self, account: str) -> bool:
-        return any(account in section for section in self._sections.values())
+    def section_of(self, key: str, entry: AuditEntry) -> Section:
+        marks = key[CLOCK_DIGITS:]
+        return self._sections[marks if entry.by else marks + BY_ADMINISTRATOR]
 
-    def section_of(self, key: str, entry: Sequence[Any]) -> Section:
-        marks, is_by_operator = key[CLOCK_DIGITS:], not entry[1]
-        return self._sections[marks + BY_ADMINISTRATOR if is_by_operator else marks]
-
-    def put(self, key: str, old: Sequence[Any] | None, new: Sequence[Any] | None) -> None:
+    def _index_entry(self, _subject: str, key: str, old: AuditEntry | None, new: AuditEntry | None) -> None:
         for entry, adds in ((old, False), (new, True)):
             if entry is not None:
-                self.section_of(key, entry).update(self._account_of(entry[1]), key, adds=adds)
+                self.section_of(key, entry).update(self._bots.account_of(entry.by), key, adds=adds)
+
+    def _follow_new_owner(self, bot: str, _which: str, old: str | None, new: str | None) -> None:
+        if new != old and any((old or bot) in section for section in self._sections.values()):
+            self._sections.clear()
+            for key, entry in self._store.get_all(AUDIT_LOG).items():
+                self._index_entry("", key, None, entry)

@@ -7,6 +7,8 @@ from typing import Final
 
 from bulletin.core.board.content.reactions import StoredReaction, emoji_key, group_reactions
 from bulletin.core.board.model import ReactionCounts, Reactions
+from bulletin.core.board.settings import REACTION
+from bulletin.core.board.settings_store import SettingsStore
 
 FEW_REACTIONS_MAX: Final = 30
 """A post with more reactions is indexed, and summarized for readers who ask for that."""
@@ -29,48 +31,35 @@ class _EmojiGroup:
 
 
 class ReactionIndex:
-    """Its methods take a post's key and its stored ``reactions``, which map each reaction's key to its clock."""
+    """Its methods take the `post_key` of a post."""
 
-    def __init__(self) -> None:
+    def __init__(self, store: SettingsStore) -> None:
+        self._store: Final = store
         self._posts: Final[dict[str, dict[str, _EmojiGroup]]] = {}
         self._by_user: Final[dict[str, dict[str, set[str]]]] = {}
         """For each user, the posts that have each of the user's reaction keys."""
+        store.watch(REACTION, self._index_by_user)
+        store.watch(REACTION, self._index_by_emoji, replays=False)
+        for post, reactions in store.by_subject(REACTION).items():
+            if len(reactions) > FEW_REACTIONS_MAX:
+                self._add_all(post, reactions)
 
     def of_user(self, user: str) -> Iterator[tuple[str, str]]:
         """Yield the post's key and the reaction's key for each of a user's reactions, in no fixed order."""
         return ((post, which) for which, posts in self._by_user.get(user, {}).items() for post in posts)
 
-    def put(self, post: str, reactions: Mapping[str, int], which: str, clock: int | None) -> None:
-        """Index a change that is about to be made to ``reactions``. A ``clock`` of None removes the reaction."""
-        own = self._by_user.setdefault(which.split(" ", 1)[1], {})
-        posts = own.setdefault(which, set())
-        (posts.discard if clock is None else posts.add)(post)
-        if not posts:
-            del own[which]
-        if len(reactions) - (which in reactions) + (clock is not None) <= FEW_REACTIONS_MAX:
-            self._posts.pop(post, None)
-            return
-        if post not in self._posts:
-            self._posts[post] = {}
-            for earlier in reactions.items():
-                self._add(post, reactions, *earlier)
-        if which in reactions:
-            self._remove(post, reactions, which)
-        if clock is not None:
-            self._add(post, reactions, which, clock)
-
-    def counts(self, post: str, reactions: Mapping[str, int]) -> ReactionCounts:
+    def counts(self, post: str) -> ReactionCounts:
+        reactions = self._store.get_all(REACTION, post)
         if post not in self._posts:
             return tuple((emoji, len(names)) for emoji, names in group_reactions(reactions))
         return tuple((group.emoji, len(group.keys)) for group in self._groups(post, reactions))
 
-    def read(
-        self, post: str, reactions: Mapping[str, int], summary_for: str
-    ) -> tuple[Reactions, ReactionCounts]:
+    def read(self, post: str, summary_for: str) -> tuple[Reactions, ReactionCounts]:
         """Return the names that a reply lists and, if they are a summary, the counts.
 
         :param summary_for: the reader who accepts a summary, which always has their own reactions; or empty.
         """
+        reactions = self._store.get_all(REACTION, post)
         if not summary_for or post not in self._posts:
             return group_reactions(reactions), ()
         summary = []
@@ -79,10 +68,34 @@ class ReactionIndex:
             if any(StoredReaction(emoji, summary_for).which in reactions for emoji in group.spellings):
                 names.append(summary_for)
             summary.append((group.emoji, tuple(dict.fromkeys(names))))
-        return tuple(summary), self.counts(post, reactions)
+        return tuple(summary), self.counts(post)
 
     def _groups(self, post: str, reactions: Mapping[str, int]) -> list[_EmojiGroup]:
         return sorted(self._posts[post].values(), key=lambda group: reactions[group.keys[0]])
+
+    def _index_by_user(self, post: str, which: str, _old: object, new: int | None) -> None:
+        own = self._by_user.setdefault(which.split(" ", 1)[1], {})
+        posts = own.setdefault(which, set())
+        (posts.discard if new is None else posts.add)(post)
+        if not posts:
+            del own[which]
+
+    def _index_by_emoji(self, post: str, which: str, old: int | None, new: int | None) -> None:
+        reactions = self._store.get_all(REACTION, post)
+        if len(reactions) <= FEW_REACTIONS_MAX:
+            self._posts.pop(post, None)
+        elif post not in self._posts:
+            self._add_all(post, reactions)
+        else:
+            if old is not None:
+                self._remove(post, reactions, which, old)
+            if new is not None:
+                self._add(post, reactions, which, new)
+
+    def _add_all(self, post: str, reactions: Mapping[str, int]) -> None:
+        self._posts[post] = {}
+        for which, clock in reactions.items():
+            self._add(post, reactions, which, clock)
 
     def _add(self, post: str, reactions: Mapping[str, int], which: str, clock: int) -> None:
         emoji = which.split(" ", 1)[0]
@@ -91,11 +104,12 @@ class ReactionIndex:
         group.keys.insert(bisect_right(group.keys, clock, key=reactions.__getitem__), which)
         group.spellings[emoji] += 1
 
-    def _remove(self, post: str, reactions: Mapping[str, int], which: str) -> None:
+    def _remove(self, post: str, reactions: Mapping[str, int], which: str, clock: int) -> None:
         emoji = which.split(" ", 1)[0]
         groups, key = self._posts[post], emoji_key(emoji)
         keys = groups[key].keys
-        del keys[keys.index(which, bisect_left(keys, reactions[which], key=reactions.__getitem__))]
+        first = bisect_left(keys, clock, key=lambda each: clock if each == which else reactions[each])
+        del keys[keys.index(which, first)]
         groups[key].spellings[emoji] -= 1
         if not keys:
             del groups[key]

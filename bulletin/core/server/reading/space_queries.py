@@ -1,4 +1,4 @@
-"""Resolves the queries about spaces, and adds channel names to the results of writes."""
+"""Resolves the queries about spaces."""
 
 from collections.abc import Iterable
 from heapq import nsmallest
@@ -6,9 +6,11 @@ from unicodedata import combining, normalize
 
 from bulletin.core.board.access.permissions import has_admin_rights, role_of
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.space_settings import carried_mutes, check_move, check_space
+from bulletin.core.board.imitations import check_moved_title, unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     BARRED,
@@ -20,71 +22,25 @@ from bulletin.core.board.settings import (
     SPACE_CREATOR,
     SPACE_TITLE,
 )
-from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
-from bulletin.core.server.features import RequestContext, handles
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.similar_names import check_moved_title, unknown_name_refusal
 from bulletin.core.wire.english import VALUES
-from bulletin.core.wire.replies import Result
 from bulletin.core.wire.space_replies import (
     MovePreview,
-    RolesChanged,
     Space,
-    SpaceChannelAdded,
-    SpaceEntered,
     SpaceList,
     SpaceMembers,
 )
 from bulletin.core.wire.space_requests import (
     SPACES_PER_PAGE,
-    AddSpaceChannel,
     CheckMove,
-    CreateSpace,
-    JoinSpace,
     ListSpaceMembers,
     ListSpaces,
-    SetRoles,
-    StreamNumber,
+    channels_in,
 )
-
-
-@handles(CreateSpace)
-async def create_space(context: RequestContext, operation: CreateSpace) -> Result:
-    await context.propose(operation.draft())
-    board, space = context.board, operation.space
-    return SpaceEntered(space, _channels_in(board, space), left_out=_left_out(board, operation))
-
-
-@handles(SetRoles)
-async def set_roles(context: RequestContext, operation: SetRoles) -> Result:
-    result = await context.propose(operation.draft())
-    assert isinstance(result, RolesChanged)
-    return RolesChanged(result.changed, _left_out(context.board, operation))
-
-
-def _left_out(board: StateMachine, operation: CreateSpace | SetRoles) -> tuple[str, ...]:
-    roster = board.settings.roles_in(operation.space)
-    return tuple(user for user in operation.members if user not in roster)
-
-
-@handles(AddSpaceChannel, JoinSpace)
-async def name_resulting_channel(context: RequestContext, operation: AddSpaceChannel | JoinSpace) -> Result:
-    stream = await context.propose(operation.draft())
-    assert isinstance(stream, StreamNumber)
-    name = context.board.streams.by_number(stream.number).name
-    if isinstance(operation, AddSpaceChannel):
-        return SpaceChannelAdded(name)
-    return SpaceEntered(name, _channels_in(context.board, name), stream.existing)
-
-
-def _channels_in(board: StateMachine, space: str) -> tuple[str, ...]:
-    """Return a space's first channel, and then the others in order of creation."""
-    others = board.settings.spaces.channels_by_space.get(space, set()) - {space}
-    return (space, *sorted(others, key=lambda name: board.streams.by_name[name].number))
 
 
 @resolves(ListSpaces, Askers.MEMBERS)
@@ -95,11 +51,11 @@ def _list_spaces(board: StateMachine, request: Request, query: ListSpaces) -> Sp
         candidates = {name for name in query.names if role_of(settings, user, request.auth_method, name)}
     elif query.everything:
         check_administrator(board, request)
-        candidates = settings.spaces.channels_by_space
+        candidates = settings.spaces.channels.keys()
     else:
-        candidates = settings.channels_of(user)
+        candidates = settings.roles.channels_of(user)
     after = query.after or ""
-    remaining = (name for name in candidates if name > after and settings.is_space(name))
+    remaining = (name for name in candidates if name > after and settings.spaces.is_space(name))
     names = nsmallest(SPACES_PER_PAGE + 1, remaining)
     page = tuple(_describe(board, name, user) for name in names[:SPACES_PER_PAGE])
     usage = channel_usage(board.streams, settings, REVISION_OF_LEVEL[board.level])
@@ -112,17 +68,17 @@ def _describe(board: StateMachine, space: str, user: str) -> Space:
     return Space(
         space,
         settings.get_or_default(SPACE_TITLE, space),
-        _channels_in(board, space),
-        settings.is_archived(space),
-        len(settings.roles_in(space)),
-        VALUES[ROLE].get(settings.role_in(space, user) or "", ""),
+        channels_in(board, space),
+        settings.spaces.is_archived(space),
+        len(settings.roles.roles_in(space)),
+        VALUES[ROLE].get(settings.roles.role_in(space, user) or "", ""),
         ERASED_NAME if creator is None else creator,
     )
 
 
-def _alphabetical(settings: SettingsStore, users: Iterable[str]) -> tuple[str, ...]:
+def _alphabetical(settings: BoardSettings, users: Iterable[str]) -> tuple[str, ...]:
     def key(user: str) -> tuple[str, str]:
-        name = normalize("NFD", settings.display_name(user).casefold())
+        name = normalize("NFD", settings.users.display_name(user).casefold())
         return name if name.isascii() else "".join(each for each in name if not combining(each)), user
 
     return tuple(sorted(users, key=key))
@@ -135,7 +91,7 @@ def _list_members(board: StateMachine, request: Request, query: ListSpaceMembers
     own_role = role_of(settings, request.user, request.auth_method, space)
     if own_role is None:
         raise forbidden(request)
-    roles = settings.roles_in(space)
+    roles = settings.roles.roles_in(space)
     users = _alphabetical(settings, roles)
     barred = () if own_role == MEMBER else nsmallest(CHANNEL_MEMBERS_MAX, settings.get_all(BARRED, space))
 
@@ -146,7 +102,7 @@ def _list_members(board: StateMachine, request: Request, query: ListSpaceMembers
         having(OWNER),
         having(MODERATOR),
         having(MEMBER),
-        tuple(filter(settings.owner_of, users)),
+        tuple(filter(settings.bots.owner_of, users)),
         _alphabetical(settings, barred),
         {user: name for user in (*users, *barred) if (name := settings.get(DISPLAY_NAME, user))},
     )
@@ -160,11 +116,11 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
     if role_of(settings, request.user, request.auth_method, channel) != OWNER:
         raise forbidden(request)
     actor = Actor(request.user, request.auth_method, request.time, 0)
-    if query.space != settings.space_of(channel):
+    if query.space != settings.spaces.space_of(channel):
         check_move(board, actor, channel, query.space)
     if refusal := check_moved_title(board, request.user, channel, query.space):
         raise refusal
-    before, after = settings.roles_in(channel).keys(), settings.roles_in(query.space).keys()
+    before, after = settings.roles.roles_in(channel).keys(), settings.roles.roles_in(query.space).keys()
     lost = before - after  # without those whom a block leaves behind, since blocks are secret
     muted = carried_mutes(settings, channel, query.space, request.time)
     return MovePreview(*(_alphabetical(settings, users) for users in (after - before, lost, muted)))

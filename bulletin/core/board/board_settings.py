@@ -1,0 +1,52 @@
+"""Joins the table of settings with the lookups of each subject."""
+
+from collections.abc import Iterable
+from typing import Final
+
+from bulletin.core.board.rows import Row, SettingRow
+from bulletin.core.board.settings import OPEN, POLICY
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.attention import AttentionIndex
+from bulletin.core.board.subjects.audit import AuditIndex
+from bulletin.core.board.subjects.bots import Bots
+from bulletin.core.board.subjects.channels import Channels
+from bulletin.core.board.subjects.files import Files
+from bulletin.core.board.subjects.groups import Groups
+from bulletin.core.board.subjects.logins import Logins
+from bulletin.core.board.subjects.posts import Posts
+from bulletin.core.board.subjects.reactions import ReactionIndex
+from bulletin.core.board.subjects.reports import ReportIndex
+from bulletin.core.board.subjects.roles import Roles
+from bulletin.core.board.subjects.spaces import Spaces
+from bulletin.core.board.subjects.users import Users
+from bulletin.core.board.subjects.webhooks import Webhooks
+from bulletin.core.board.text.names import NameIndex
+
+
+class BoardSettings(SettingsStore):
+    """A board's settings. Read one with ``get``, or ask its subject: ``settings.roles.role_in(channel, user)``.
+
+    :param names: the index that is kept up to date with the display names, titles, webhooks and removals.
+    """
+
+    def __init__(self, stored: Iterable[SettingRow], rows: list[Row], names: NameIndex | None = None) -> None:
+        super().__init__(stored, rows)
+        names = names or NameIndex()
+        self.users: Final = Users(self, names)
+        self.bots: Final = Bots(self, names)
+        self.logins: Final = Logins(self, self.users, self.bots, names.claimed)
+        self.webhooks: Final = Webhooks(self, names)
+        self.spaces: Final = Spaces(self)
+        self.roles: Final = Roles(self, self.spaces, self.bots)
+        self.channels: Final = Channels(self, self.spaces, self.roles, names.titles)
+        self.groups: Final = Groups(self, self.users, self.roles)
+        self.posts: Final = Posts(self)
+        self.files: Final = Files(self)
+        self.reactions: Final = ReactionIndex(self)
+        self.attention: Final = AttentionIndex(self)
+        self.reports: Final = ReportIndex(self)
+        self.audit: Final = AuditIndex(self, self.bots)
+
+    @property
+    def policy(self) -> str:
+        return self.get(POLICY) or OPEN

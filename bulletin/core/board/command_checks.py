@@ -1,0 +1,95 @@
+"""Authenticates a command from the log, and checks it against its declaration before its handler runs."""
+
+from typing import Any, Final
+
+from bulletin.core.board.access.permissions import check_permission, may_read
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import COMMAND_RULES, POST, anybody, stream_kind_of
+from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers import accounts, posts, sso
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import INVITE_ONLY, TOKEN, WEBHOOK
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Refusal
+
+_TOKEN: Final = AuthMethod.TOKEN
+_WEBHOOK: Final = AuthMethod.WEBHOOK
+# In Python 3.11, a global is ten times as fast to look up as an enum member.
+
+_LOGINS: Final = (accounts.NewToken, sso.IdentityLogin)
+
+
+def authenticate(settings: BoardSettings, command: Command) -> AuthMethod:
+    """Authenticate a command again, because its token may have been revoked since it was proposed."""
+    if not isinstance(command.auth, bytes):
+        return command.auth
+    token = command.auth.hex()
+    if settings.get(TOKEN, command.user, token) is not None:
+        return _TOKEN
+    is_post = command.kind == posts.PUBLISH.kind
+    if is_post and settings.webhooks.name_of(command.target, token) == command.user:
+        return _WEBHOOK
+    return AuthMethod.INVALID_TOKEN
+
+
+def check_command(board: BoardState, command: Command, payload: Any, actor: Actor) -> None:
+    """Refuse a command that its declaration doesn't allow."""
+    rule, settings, auth = COMMAND_RULES[command.kind], board.settings, actor.auth
+    target, code = rule.applies_to, None
+    # Without restrictions, everybody may do everything. A login is how a user gets authenticated.
+    if (auth or settings.has_restrictions) and type(payload) not in _LOGINS:
+        code = _user_refusal(settings, command, actor)
+    if code is not None and (not target.before_user or _is_stranger(settings, actor)):
+        raise Refusal(code, "user")
+    if target is POST and _is_others_private_message(settings, command, payload, actor):
+        raise Refusal(Code.FORBIDDEN, target.field)  # whether or not it exists
+    findings = actor.findings
+    if findings.refusal and (target is POST or target.before_user):
+        raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
+    target.check(board, actor, command, payload)
+    if code is not None:
+        raise Refusal(code, "user")
+    if rule.who is not anybody and not rule.who(settings, actor, command, payload):
+        raise Refusal(Code.FORBIDDEN, target.field)
+    # The finding may depend on the target's settings, which only now are known to be the user's business.
+    if findings.refusal:
+        raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
+    if rule.precheck is not None:
+        rule.precheck(board, actor, command, payload)
+
+
+def _user_refusal(settings: BoardSettings, command: Command, actor: Actor) -> Code | None:
+    rule = COMMAND_RULES[command.kind]
+    code = check_permission(settings, rule, actor.user, actor.auth, command.target, command.time)
+    if code is None:
+        return Code.MUTED if actor.auth is _WEBHOOK and _is_creator_muted(settings, command) else None
+    return None if code in (Code.MUTED, Code.FORBIDDEN) and posts.deletes_own_post(actor, command) else code
+
+
+def _is_stranger(settings: BoardSettings, actor: Actor) -> bool:
+    """Return whether a refusal must not tell the sender of a command which names exist."""
+    is_outside = actor.auth is AuthMethod.UNAUTHENTICATED or actor.auth is AuthMethod.INVALID_TOKEN
+    return is_outside and actor.revision >= Gate.DISCREET_REFUSALS and settings.policy == INVITE_ONLY
+
+
+def _is_creator_muted(settings: BoardSettings, command: Command) -> bool:
+    """Return whether the creator of the webhook that sent a command is muted."""
+    if not isinstance(command.auth, bytes):
+        return False  # the command does not say which webhook sent it
+    creator = settings.get_all(WEBHOOK, command.target)[command.auth.hex()].creator
+    return command.revision >= Gate.WIDER_SANCTIONS and settings.roles.is_muted(
+        creator, command.target, command.time
+    )
+
+
+def _is_others_private_message(settings: BoardSettings, command: Command, payload: Any, actor: Actor) -> bool:
+    """Return whether a command applies to a post in an inbox that its user may not read, and did not write."""
+    return (
+        actor.revision >= Gate.DISCREET_REFUSALS
+        and stream_kind_of(payload) is StreamKind.INBOX
+        and actor.auth is not AuthMethod.ADMINISTRATOR
+        and not (actor.user and actor.findings.author == actor.user)
+        and not may_read(settings, actor.user, actor.auth, StreamKind.INBOX, command.target)
+    )

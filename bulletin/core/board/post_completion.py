@@ -1,0 +1,48 @@
+"""Adds to a stored post what the settings say about it, such as its reactions and attachments."""
+
+from itertools import filterfalse
+
+import attrs
+
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.content.polls import read_poll
+from bulletin.core.board.model import Post, post_key
+from bulletin.core.board.reading.seq_ranges import range_of
+from bulletin.core.board.settings import BOT, POLL, REACTION, VOTE
+from bulletin.core.board.text.reply_mention import reply_mention
+from bulletin.core.board.text.validation import ERASED_NAME
+
+
+def complete_post(settings: BoardSettings, post: Post, voter: str = "", summary_for: str = "") -> Post:
+    """Return a post with the fields filled in that are stored as settings.
+
+    For ``voter``, see `read_poll`; for ``summary_for``, `ReactionIndex.read`.
+    """
+    if post.deleted and settings.users.is_erased(post.user):
+        return attrs.evolve(post, user=ERASED_NAME, bulk_deleted=True)
+    if post.parent_author and post.reply > settings.posts.purged_seq(post.stream):
+        hidden = reply_mention(
+            post.message, post.parent_author, post.mentions or (), settings.users.display_name
+        )
+        post = attrs.evolve(post, parent_author="", reply_mention=hidden)
+    if post.mentions and any(map(settings.users.is_erased, post.mentions)):
+        # The text may have only a display name, where the user name is a phone number.
+        post = attrs.evolve(post, mentions=tuple(filterfalse(settings.users.is_erased, post.mentions)))
+    if settings.by_subject(BOT) and not post.by_webhook and (owner := settings.bots.owner_of(post.user)):
+        post = attrs.evolve(post, owner=owner)
+    if post.deleted and range_of(settings.posts.bulk_deleted(post.stream), post.seq):
+        return attrs.evolve(post, bulk_deleted=True)
+    key = post_key(post.stream, post.seq)
+    ids, reactions = settings.files.of_post(post.stream, post.seq), settings.get_all(REACTION, key)
+    poll, resolved = settings.get(POLL, key), settings.posts.is_resolved(post.stream, post.seq)
+    if post.deleted or not (ids or reactions or poll or resolved):
+        return post
+    listed, counts = settings.reactions.read(key, summary_for)
+    return attrs.evolve(
+        post,
+        files=settings.files.files_at(post.stream, post.seq),
+        reactions=listed,
+        reaction_counts=counts,
+        poll=poll and read_poll(post.message, poll, settings.get_all(VOTE, key), voter),
+        resolved=resolved,
+    )

@@ -1,0 +1,237 @@
+"""The compound values of settings. Times are in seconds since the epoch.
+
+Each is stored as an array of its fields, so their order must never change. A field that is added at the end
+needs a default for the stored values, and a gate, because it changes the bytes that a command writes.
+"""
+
+from typing import Final, NamedTuple
+
+# Accounts
+
+
+class StoredToken(NamedTuple):
+    """A login."""
+
+    device: str
+    issued_at: float
+    expires_at: float
+
+
+class StoredLink(NamedTuple):
+    """A link as the board stores it.
+
+    :param user: the user whose password it resets, or empty.
+    :param creator: the administrator who issued it; empty if it was issued on a server's machine.
+    :param used_by: identifies the request that used the link, so that its retry succeeds; empty until then.
+    """
+
+    kind: str
+    user: str
+    creator: str
+    expires_at: float
+    used_by: bytes = b""
+
+
+class StoredJoinLink(NamedTuple):
+    """A link that joins a space.
+
+    :param creator: empty if it was issued on a server's machine.
+    :param uses: how often somebody has joined with it.
+    """
+
+    creator: str
+    expires_at: float
+    uses: int = 0
+
+
+class UsedNonce(NamedTuple):
+    """The nonce of a recent ID token."""
+
+    nonce: str
+    kept_until: float
+
+
+class PushTarget(NamedTuple):
+    """A browser's Web Push subscription.
+
+    :param page: the URL at which that browser opens the board, or empty.
+    """
+
+    endpoint: str
+    p256dh: str
+    auth: str
+    page: str
+    language: str
+
+
+class VapidKey(NamedTuple):
+    """The key pair with which the board signs its pushes."""
+
+    private: str
+    public: str
+
+
+class ImportedUser(NamedTuple):
+    """The import that created a user.
+
+    :param verifier_hash: the hash of the verifier that locked the account.
+    """
+
+    source: str
+    verifier_hash: bytes
+
+
+# Channels
+
+
+class Creation(NamedTuple):
+    """Who created a channel, and when."""
+
+    creator: str
+    time: float
+
+
+class AuthoredTopic(NamedTuple):
+    """A channel's current topic, with the user who wrote it."""
+
+    author: str
+    text: str
+
+
+class Purge(NamedTuple):
+    """The last post that was purged from a stream."""
+
+    stream_number: int
+    seq: int
+
+
+class Arrival(NamedTuple):
+    """A channel's last post when a user got access, and the generation of their read position then."""
+
+    seq: int = 0
+    generation: int = 0
+
+
+class ImportedChannel(NamedTuple):
+    """The import that created a channel.
+
+    :param source: a digest of what is imported.
+    :param base: the channel's last ``seq`` before the import. It is above 0 if a deleted channel had the name.
+    :param total: the number of posts to import.
+    """
+
+    source: str
+    base: int
+    total: int
+
+
+class StoredWebhook(NamedTuple):
+    """A webhook, with the name under which it posts."""
+
+    name: str
+    creator: str
+    created_at: float
+
+
+class WebhookOrigin(NamedTuple):
+    """The name and the creator of a webhook, which may have been revoked."""
+
+    name: str
+    creator: str
+
+
+# Posts and files
+
+
+class ThreadMark(NamedTuple):
+    """A user's position in a thread, with the Lamport clock of its last change."""
+
+    seq: int
+    clock: int
+
+
+class ReactionTime(NamedTuple):
+    """The time and the Lamport clock of a reaction."""
+
+    time: float
+    clock: int
+
+
+class StoredPoll(NamedTuple):
+    """The number of a poll's options, and whether a voter may choose several."""
+
+    options: int
+    multiple: bool
+
+
+HELD_PREFIX: Final = "\x02"
+"""Precedes `StoredFile.stream` while only a report keeps the file."""
+
+
+class StoredFile(NamedTuple):
+    """The metadata of a file whose upload has started or finished.
+
+    :param owner: the uploading user; empty for all users without a password.
+    :param stream: the channel or inbox of the post that the file is attached to; empty while it is
+        unattached.
+    :param position: the file's index among the post's attachments.
+    """
+
+    owner: str
+    size: int
+    time: float
+    stream: str = ""
+    seq: int = 0
+    name: str = ""
+    type: str = ""
+    width: int = 0
+    height: int = 0
+    position: int = 0
+
+    @property
+    def is_held(self) -> bool:
+        """Whether its post is deleted, and it exists only for the reviewers of a report."""
+        return self.stream.startswith(HELD_PREFIX)
+
+    @property
+    def post(self) -> tuple[str, int]:
+        """The stream and the ``seq`` of its post, even if it is held."""
+        return self.stream.removeprefix(HELD_PREFIX), self.seq
+
+
+# Moderation
+
+
+class AuditEntry(NamedTuple):
+    """An entry of the audit log. For a deleted or edited post, ``whom`` is its author and ``value`` its number.
+
+    :param by: empty for the operator.
+    :param action: the name of the changed setting, or of another action.
+    """
+
+    time: float
+    by: str
+    action: str
+    channel: str
+    whom: str
+    value: object
+
+
+class StoredReport(NamedTuple):
+    """The content of a report, with the copy of its post.
+
+    :param holder: the account towards whose limit it counts; empty for all names without a password.
+    :param is_deleted: whether the post has been deleted since.
+    """
+
+    reporter: str
+    author: str
+    time: float
+    reason: str
+    stream: str
+    seq: int
+    holder: str
+    text: str
+    posted_at: float
+    by_webhook: bool
+    is_deleted: bool = False

@@ -1,0 +1,93 @@
+"""The kinds of channels, and their titles."""
+
+from typing import Final
+
+from bulletin.core.board.settings import (
+    ANNOUNCING,
+    CLOSURES,
+    GROUP,
+    OWNER,
+    PRIVATE,
+    REMOVED,
+    ROLE,
+    SPACE,
+    SPACE_TITLE,
+    TITLE,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.roles import Roles
+from bulletin.core.board.subjects.spaces import Spaces
+from bulletin.core.board.text.lookalikes import LookalikeIndex
+
+
+class Channels:
+    """Also keeps the index of ``lookalikes`` current with the titles."""
+
+    def __init__(
+        self, store: SettingsStore, spaces: Spaces, roles: Roles, lookalikes: LookalikeIndex
+    ) -> None:
+        self._store, self._spaces, self._roles, self._lookalikes = store, spaces, roles, lookalikes
+        self._deleted: Final = store.by_subject(REMOVED)
+        self._public_channels: Final[set[str]] = set()
+        self.ownerless: Final[set[str]] = set()
+        """The private channels without an owner, except group conversations. A space counts once."""
+        self._titles: Final[dict[str, str]] = {}
+        self._channels_by_title: Final[dict[str, str]] = {}
+        """Both have only the titles that are unique on the board: of spaces, and of channels outside them."""
+        for setting in TITLE, SPACE_TITLE, SPACE:
+            store.watch(setting, self._index_title)
+        # At startup, `BoardState` classifies each channel once.
+        for flag in PRIVATE, REMOVED, GROUP:
+            store.watch(flag, self.classify, replays=False)
+        store.watch(SPACE, self.classify, replays=False)
+        store.watch(ROLE, self._index_role, replays=False)
+
+    def is_deleted(self, channel: str) -> bool:
+        """Return whether a channel was deleted.
+
+        Its stream is kept, so that a new channel of the same name continues the post numbering.
+        """
+        return channel in self._deleted
+
+    def is_for_announcements(self, channel: str) -> bool:
+        return any(channel in self._store.by_subject(setting) for setting in ANNOUNCING)
+
+    def restricts_posting(self, channel: str) -> bool:
+        """Return whether a closure of a channel stops only posts."""
+        return any(
+            closure.only_posts and channel in self._store.by_subject(setting)
+            for setting, closure in CLOSURES.items()
+        )
+
+    def readable_by(self, user: str) -> frozenset[str]:
+        """Return the names of the public channels, and of an authenticated user's private ones."""
+        return frozenset((*self._public_channels, *self._roles.channels_of(user)))
+
+    def by_title(self, title: str) -> str | None:
+        return self._channels_by_title.get(title)
+
+    def classify(self, channel: str, *_change: object) -> None:
+        """Update the sets of public and ownerless channels. A new channel may have no setting that would."""
+        self._public_channels.discard(channel)
+        self.ownerless.discard(channel)
+        if self.is_deleted(channel) or self._store.get(GROUP, channel):
+            return
+        if channel not in self._store.by_subject(PRIVATE):
+            self._public_channels.add(channel)
+        elif (
+            self._spaces.roster_of(channel) == channel and OWNER not in self._roles.roles_in(channel).values()
+        ):
+            self.ownerless.add(channel)
+
+    def _index_role(self, channel: str, _user: str, old: str | None, new: str | None) -> None:
+        if OWNER in (old, new):
+            self.classify(channel)
+
+    def _index_title(self, channel: str, *_change: object) -> None:
+        new = self._store.get(SPACE_TITLE if self._spaces.space_of(channel) else TITLE, channel)
+        if (old := self._titles.pop(channel, None)) is not None:
+            self._lookalikes.remove(old, channel)
+            self._channels_by_title.pop(old, None)
+        if new is not None:
+            self._titles[channel], self._channels_by_title[new] = new, channel
+            self._lookalikes.add(new, channel)

@@ -1,0 +1,101 @@
+"""Login tokens, and the single sign-on provider, which may shorten them."""
+
+from typing import Final
+
+from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.setting_values import StoredToken
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    LEGACY_WEBHOOK_DEVICE,
+    LINKED_IDENTITY,
+    LOGIN_CUTOFF,
+    PROVIDER,
+    PUSH,
+    TERMINAL_TOKEN,
+    TOKEN,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.bots import Bots
+from bulletin.core.board.subjects.users import Users
+from bulletin.core.board.text.claimed_names import ClaimedNames
+
+_UNKNOWN: Final = "", None
+
+
+class Logins:
+    """Its methods take the id of a token (:func:`token_id`), and never the token itself."""
+
+    def __init__(self, store: SettingsStore, users: Users, bots: Bots, claimed: ClaimedNames) -> None:
+        self._store, self._users, self._bots, self._claimed = store, users, bots, claimed
+        self._by_id: Final[dict[str, tuple[str, StoredToken]]] = {}
+        self._cutoff: float | None = None
+        self.provider: Provider | None = None
+        store.watch(PROVIDER, self._read_limits)
+        store.watch(LOGIN_CUTOFF, self._read_limits)
+        store.watch(LINKED_IDENTITY, lambda user, _which, _old, new: claimed.put(user, new))
+        store.watch(TOKEN, self._index_token)
+        store.watch(ADMINISTRATOR, self._store_capped_expiries, replays=False)
+
+    def tokens(self, user: str) -> dict[str, StoredToken]:
+        """Return a user's tokens by their ids, including the expired ones."""
+        return {
+            id_: token._replace(expires_at=self._expiry(user, token))
+            for id_, token in self._store.get_all(TOKEN, user).items()
+        }
+
+    def token_owner(self, token: str, time: float) -> str | None:
+        """Return the user that a token belongs to, or None if the token is unknown or has expired."""
+        user, stored = self._by_id.get(token, _UNKNOWN)
+        return user if stored is not None and self._expiry(user, stored) > time else None
+
+    def login_owner(self, token: str, time: float) -> str | None:
+        """Like `token_owner`, but return None for a legacy webhook token too."""
+        user, stored = self._by_id.get(token, _UNKNOWN)
+        if stored is None or stored.device == LEGACY_WEBHOOK_DEVICE:
+            return None
+        return user if self._expiry(user, stored) > time else None
+
+    def legacy_webhook_user(self, token: str) -> str | None:
+        """Return the token's user if an earlier version put it into a webhook URL, or else None."""
+        user, stored = self._by_id.get(token, _UNKNOWN)
+        return user if stored is not None and stored.device == LEGACY_WEBHOOK_DEVICE else None
+
+    def _expiry(self, user: str, token: StoredToken, *, exempts_administrators: bool = True) -> float:
+        """Shorten a login while single sign-on is required. Rewriting all tokens would stall a large board."""
+        provider = self.provider
+        if self._cutoff is not None and token.issued_at <= self._cutoff:
+            limit = self._cutoff
+        elif provider is not None and provider.required_since:
+            limit = max(token.issued_at, provider.required_since) + provider.login_seconds
+        else:
+            return token.expires_at
+        if token.expires_at <= limit or token.device == LEGACY_WEBHOOK_DEVICE:
+            return token.expires_at
+        is_exempt = (exempts_administrators and self._users.is_administrator(user)) or self._bots.owner_of(
+            user
+        )
+        return token.expires_at if is_exempt else limit
+
+    def _read_limits(self, *_change: object) -> None:
+        self.provider = self._claimed.provider = self._store.get(PROVIDER)
+        self._cutoff = self._store.get(LOGIN_CUTOFF)
+
+    def _store_capped_expiries(self, _subject: str, user: str, old: object, new: object) -> None:
+        """Make the cap on a new administrator's logins permanent, so that their exemption revives none."""
+        if new and not old:
+            for id_, token in sorted(self._store.get_all(TOKEN, user).items()):
+                expiry = self._expiry(user, token, exempts_administrators=False)
+                if expiry != token.expires_at:
+                    self._store.set(TOKEN, user, id_, token._replace(expires_at=expiry))
+
+    def _index_token(self, user: str, id_: str, _old: object, new: StoredToken | None) -> None:
+        if new is not None:
+            self._by_id[id_] = user, new
+            return
+        self._by_id.pop(id_, None)
+        # A login's push subscription, and the token that it has issued for the terminal, end with it.
+        issued = self._store.get(TERMINAL_TOKEN, user, id_)
+        self._store.discard(PUSH, user, id_)
+        self._store.discard(TERMINAL_TOKEN, user, id_)
+        if issued is not None:
+            self._store.discard(TOKEN, user, issued)

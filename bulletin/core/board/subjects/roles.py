@@ -1,0 +1,44 @@
+"""Who is a member of which channel, and who is muted there."""
+
+from collections.abc import Mapping, Set as AbstractSet
+from typing import Final
+
+from bulletin.core.board.settings import MUTED, ROLE
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.bots import Bots
+from bulletin.core.board.subjects.multimap import Multimap
+from bulletin.core.board.subjects.spaces import Spaces
+
+
+class Roles:
+    """The channels of a space share the roles and mutes of its first channel."""
+
+    def __init__(self, store: SettingsStore, spaces: Spaces, bots: Bots) -> None:
+        self._store, self._spaces, self._bots = store, spaces, bots
+        self._mutes: Final = store.by_subject(MUTED)
+        self.rosters: Final[Multimap[str, str]] = Multimap()
+        """By user, the channels that store one of their roles."""
+        store.watch(ROLE, self.rosters.index_by_key)
+
+    def roles_in(self, channel: str) -> Mapping[str, str]:
+        """Return the role of each member of a channel. The result is a live view, so do not keep it.
+
+        This method and its inverse, `channels_of`, define membership. Don't read the setting directly.
+        """
+        return self._store.get_all(ROLE, self._spaces.roster_of(channel))
+
+    def role_in(self, channel: str, user: str) -> str | None:
+        return self.roles_in(channel).get(user)
+
+    def channels_of(self, user: str) -> AbstractSet[str]:
+        """Return the channels in which a user has a role, directly or through a space."""
+        shared = self._spaces.channels
+        return {each for name in self.rosters[user] for each in shared[name] or (name,)}
+
+    def is_muted(self, user: str, channel: str, time: float) -> bool:
+        """Return whether a user, or a bot's owner, is muted on the whole board or in ``channel``."""
+        mutes = self._mutes
+        if not mutes:
+            return False
+        names, places = {user, self._bots.account_of(user)}, ("", self._spaces.roster_of(channel))
+        return any(mutes.get(place, {}).get(name, time) > time for place in places for name in names)
