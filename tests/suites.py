@@ -8,16 +8,15 @@ from twisted.trial.runner import TestLoader, TestSuite
 ROOT = Path(__file__).parent
 
 SLOW = (
-    # The longest come first, so that no worker is left with one at the end.
+    # Browsers, deployments and boards of real processes. They come first, so that no worker is left with a
+    # long test at the end. Those that wait for `enough_processors` are far apart.
     "processes.test_rolling_upgrade",
-    "processes.test_operator",
-    "processes.test_machines",
     "recorded.test_commands",
-    # Browsers, deployments and boards of real processes
     "browser",
+    "processes.test_operator",
+    "recorded.test_stored",
     "processes",
     "deployment",
-    "recorded.test_stored",
     "interop.test_etcd",
     "interop.test_examples",
     "interop.test_operations",

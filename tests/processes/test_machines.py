@@ -1,5 +1,6 @@
 from twisted.trial.unittest import SynchronousTestCase
 
+from tests.support.processors import enough_processors
 from tests.transport.namespaces import run_in_namespaces
 
 WAIT_SECONDS_MAX = 10
@@ -7,6 +8,7 @@ WAIT_SECONDS_MAX = 10
 
 
 class MachinesTests(SynchronousTestCase):
+    @enough_processors()
     def test_board_grows_to_three_machines_and_outlives_the_first_with_eight_commands(self):
         report = run_in_namespaces(
             "tests.processes.machines", "--inside", "--short", f"--limit={WAIT_SECONDS_MAX}"

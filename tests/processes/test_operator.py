@@ -4,6 +4,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from tests.processes.operator.bugs import BUGS, missing_functions
 from tests.processes.operator.ledger import Ledger, Post, Violation
+from tests.support.processors import enough_processors
 from tests.transport.namespaces import run_in_namespaces
 
 SHORT_FORM = ("--seed=68", "--actions=join-copy,join-two,recover,backup-cut-off,rescue-minority")
@@ -11,6 +12,7 @@ SHORT_FORM = ("--seed=68", "--actions=join-copy,join-two,recover,backup-cut-off,
 
 
 class CampaignTests(SynchronousTestCase):
+    @enough_processors()
     def test_no_post_is_lost_to_a_clone_a_backup_without_quorum_or_a_rescue(self):
         with TemporaryDirectory(ignore_cleanup_errors=True) as directory:
             report = run_in_namespaces("tests.processes.operator", f"--inside={directory}", *SHORT_FORM)

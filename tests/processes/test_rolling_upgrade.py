@@ -16,6 +16,7 @@ from tests.processes.mixed_versions import Workload, install_previous_release, r
 from tests.processes.test_machines import WAIT_SECONDS_MAX
 from tests.recorded.sample_data import RUN_SHORT, TIMEOUT_SECONDS, checkout_environment, command
 from tests.support.optional import CURL, ETCD, IP, NAMESPACES, require
+from tests.support.processors import enough_processors
 from tests.transport.namespaces import run_in_namespaces
 
 PRINT_DECLARATIONS = """
@@ -64,6 +65,7 @@ class RollingUpgradeTests(SynchronousTestCase):
             {OPERATIONS_BY_NAME[name] for name in operations},
         )
 
+    @enough_processors()
     def test_three_machines_upgrade_go_back_and_finish_without_losing_a_write(self):
         require(NAMESPACES, IP, CURL)
         previous = self.install()

@@ -315,9 +315,11 @@ class SampleUsers:
             if operation != "login" and (again := self.call(user, operation, **fields)) != reply
         ]
         seen["passwords"] = {
-            user: [_outcome(self.call(user, "login", password=each)) for each in (password, "errada")]
+            user: [_outcome(self.call(user, "login", password=password))]
             for user, password in ACCOUNTS.items()
         }
+        # A login is expensive, so only one account tries a wrong password.
+        seen["passwords"][READER].append(_outcome(self.call(READER, "login", password="errada")))
         seen["writes"] = {
             viewer: {
                 name: _outcome(self.call(viewer, "publish", channel=name, message="Oi")) for name in channels

@@ -43,6 +43,8 @@ class StoredTests(SynchronousTestCase):
         seen = opened.observe()
         recorded = json.loads((RECORDINGS / version / f"{name}.json").read_text())
         self.assertEqual(seen.keys(), recorded.keys())
+        for user, attempts in seen["passwords"].items():
+            del recorded["passwords"][user][len(attempts) :]  # older recordings made more attempts
         for part, before in recorded.items():
             self.assertEqual(without_new_fields(seen[part], before), before, part)
 

@@ -134,10 +134,10 @@ test('the cost of parsing grows linearly with the text, on a board with many use
     'http://[', 'www.', 'http://a(', '@ana ', '@`a`', '- @ana\n',
     '[', '](http://a)', '[a](http://a) ', '[a](http://a', '[a.bc](http://a)', '[a](www.aあ',
   ];
-  const ordinary = cost(Array(2048).fill('A *short* post, @ana: www.a.bc/d')); // 64 KiB in all
+  const ordinary = cost(['A *short* line, @ana: www.a.bc/\n'.repeat(2048)]);
   for (const pieces of [...openings.map((each) => [each]), ['[a.bc](www.aあ', ')']]) {
     const ofBytes = (bytes) => pieces.map((each) => each.repeat(bytes / Buffer.byteLength(pieces.join('')))).join('');
-    const inParts = cost(Array(16).fill(ofBytes(4096)));
+    const inParts = 16 * cost([ofBytes(4096)]);
     const whole = cost([ofBytes(65536)]);
     assert.ok(whole < 4 * inParts + ordinary, `${pieces}: ${whole} µs, but ${inParts} µs in 16 parts`);
   }

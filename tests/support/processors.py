@@ -1,0 +1,14 @@
+"""Limits how many scenarios with several machines run at once, since each keeps two processors busy."""
+
+import fcntl
+import os
+from contextlib import contextmanager
+
+
+@contextmanager
+def enough_processors():
+    """On a small machine, wait until no other worker runs such a scenario."""
+    with open(__file__) as lock:  # noqa: PTH123
+        if len(os.sched_getaffinity(0)) < 6:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
