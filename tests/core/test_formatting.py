@@ -24,13 +24,15 @@ TOKENS = [
     *("\n- a", "\n  ", "\n\t", "* ", "• ", "▪\ufe0e ", "2) ", "：", "（", "،", "https://a.example/b_"),
     *("$", "$", "$$", "\\(", "\\)", "\\[", "\\]", "\\", "^", "$a *b* c$", "$$\n  a\n- b^2\n$$", "R$ 5", "$5 "),
     *("|", "a|b\n-|-:\n", "\n|c|d|", "a\tb\n", "\nc\t7", '\t"a\nb"', "~a~", "~a/"),
+    *("### A", "\n# B\nC d", "\n---\n", "````", "**b**", "\\begin{align}", "\\end{align}", "\\item", "\\to", "th a"),
+    *("\nx = 1", ";\n", "+\n", "\nk: 1", "  a) "),
 ]  # fmt: skip
 
 FORMULAS = [
     *(Path(__file__).parents[1] / "support/course_formulas.txt").read_text(encoding="utf-8").splitlines(),
     *("$ x^2 $", "$$\n  a\n- b^2\n$$", "$2 + 2$", r"\( -x \)", "$a *b* c$", "$2+2=$", "$0^-$", "$ x + 1 $"),
     *("$$\n2x - 3\n$$", "$$ f(x) $$", r"\[ 2x \]", "$$\nx=1;\ny=2\n$$", r"$$f=1 \text{ se $x>0$}$$"),
-    r"\[x\]",
+    *(r"\[x\]", r"$3 \times 5 $", "$a +\nb$", "\\begin{align*}\n  a &= b \\label{x}\n\\end{align*}"),
 ]
 NO_FORMULAS = [
     *("R$ 5 e R$ 10", "R$5,00 ou R$6", "$5-$10", "$5 ou R$ 25", "5 $ + 3 $", "$5 or 5$", "$$ ou $$$"),
@@ -39,10 +41,11 @@ NO_FORMULAS = [
     *("https://a.example/$x$/", "AS $$\nSELECT a+1;\n$$", "```\n$x$\n```", "if a:\n  $x$"),
     *("$a=$_GET[x]", "$x->$_", "echo $1-$?", "echo $$; kill -9 $$", "$$ = 0;\n$$ = 1;", "$$\nSELECT 1\n$$"),
     *(r"s/\(a\)-\(b\)-\(c\)/", r"sed 's,\(a\),b,'", r'grep "\(a\)"', r"\[ \] a", "$$ (caro) ou $$"),
-    *('def f():\n  title("$x$")', "\\begin{a}\n  \\item $x$", "a:\n  b = 1 # $x$", "$x$\n  @rui"),
+    *('def f():\n  title("$x$")', "a:\n  b = 1 # $x$", "$x$\n  @rui"),
     *(r"- \[x\] feito", "\\[a\\] um\n\\[b\\] dois", r"ok? \[y\]es", r"veja \[1\]"),
 ]
 TABLES = [
+    *("Nome\tObs\nRui\tfaltou;\nAna\t{a}", "a|b\n-|-\nx|$$\ny = 1|$$"),
     *("Nome\t# faltas\t# aulas\nRui\t\t3", "Nome\tNota\tObs\nRui\t\tok;"),
     *("Turma\tNome\nA\tLima, Rui\n\tAna", "Item\tValor\nGiz\t   5,00"),
     *("\tP1\tP2\nRui\t\t8\nMédia:\t7\t8", "\tSeg\tTer\nTarde:\taula\tprova", "\tP1\tP2\ntotal:\t\t8"),
@@ -90,11 +93,31 @@ class FormattingTests(SynchronousTestCase):
         cases["Resolva $x^2=4$\n  dica: fatore"] = ["$x^2=4$"]
         cases["Exercício 2:\n  a) $\\frac{1}{2}$;\n\tb) $f(x)$ (em R$)"] = [r"$\frac{1}{2}$", "$f(x)$"]
         cases["\\[x\\]\nseja \\[A\\] real\n\\[y\\]"] = [r"\[x\]", r"\[A\]", r"\[y\]"]
+        cases["Resolva $x^2=4$:\n  a) ache f(2) se $f(x)=3x$"] = ["$x^2=4$", "$f(x)=3x$"]
+        cases["\\begin{enumerate}\n  \\item $x$"] = ["$x$"]
+        cases[r"the $n$th has 5 cm\(^3\)"] = ["$n$", r"\(^3\)"]
         cases["$$ ou $x^2$ e $$"] = ["$x^2$"]
         cases["a|b\n-|-\n$\\|v\\|$|c"] = [r"$\|v\|$"]
         for text, expected in cases.items():
             found = [span.text for block in blocks(text) for span in spans(block) if "formula" in span.styles]
             self.assertEqual(found, expected, text)
+        self.assert_page_agrees(list(cases))
+
+    def test_markdown_is_told_from_programs(self):
+        cases = {
+            "### Passo 1\nSome.\n---\n***Fim***": "heading text rule text",
+            "# Prova\n\nTragam lápis": "heading text",
+            "Material:\n  - lápis\n    - preto\n  - borracha": "text item item item",
+            "````md\n```\na\n```\n````": "code",
+            "1. Rode:\n   ```\n   ls\n   ```\n   Isso lista tudo.": "item code text",
+            "#geral é aqui": "text",
+            "# Install it\npip install x": "text",
+            "## Setup\nexport A=1\ncd $A": "text",
+            "---\nsteps:\n  - run: ls": "typed",
+            "# Soma\ndef f(a):\n    return a": "typed",
+        }
+        self.assertEqual({text: " ".join(block.kind for block in blocks(text)) for text in cases}, cases)
+        self.assertEqual(parsed("***x***")[0][-1], [["x", "", ["bold", "italic"]]])
         self.assert_page_agrees(list(cases))
 
     def test_pasted_cells_are_told_from_code(self):
@@ -118,6 +141,17 @@ class FormattingTests(SynchronousTestCase):
             "*a* ",
             "_a ",
             *("$a ", "\\$", " \\(", " \\\\[", "$$a^\n$$ ", "$$a $b$ ", "\\\\$$a$ \\$"),
+            *(
+                "\\begin{align}",
+                "\\begin{cases}$",
+                "\\ab{",
+                " **a",
+                "# A\n\n",
+                "\n",
+                "$a\n",
+                "````a```",
+                "$x$ a:",
+            ),
             "`a ",
             "```a",
             "[",

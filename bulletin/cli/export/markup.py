@@ -71,6 +71,10 @@ def _block(block: Block) -> Html:
     match block.kind:
         case Kind.QUOTE:
             return element("blockquote", inside, dir=direction(block.text))
+        case Kind.HEADING:
+            return element("div", element("strong", inside), dir=direction(block.text))
+        case Kind.RULE:
+            return start_tag("hr")
         case Kind.TYPED | Kind.FORMULA:
             return element("div", inside, class_="code", dir="auto")
         case Kind.CODE:
@@ -79,7 +83,7 @@ def _block(block: Block) -> Html:
             return element("figure", caption, element("pre", Html("\n"), inside), dir="ltr")
         case Kind.ITEM:
             depth = min(_DEPTH_MAX, (block.depth + 1) // 2)
-            kind = "dash" if block.mark.startswith("-") else "number"
+            kind = "dash" if block.mark.startswith(("-", "*")) else "number"
             return element(
                 "li",
                 element("span", block.mark),

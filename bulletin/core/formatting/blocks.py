@@ -1,19 +1,21 @@
-"""Splits a text into blocks: paragraphs, quotes, list items, tables and code."""
+"""Splits a text into blocks: paragraphs, headings, quotes, list items, tables and code."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
+from functools import partial
 from itertools import groupby
 from typing import Final
 
-from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted, mask_indented_code
-from bulletin.core.formatting.formulas import mask_formulas, split_formula_blocks
-from bulletin.core.formatting.tables import Table, split_tables
+from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted
+from bulletin.core.formatting.formulas import split_formula_blocks
+from bulletin.core.formatting.prose import is_prose
+from bulletin.core.formatting.tables import Table, split_markdown_tables, split_pasted_tables
 from bulletin.core.value_class import value
 
 FENCE: Final = "```"
 
-_FENCED: Final = re.compile("```(.+?)```", re.DOTALL)
+_FENCED: Final = re.compile(r"(`{3,9})(.+?)\1", re.DOTALL)
 _OPENING: Final = re.compile(r"([A-Za-z][\w+#.-]{0,19})? *\n(?!\Z)", re.ASCII)
 """Matches the rest of a code block's first line, if that is empty or may name a language."""
 
@@ -21,23 +23,21 @@ _LINE: Final = re.compile(rf"[ \t]*{LIST_MARK}.*(?:\n+(?![ \t]*{LIST_MARK})(?:  
 """Matches a list item with the indented lines that continue it, or any other line."""
 
 _ITEM: Final = re.compile(rf"([ \t]*)({LIST_MARK})")
+_HEADING: Final = re.compile(r"#{1,6} +(?=[^ \n])")
+_RULE: Final = re.compile(r"(?:-{3,}|\*{3,}|_{3,}) *\n?")
 _INDENT: Final = re.compile(r"(?<=\n)[ \t]+")
 _FINAL_BREAK: Final = re.compile(r"(?<=[^\n])\n\Z")
 
 _FENCE_PREFIX: Final = re.compile(rf"([ \t>]*)({LIST_MARK})?`")
 """Matches a line up to its first backtick, if it opens a code block inside a list or a quote."""
 
-_CODE_SIGN: Final = re.compile(
-    r"""[{}\\]|\w[(\[]|^[ \t]*(?:[\w.]+ ?=|(?:if|for|while) .*:$)|\$[a-zA-Z_(]|["'`]\$|[#/] \$|/\*|</""",
-    re.ASCII | re.MULTILINE,
-)
-"""Matches braces, escapes, calls, statements, variables, strings, comments and tags. Mask formulas first."""
-
 
 class Kind(StrEnum):
     """The kinds of blocks, named as in ``markup.js``."""
 
     TEXT = "text"
+    HEADING = "heading"
+    RULE = "rule"
     QUOTE = "quote"
     ITEM = "item"
     TABLE = "table"
@@ -70,17 +70,17 @@ def blocks(text: str) -> Iterator[Block]:
     """Yield the blocks of a text."""
     text, end = LINE_BREAK.sub("\n", text), 0
     for match in _FENCED.finditer(text):
-        if "\n" in match[1]:  # otherwise it is inline code
-            before, inside = _without_fence_prefix(text[end : match.start()], match[1])
-            yield from _unfenced(before)
+        if "\n" in match[2]:  # otherwise it is inline code
+            before, inside = _without_fence_prefix(text[end : match.start()], match[2])
+            yield from _unfenced(before, has_fences=True)
             yield _code_block(inside)
             end = match.end() + text.startswith("\n", match.end())
-    yield from _unfenced(text[end:])
+    yield from _unfenced(text[end:], has_fences=end > 0)
 
 
 def fenced_length(text: str) -> int:
     """Count the characters in a text's code blocks, without parsing the rest."""
-    return sum(len(inside) for inside in _FENCED.findall(text) if "\n" in inside)
+    return sum(len(inside) for _, inside in _FENCED.findall(text) if "\n" in inside)
 
 
 def _without_fence_prefix(before: str, inside: str) -> tuple[str, str]:
@@ -105,33 +105,36 @@ def _code_block(inside: str) -> Block:
     return Block(Kind.CODE, inside[opening.end() :].removesuffix("\n"), language=language)
 
 
-def _unfenced(text: str) -> Iterator[Block]:
-    for index, piece in enumerate(split_formula_blocks(text)):
-        if index % 2:
-            yield Block(Kind.FORMULA, piece)
-        else:
-            yield from _with_tables(piece.lstrip(" ").removeprefix("\n") if index else piece)
+def _unfenced(text: str, *, has_fences: bool) -> Iterator[Block]:
+    """Find Markdown's tables first, since their cells may hold anything; then formulas; then the rest."""
+    in_prose = is_prose(text, has_fences=has_fences)
+
+    def with_formulas(part: str) -> Iterator[Block]:
+        for index, piece in enumerate(split_formula_blocks(part, in_prose=in_prose)):
+            if index % 2:
+                yield Block(Kind.FORMULA, piece)
+            else:
+                rest = piece.lstrip(" ").removeprefix("\n") if index else piece
+                yield from _around_tables(split_pasted_tables(rest), partial(_lines, in_prose=in_prose))
+
+    return _around_tables(split_markdown_tables(text), with_formulas)
 
 
-def _with_tables(text: str) -> Iterator[Block]:
-    for index, piece in enumerate(split_tables(text)):
+def _around_tables(pieces: Iterable[str | Table], parse: Callable[[str], Iterator[Block]]) -> Iterator[Block]:
+    for index, piece in enumerate(pieces):
         if isinstance(piece, Table):
             yield Block(Kind.TABLE, piece.source, table=piece)
         else:
-            yield from _lines(piece.removeprefix("\n") if index else piece)
+            yield from parse(piece.removeprefix("\n") if index else piece)
 
 
-def _is_prose_with_formulas(text: str) -> bool:
-    masked = mask_formulas(text)
-    # An indented @name notifies nobody, so it must not be shown as a mention.
-    return masked != text and not _CODE_SIGN.search(masked) and mask_indented_code(text) == text
-
-
-def _lines(text: str) -> Iterator[Block]:
-    if is_preformatted(text) and not _is_prose_with_formulas(text):
+def _lines(text: str, *, in_prose: bool) -> Iterator[Block]:
+    if not in_prose and is_preformatted(text):
         yield Block(Kind.TYPED, _FINAL_BREAK.sub("", text))
         return
-    for kind, group in groupby(_line_blocks(_LINE.findall(text)), lambda block: block.kind):
+    for kind, group in groupby(
+        _line_blocks(_LINE.findall(text), in_prose=in_prose), lambda block: block.kind
+    ):
         if kind is Kind.ITEM:
             yield from group
         else:
@@ -144,12 +147,16 @@ def _item_block(item: re.Match[str]) -> Block:
     return Block(Kind.ITEM, _FINAL_BREAK.sub("", text), item[2], len(item[1].replace("\t", "  ")))
 
 
-def _line_blocks(lines: list[str]) -> Iterator[Block]:
+def _line_blocks(lines: list[str], *, in_prose: bool) -> Iterator[Block]:
     is_quoted = False
     for line in lines:
         is_quoted = line.startswith("> ") or (is_quoted and line.rstrip() == ">")
         if item := _ITEM.match(line):
             yield _item_block(item)
+        elif in_prose and (heading := _HEADING.match(line)):
+            yield Block(Kind.HEADING, line[heading.end() :])
+        elif in_prose and _RULE.fullmatch(line):
+            yield Block(Kind.RULE, "")
         elif is_quoted:
             yield Block(Kind.QUOTE, line[1:].removeprefix(" "))
         else:

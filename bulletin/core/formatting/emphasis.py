@@ -5,8 +5,15 @@ from typing import Final
 
 from bulletin.core.board.text.mentions import UNSPACED
 
-STYLES: Final = {"*": "bold", "**": "bold", "_": "italic", "~": "struck", "~~": "struck"}
-"""The style that each mark stands for."""
+STYLES: Final = {
+    "*": {"bold"},
+    "**": {"bold"},
+    "***": {"bold", "italic"},
+    "_": {"italic"},
+    "~": {"struck"},
+    "~~": {"struck"},
+}
+"""The styles that each mark stands for."""
 
 WORD: Final = "a-zA-Z0-9\xc0-\u1fff\u2070-\u2fff\u3040-\ufeff\U00010000-\U0010ffff"
 """Letters, digits and emoji, approximately, as the contents of a character class."""

@@ -4,9 +4,11 @@ import re
 from collections.abc import Callable
 from typing import Final
 
+_ENVIRONMENT: Final = r"(?:equation|align|alignat|aligned|flalign|gather|multline|eqnarray|displaymath|cases|array|[pbBvV]?matrix)\*?"
 _CANDIDATE: Final = re.compile(
-    r"\$\$(?:\\[\s\S]|[^$\\]|\$(?!\$))+\$\$|\$(?:\\.|[^$\\\n])+\$"
-    r"|\\\[(?:\\[^\[\]]|[^\\])+\\\]|\\\((?:\\[^()\n]|[^\\\n])+\\\)|\\."
+    r"\$\$(?:\\[\s\S]|[^$\\]|\$(?!\$))+\$\$|\$(?:\\[\s\S]|[^$\\\n]|\n(?!\n))+\$"
+    r"|\\\[(?:\\[^\[\]]|[^\\])+\\\]|\\\((?:\\[^()\n]|[^\\\n])+\\\)"
+    rf"|\\begin\{{({_ENVIRONMENT})\}}(?:(?!\\begin\{{\1\}})[\s\S])*?\\end\{{\1\}}|\\."
 )
 """Matches a delimited text, or an escape to skip. It stops at the next delimiter, so time stays linear."""
 
@@ -42,13 +44,31 @@ _PADDED_DISPLAY: Final = re.compile(r"[\\^_=+<>]|^(?![\s\S]*[a-zA-Z]{4})\$\$(?:\
 _PADDED_INLINE: Final = re.compile(r"^\$ (?=.* \$$)(?:[0-9]*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))")
 
 
+_SURELY_TEX: Final = re.compile(
+    r"^\\begin|^[^\"]*?(?:[^\w\\]|\b\w|[0-9])\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{0-9]", re.ASCII
+)
+r"""Matches a command or a leading exponent, which outweigh odd neighbors and blanks, as in ``cm\(^3\)``."""
+
+_OPERATOR_AT_BREAK: Final = re.compile(r"[-+=<>] ?\n|\n[+=<]")
+"""Matches where an editor has wrapped a formula between single dollars."""
+
+_ORDINAL: Final = re.compile("th [a-z]")
+"""Matches after the formula in ``the $n$th root``."""
+
+_SURE_NEIGHBORS: Final = re.compile(r"[^$/R][^a-zA-Z0-9_${(/]")
+
+
 def _is_formula(source: str, neighbors: str) -> bool:
     if len(source) < 3 or _NOT_TEX.search(source):
         return False
+    if _SURELY_TEX.search(source) and _SURE_NEIGHBORS.match(neighbors):
+        return True
     if source[0] == "\\":
         is_escaped = _CHECKBOX_OR_KEY.search(neighbors[0] + source + neighbors[1])
         return not is_escaped and bool(_BRACKET_NEIGHBORS.match(neighbors))
     if not _DOLLAR_NEIGHBORS.match(neighbors) or _SPECIAL_VARIABLE.match(source[-3:] + neighbors[1]):
+        return False
+    if source[1] != "$" and "\n" in source and not _OPERATOR_AT_BREAK.search(source):
         return False
     evidence = _PADDED_DISPLAY if source[1] == "$" else _PADDED_INLINE
     return not _PADDED.search(source) or bool(evidence.search(source))
@@ -62,7 +82,8 @@ def split_formulas(text: str, is_wanted: Callable[[re.Match[str]], bool] = bool)
         start, position = match.span()
         continues_list = end and start == end + 1 and text[start] == "\\"  # as in \(a\),\(b\)
         before = " " if continues_list else text[start - 1] if start else "\n"
-        neighbors = before + (text[position : position + 1] or "\n")
+        after = " " if _ORDINAL.match(text, position) else text[position : position + 1] or "\n"
+        neighbors = before + after
         if not _is_formula(match[0], neighbors):
             position = start + (1 if text[start] == "$" else 2)
         elif is_wanted(match):
@@ -78,8 +99,12 @@ def mask_formulas(text: str) -> str:
     )
 
 
-def split_formula_blocks(text: str) -> list[str]:
-    """Split a text at the formulas that span lines, unless they begin in an indented or quoted line."""
-    return split_formulas(
-        text, lambda match: "\n" in match[0] and text[text.rfind("\n", 0, match.start()) + 1] not in " \t>"
-    )
+def split_formula_blocks(text: str, *, in_prose: bool) -> list[str]:
+    """Split a text at the display formulas that span lines, unless they begin in a quote or in indented code."""
+
+    def is_block(match: re.Match[str]) -> bool:
+        if "\n" not in match[0] or not match[0].startswith(("$$", "\\")):
+            return False
+        return text[text.rfind("\n", 0, match.start()) + 1] not in (">" if in_prose else " \t>")
+
+    return split_formulas(text, is_block)

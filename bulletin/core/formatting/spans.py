@@ -8,7 +8,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.text.mentions import UNSPACED
-from bulletin.core.formatting.blocks import FENCE, Block, Kind
+from bulletin.core.formatting.blocks import Block, Kind
 from bulletin.core.formatting.emphasis import STYLES, WORD, ends_in_italics, find_marks
 from bulletin.core.formatting.formulas import split_formulas
 from bulletin.core.formatting.links import (
@@ -22,7 +22,7 @@ from bulletin.core.formatting.links import (
 from bulletin.core.value_class import value
 
 _CODE: Final = re.compile(
-    rf"```.+?```|(?<!(?!{UNSPACED.pattern})[{WORD}`])`[^`\s](?:[^`\n]*[^`\s])?`(?!`)", re.DOTALL
+    rf"(`{{3,9}}).+?\1|(?<!(?!{UNSPACED.pattern})[{WORD}`])`[^`\s](?:[^`\n]*[^`\s])?`(?!`)", re.DOTALL
 )
 """Matches inline code. The accent in "a` noite" begins no code."""
 
@@ -79,7 +79,7 @@ def _with_code(text: str, *, keeps_marks: bool) -> Iterator[Span]:
         if keeps_marks:
             yield from _with_links(code)
         else:
-            marks = len(FENCE) if code.startswith(FENCE) else 1
+            marks = len(match[1] or "`")
             yield from (
                 attrs.evolve(span, styles=frozenset({"code"})) for span in _with_links(code[marks:-marks])
             )
@@ -141,7 +141,7 @@ def _emphasized(plain: list[Span]) -> list[Span]:
         while marks and marks[0][0] < start + len(span.text):
             offset, mark = marks.popleft()
             result.append(Span(span.text[done : offset - start], styles))
-            styles ^= {STYLES[mark]}
+            styles ^= STYLES[mark]
             done = offset - start + len(mark)
         result.append(Span(span.text[done:], span.styles | styles, span.href, span.ends_label))
         start += len(span.text)

@@ -30,8 +30,8 @@ _CODE_OR_LIST: Final = re.compile(
 )
 """Matches in code, also after line numbers, and in a list from a word processor."""
 
-_STATEMENT_END: Final = re.compile(r"[;{}]$|\t(?://|/\*|[#;] |:?=[ \t]).*", re.MULTILINE)
-"""Matches once in a line that ends like code, or has an aligned comment or assignment."""
+_STATEMENT_END: Final = re.compile(r"[;{}]$|\t(?://|/\*|[#;] |:?=[ \t])", re.MULTILINE)
+"""Matches in a line that ends like code, or has an aligned comment or assignment."""
 
 _CONTINUATION_OR_REGISTER: Final = re.compile(r"[,\\]$|\t[$%]?(?:[a-z][0-9]+|[er]?[a-d]x),", re.MULTILINE)
 
@@ -40,6 +40,9 @@ _LABEL: Final = re.compile(r"^[^\t\n]*:\t(?!\t*[0-9])", re.MULTILINE)
 
 _LABELED_INSTRUCTION: Final = re.compile(r"^(?:[a-z_.][\w.]*|[A-Z\d_]+):\t[.a-zA-Z]", re.MULTILINE | re.ASCII)
 """Replaces `_LABEL` if only the corner is empty, which is usual in a table and rare in code."""
+
+_HEADING: Final = re.compile(r"(?![a-zA-Z]{1,2}[.)]$)(?:[#%] )?[a-zA-Z\xaa-\u1fff\u3040-\ud7ff][^;{}=:]*")
+"""Matches a cell that begins with a letter, and is neither a statement nor the mark of a list item."""
 
 _AMOUNT: Final = re.compile(r"(?![0-9]{4}$)[0-9.,]+")
 """Matches a number other than a year. A first row with one is no header."""
@@ -66,13 +69,20 @@ _Found = Iterator[tuple[int, Table | None]]
 
 def split_tables(text: str) -> Iterator[str | Table]:
     """Yield a text's tables and the texts around them. Their sources add up to the whole text."""
-    for piece in _split(text, _markdown_tables(text)) if "|" in text else [text]:
-        if isinstance(piece, Table) or "\t" not in piece:
-            yield piece
-            continue
-        pieces = list(_split(piece, _pasted_tables(piece)))
-        is_code = any(isinstance(each, str) and is_preformatted(each) for each in pieces)
-        yield from [piece] if is_code else pieces
+    for piece in split_markdown_tables(text):
+        yield from [piece] if isinstance(piece, Table) else split_pasted_tables(piece)
+
+
+def split_markdown_tables(text: str) -> list[str | Table]:
+    return list(_split(text, _markdown_tables(text))) if "|" in text else [text]
+
+
+def split_pasted_tables(text: str) -> list[str | Table]:
+    if "\t" not in text:
+        return [text]
+    pieces = list(_split(text, _pasted_tables(text)))
+    is_code = any(isinstance(each, str) and is_preformatted(each) for each in pieces)
+    return [text] if is_code else pieces
 
 
 def _split(text: str, found: _Found) -> Iterator[str | Table]:
@@ -149,10 +159,9 @@ def _pasted_table(source: str, cells: list[list[str]]) -> Table | None:
         or any(len(row) < len(first) for row in indented)
         or _CONTINUATION_OR_REGISTER.search(source)
     )
-    # An empty cell under a full header outweighs one line that resembles code, such as "# absences".
-    has_gap = is_full and not indented and "\t\t" in source
-    if len(_STATEMENT_END.findall(source)) > (1 if has_gap else 0):
-        return None
-    if not is_even or is_code or _CODE_OR_LIST.search(source) or not (rows := _padded(source, cells)):
+    # Under a row of headings, cells may hold anything.
+    has_headings = not indented and all(map(_HEADING.fullmatch, first))
+    has_code = not has_headings and (_STATEMENT_END.search(source) or _CODE_OR_LIST.search(source))
+    if not is_even or is_code or has_code or not (rows := _padded(source, cells)):
         return None
     return Table(source, rows, not any(map(_AMOUNT.fullmatch, rows[0])))

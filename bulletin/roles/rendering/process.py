@@ -67,7 +67,10 @@ class _Child(ProcessProtocol):
         self.kill()
         if self._reply is None:
             return
-        if getattr(reason.value, "signal", None) == signal.SIGPROF:
+        if getattr(reason.value, "signal", None) in (
+            signal.SIGPROF,
+            signal.SIGSEGV,
+        ):  # CPU time, or the stack
             self._reply.callback(b"null")
         else:
             self._reply.errback(WorkerFailed(self._errors.decode(errors="replace") or str(reason.value)))

@@ -135,14 +135,14 @@ class Renderer:
     def _known_result(self, source: Source) -> bytes | None:
         language, text = source
         if len(text) > (CODE_CHARACTERS_MAX if language else FORMULA_CHARACTERS_MAX):
-            return b"null"
+            return b"null" if language else b'{"problem":"large"}'
         if (key := _key(source)) in self._cache:
             self._cache.move_to_end(key)
         return self._cache.get(key)
 
     async def _render(self, source: Source) -> bytes:
         result = self._cache[_key(source)] = await self._worker.render(*source)
-        self.outcomes["rejected" if result == b"null" else "rendered"] += 1
+        self.outcomes["rendered" if result.startswith(b"[") else "rejected"] += 1
         self._cached_bytes += len(result) + _ENTRY_OVERHEAD_BYTES
         while self._cached_bytes > CACHE_BYTES_MAX:
             self._cached_bytes -= len(self._cache.popitem(last=False)[1]) + _ENTRY_OVERHEAD_BYTES

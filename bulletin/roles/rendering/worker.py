@@ -6,7 +6,7 @@ import signal
 import sys
 from typing import Final
 
-from bulletin.roles.rendering.mathml import render_formula
+from bulletin.roles.rendering.problems import FormulaError
 from bulletin.roles.rendering.tokens import highlight
 
 CPU_SECONDS_MAX: Final = 1.0
@@ -14,10 +14,22 @@ MEMORY_BYTES_MAX: Final = 256 * 1024 * 1024
 RESULT_BYTES_MAX: Final = 256 * 1024
 
 
+def _render_formula(source: str) -> object:
+    # On a processor for which math-core has no wheel, this import fails, and code is still highlighted.
+    from bulletin.roles.rendering.mathml import render_formula  # noqa: PLC0415
+
+    return render_formula(source)
+
+
 def render(language: str, source: str) -> str:
-    """Return the JSON for code, or for a formula if there is no language. It is ``null`` after a failure."""
+    """Return the JSON for code, or for a formula if there is no language.
+
+    It is an object that names a formula's problem, or ``null`` after any other failure.
+    """
     try:
-        result = highlight(language, source) if language else render_formula(source)
+        result = highlight(language, source) if language else _render_formula(source)
+    except FormulaError as error:
+        return json.dumps({"problem": error.kind, "excerpt": error.excerpt})
     except Exception:  # noqa: BLE001 - invalid input raises anything, and the page then keeps the source
         return "null"
     encoded = json.dumps(result, separators=(",", ":"))

@@ -102,7 +102,7 @@ def find_pushes(deliveries: Iterable[Iterable[dict[str, Any]]]) -> list[Push]:
     candidates = [
         (post["message"], number, post.get("src") or post.get("user", ""))
         for number, post in posts
-        if any(mark in post.get("message", "") for mark in ("$", "\\(", "\\[", FENCE))
+        if any(mark in post.get("message", "") for mark in ("$", "\\(", "\\[", "\\begin", FENCE))
     ]
     found: list[tuple[int, str, list[Source]]] = []
     budget = SCANNED_CHARACTERS_MAX

@@ -131,6 +131,7 @@ test('the cost of parsing grows linearly with the text, on a board with many use
   };
   const openings = [
     '*', '*a ', '*a* ', '*a _b ', '*_', '~~a ', '`', '`a ', 'a`b', '```', '````', '- a\n', '>\n', '  \n',
+    '\\begin{align}', ' **a', '$a\n', '````a```',
     'http://[', 'www.', 'http://a(', '@ana ', '@`a`', '- @ana\n',
     '[', '](http://a)', '[a](http://a) ', '[a](http://a', '[a.bc](http://a)', '[a](www.aあ',
   ];

@@ -7,8 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 from random import Random
+from unicodedata import normalize
 
-from latex2mathml import commands
 from twisted.internet import reactor
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 
@@ -22,12 +22,12 @@ COURSE = (SUPPORT / "course_formulas.txt").read_text().splitlines()
 
 ELEMENTS = re.compile(
     "math|mi|mn|mo|mtext|mrow|mstyle|msqrt|mroot|mfrac|mphantom|mspace|mtable|mtr|mtd"
-    "|msub|msup|msubsup|munder|mover|munderover"
+    "|msub|msup|msubsup|munder|mover|munderover|mpadded"
 )
 ATTRIBUTES = re.compile(
     "(accent|accentunder|displaystyle|largeop|movablelimits|stretchy|symmetric)=(true|false)"
     r"|(width|[lr]space|minsize|maxsize)=[0-3](\.\d+)?(em|ex|cm)|class=(tex-[a-z-]+ ?)+|scriptlevel=[012]"
-    "|columnalign=(left|right)|display=block|form=(pre|in|post)fix|linethickness=0|mathvariant=normal"
+    r"|\w+=0|style=(color:color-mix\([^;]*|margin-left:-0\.\d+em)|display=block|form=(pre|in|post)fix|linethickness=0|mathvariant=normal"
 )
 ARGUMENTS = (
     "x",
@@ -40,11 +40,42 @@ ARGUMENTS = (
     "post",
     "&#x3C;",
 )
-COMMANDS = sorted(text for text in vars(commands).values() if isinstance(text, str) and text.startswith("\\"))
+COMMANDS = [
+    r"\href",
+    r"\style",
+    r"\class",
+    r"\hspace",
+    r"\color{red}",
+    r"\textcolor",
+    r"\!",
+    r"\text",
+    r"\textbf",
+    r"\operatorname",
+    r"\mathrm",
+    r"\mathbb",
+    r"\phantom",
+    r"\frac",
+    r"\sqrt",
+    r"\binom",
+    r"\overline",
+    r"\boxed",
+    r"\cancel",
+    r"\overset",
+    r"\hat",
+    r"\sum_",
+    r"\int^",
+    r"\sin",
+    r"\big(",
+    r"x^",
+    r"x_",
+    r"\label",
+    r"\tag",
+]
 
 
 def rendered(source, language=""):
-    return json.loads(render(language, source))
+    result = json.loads(render(language, source))
+    return None if isinstance(result, dict) else result
 
 
 def elements(tree):
@@ -55,17 +86,23 @@ def elements(tree):
 
 
 def text_of(tree):
-    return tree if isinstance(tree, str) else "".join(map(text_of, tree[2:]))
+    return (
+        re.sub("[\u2061\u2063\ufe00]", "", tree) if isinstance(tree, str) else "".join(map(text_of, tree[2:]))
+    )
 
 
 def rows_of(tree):
-    return [[text_of(cell) for cell in row[2:]] for row in elements(tree) if row[0] == "mtr"]
+    return [
+        [text_of(cell) for cell in row[2:] if cell[2:] or "class" not in cell[1]]
+        for row in elements(tree)
+        if row[0] == "mtr"
+    ]
 
 
 def random_tex(random, depth=2):
     if not depth or random.random() < 0.3:
         return random.choice(ARGUMENTS)
-    command = random.choice(random.choice([COMMANDS, [r"\href", r"\style", r"\class", r"\hspace", "x^"]]))
+    command = random.choice(COMMANDS)
     return command + "".join(f"{{{random_tex(random, depth - 1)}}}" for _ in range(random.randint(1, 3)))
 
 
@@ -83,7 +120,11 @@ class FormulaTests(SynchronousTestCase):
             r"[0,1) \cup ]2,3[ \cup \left\{4,5\right\} \cup \langle 6,7 \rangle": 4,
         }.items():
             tree = rendered(f"${tex}$")
-            spaced = [each for each in elements(tree) if each[0] == "mo" and text_of(each) == ","]
+            spaced = [
+                each
+                for each in elements(tree)
+                if each[0] == "mo" and text_of(each) == "," and each[1].get("rspace") != "0"
+            ]
             self.assertEqual((len(spaced), text_of(tree).count(",")), (separators, tex.count(",")), tex)
 
     def test_formulas_of_a_course_keep_their_symbols(self):
@@ -103,12 +144,30 @@ class FormulaTests(SynchronousTestCase):
         }.items():
             self.assertEqual(text_of(rendered(source)), text)
 
+    def test_strokes_tags_and_stacks_are_kept(self):
+        self.assertIn("↛", normalize("NFC", text_of(rendered(r"$a_n \not\to 0$"))))
+        self.assertEqual(rows_of(rendered(r"$$y = 3 \tag{4}$$")), [["y=3", "(4)"]])
+        self.assertEqual(
+            rows_of(rendered(r"\begin{eqnarray}a&=&b\label{x}\end{eqnarray}")), [["a", "=", "b"]]
+        )
+        self.assertEqual(text_of(rendered(r"\begin{equation}a\end{equation}")), "a")
+        self.assertEqual(rows_of(rendered(r"$\sum_{\substack{i\\j}}$")), [["i"], ["j"]])
+
+    def test_refusal_says_why(self):
+        for tex, problem, excerpt in (
+            (r"\frac{1}{x+1 = 2", "unclosed", ""),
+            (r"\alfa", "unknown", r"\alfa"),
+            ("é x^2^3", "syntax", "^3"),
+            ("{" * 30_000, "large", ""),
+            (r"a\hspace{9999em}b", "layout", ""),
+            (r"a\hspace{-9em}b", "layout", ""),
+        ):
+            self.assertEqual(json.loads(render("", f"${tex}$")), {"problem": problem, "excerpt": excerpt})
+
     def test_rows_stay_apart(self):
         for tex in (
             r"\displaystyle x & 1 \\ 2y & c",
             r"\color{red} x & 1 \\ 2y & c",
-            r"\begin{equation*} x & 1 \\ 2y & c \end{equation*}",
-            r"\begin{multline} x & 1 \\ 2y & c \end{multline}",
             r"\begin {dcases} x & 1 \\ 2y & c \end {dcases}",
             r"\begin{pmatrix} \color{red}{x} & 1 \\ 2y & c \end{pmatrix}",
             r"\begin{aligned}[t] x & \color[rgb]{0,0,1} 1 \\ 2y & c \end{aligned}",
@@ -130,8 +189,6 @@ class FormulaTests(SynchronousTestCase):
             r"\boxed{x = 1 \\ 2y = 3}",
             r"\left\{ x = 1 \\ 2y = 3 \right.",
             r"a \\ \sum_{i = 1 \\ 2j = 3} i",
-            r"\begin{pmatrix} 1 \over 2 & 3 \end{pmatrix}",
-            r"\begin{rcases} x \end{rcases}",
             r"\begin{array}{*{2}{c}} 1 & 2 \end{array}",
         ):
             self.assertIsNone(rendered(f"$${tex}$$"), tex)
@@ -204,7 +261,7 @@ class ProcessTests(TestCase):
         output = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
         modules = set(output.stdout.split())
         self.assertIn("bulletin.roles.rendering.renderer", modules)
-        self.assertEqual(modules & {"pygments", "latex2mathml"}, set())
+        self.assertEqual(modules & {"pygments", "math_core"}, set())
 
     async def test_limits_end_one_job_and_the_next_one_works(self):
         self.patch(process, "COMMAND", (sys.executable, "-c", FAULTY_WORKER))

@@ -76,7 +76,7 @@ class RenderingTests(FeedTestCase):
         ]
         self.relay(1.1)
         self.assertEqual([each.status for each in refused], [401, 400, 413])
-        self.assertIsNone(self.render(self.ana, "x" * 4001).json["results"][0][2])
+        self.assertEqual(self.render(self.ana, "x" * 4001).json["results"][0][2], {"problem": "large"})
         self.assertEqual(self.jobs, [])
 
     def test_users_take_turns_and_a_slow_batch_gets_partial_results(self):

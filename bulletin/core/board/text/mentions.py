@@ -25,7 +25,7 @@ UNSPACED: Final = re.compile(r"[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\ua
 """Matches Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name, code or emphasis."""
 
 _CODE_OR_LINK: Final = re.compile(
-    rf"```.+?```|`(?<!(?!{UNSPACED.pattern})[^\W_]`)(?<!``)[^`\s](?:[^`\n]*[^`\s])?`(?!`)"
+    rf"(`{{3,9}}).+?\1|`(?<!(?!{UNSPACED.pattern})[^\W_]`)(?<!``)[^`\s](?:[^`\n]*[^`\s])?`(?!`)"
     r"|(?:https?://|(?<![a-z0-9_])www\.)[^\s<>\"]+",
     re.DOTALL | re.IGNORECASE,
 )

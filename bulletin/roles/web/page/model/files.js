@@ -3,14 +3,18 @@
 import { wanted } from '../basics/sentences.js';
 import { captionOf } from './caption.js';
 import { readable } from './names/readable.js';
+import { recordingLabel } from './recordings.js';
 
 export const path = ({ id, nome }) => `api/file/${id}/${encodeURIComponent(nome).replace(/^\.\.?$/, '_')}`; // browsers resolve . and ..
 
 /** For clients that know no files: a line with the name and the address of each. */
 export const withLines = (text, files) => [text, ...files.map((file) => `${file.nome} ${new URL(path(file), location.href)}`)].filter(Boolean).join('\n');
 
+/** A file's name in a list. A recording is called 'Voice message, 0:23'. */
+export const listedName = ({ nome, tipo }) => (tipo?.startsWith('audio/') && recordingLabel(nome)) || readable(nome);
+
 /** A post in words: what somebody wrote, or else the names of the files. */
-export const inWords = (post) => captionOf(post).trim() || (post.arquivos ?? []).map(({ nome }) => readable(nome)).join(', ') || post.message;
+export const inWords = (post) => captionOf(post).trim() || (post.arquivos ?? []).map(listedName).join(', ') || post.message;
 
 /** A size in bytes for a person. */
 export function size(bytes) {

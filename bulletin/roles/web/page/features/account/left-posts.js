@@ -7,6 +7,7 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 import { say as sayCommon, wanted } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
+import { listedName } from '../../model/files.js';
 import { writtenAt } from '../../model/posts.js';
 import { addToMenu } from '../../widgets/menu.js';
 import { panel, showOnce } from '../../widgets/panel.js';
@@ -41,7 +42,7 @@ const say = sentenceTable(
  */
 function postRow(user, post, deleted) {
   const { channel = '', seq, arquivos: files = [] } = post;
-  const text = beginning(captionOf(post).trim() || files.map((file) => file.nome).join(', '), EXCERPT_LENGTH);
+  const text = beginning(captionOf(post).trim() || files.map(listedName).join(', '), EXCERPT_LENGTH);
   const label = sayCommon('delete');
   const send = async () => {
     await write('delete', { user, channel, seq });

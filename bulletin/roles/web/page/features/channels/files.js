@@ -4,10 +4,9 @@
 import { read } from '../../api/ask.js';
 import { SAVE, element, icon } from '../../basics/dom.js';
 import { wanted } from '../../basics/sentences.js';
-import { path, size } from '../../model/files.js';
+import { listedName, path, size } from '../../model/files.js';
 import { masked } from '../../model/folding.js';
 import { displayName } from '../../model/names/directory.js';
-import { readable } from '../../model/names/readable.js';
 import { writtenAt } from '../../model/posts.js';
 import { thumbnail } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
@@ -67,7 +66,7 @@ export class ChannelFiles {
     const detail = element('small', { className: 'muted' }, element('bdi', {}, displayName(post.user)), ` · ${day.format(writtenAt(post) * 1000)} · ${size(file.tamanho)}`);
     const label = say('saveFile', { name: file.nome });
     return element('li', {},
-      element('button', { type: 'button', className: 'plain', onclick: () => this.openPost(post) }, thumbnail(file, this.me), element('span', {}, element('bdi', {}, readable(file.nome)), detail)),
+      element('button', { type: 'button', className: 'plain', onclick: () => this.openPost(post) }, thumbnail(file, this.me), element('span', {}, element('bdi', {}, listedName(file)), detail)),
       element('a', { className: 'icon', href: `${path(file)}?user=${encodeURIComponent(this.me)}`, download: file.nome, title: label, 'aria-label': label }, icon(SAVE)));
   }
 }

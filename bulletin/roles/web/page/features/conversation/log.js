@@ -9,6 +9,7 @@ import { captionOf } from '../../model/caption.js';
 import { isFolded, say as sayOfFolding, unfold } from '../../model/folding.js';
 import { linkChannels } from '../../model/formatting/channel-links.js';
 import { direction } from '../../model/formatting/direction.js';
+import { formulaAround } from '../../model/formatting/formulas.js';
 import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
@@ -349,7 +350,7 @@ function shortened(all) {
   if (end < 0) return all.length > BLOCKS_MAX ? all.slice(0, BLOCKS_MAX) : all;
   const last = all[end];
   const text = beginning(last.text, left + last.text.length).replace(/\s\S{0,200}$/, ''); // half an address would be another one
-  return [...all.slice(0, end), { ...last, text, whole: last.text }];
+  return [...all.slice(0, end), { ...last, text: text.slice(0, formulaAround(last.text, text.length)[0]), whole: last.text }];
 }
 
 function shown(all, context, parts = partsFor(context.me, context.people, context.withAll, context.named)) {
@@ -366,6 +367,8 @@ function shown(all, context, parts = partsFor(context.me, context.people, contex
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'formula') result.push(element('div', {}, ...inside));
+    else if (block.kind === 'heading') result.push(element('div', { className: 'heading', dir: direction(block.text) }, ...inside));
+    else if (block.kind === 'rule') result.push(element('hr'));
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
     else if (block.kind === 'quote') result.push(element('blockquote', { dir: direction(block.text) }, ...inside));
     else if (block.kind === 'code') result.push(codeBlock(block, inside));
@@ -379,7 +382,7 @@ function shown(all, context, parts = partsFor(context.me, context.people, contex
 
 /** The mark of an item is text, so that it is copied with the rest. */
 function item({ mark, depth, text }, inside) {
-  const result = element('li', { className: mark[0] === '-' ? 'dash' : '', dir: direction(text) }, element('span', {}, mark), ...inside);
+  const result = element('li', { className: '-*'.includes(mark[0]) ? 'dash' : '', dir: direction(text) }, element('span', {}, mark), ...inside);
   result.style.setProperty('--depth', Math.min(4, Math.ceil(depth / 2)));
   return result;
 }

@@ -1,11 +1,14 @@
 // @ts-check
 // Finds TeX formulas in a text. Python has the same rules, with examples, in core/formatting/formulas.py.
 
-import { maskIndentedCode } from './indentation.js';
+import { beginning } from '../../basics/text.js';
 
+const ENVIRONMENT =
+  /(?:equation|align|alignat|aligned|flalign|gather|multline|eqnarray|displaymath|cases|array|[pbBvV]?matrix)\*?/.source;
 const CANDIDATE = new RegExp([
-  /\$\$(?:\\[^]|[^$\\]|\$(?!\$))+\$\$/, /\$(?:\\.|[^$\\\n])+\$/,
-  /\\\[(?:\\[^[\]]|[^\\])+\\\]/, /\\\((?:\\[^()\n]|[^\\\n])+\\\)/, /\\./,
+  /\$\$(?:\\[^]|[^$\\]|\$(?!\$))+\$\$/, /\$(?:\\[^]|[^$\\\n]|\n(?!\n))+\$/,
+  /\\\[(?:\\[^[\]]|[^\\])+\\\]/, /\\\((?:\\[^()\n]|[^\\\n])+\\\)/,
+  new RegExp(String.raw`\\begin\{(${ENVIRONMENT})\}(?:(?!\\begin\{\1\})[^])*?\\end\{\1\}`), /\\./,
 ].map(({ source }) => source).join('|'), 'g');
 
 const DOLLAR_NEIGHBORS = /^[^a-zA-Z\d$\u00c0-\u052f][^a-zA-Z\d$\u00c0-\u052f{(@#]/;
@@ -20,15 +23,21 @@ const CHECKBOX_OR_KEY = /\n\\\[\w\\\] |\\\[\w\\\]\w/;
 const SPECIAL_VARIABLE = /^[^^](?:[-+=>.,]\$_|-\$\?)/;
 const PADDED_DISPLAY = /[\\^_=+<>]|^(?![^]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])/;
 const PADDED_INLINE = /^\$ (?=.* \$$)(?:\d*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))/;
+const SURELY_TEX = /^\\begin|^[^"]*?(?:[^\w\\]|\b\w|\d)\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{\d]/;
+const SURE_NEIGHBORS = /^[^$/R][^\w${(/]/;
+const OPERATOR_AT_BREAK = /[-+=<>] ?\n|\n[+=<]/;
+const ORDINAL = /^th [a-z]/;
 
 /** @type {(source: string, neighbors: string) => boolean} */
 const isFormula = (source, neighbors) => {
   if (source.length < 3 || NOT_TEX.test(source)) return false;
+  if (SURELY_TEX.test(source) && SURE_NEIGHBORS.test(neighbors)) return true;
   if (source[0] === '\\') {
     return BRACKET_NEIGHBORS.test(neighbors) && !CHECKBOX_OR_KEY.test(neighbors[0] + source + neighbors[1]);
   }
   if (!DOLLAR_NEIGHBORS.test(neighbors)) return false;
   if (SPECIAL_VARIABLE.test(source.slice(-3) + neighbors[1])) return false;
+  if (source[1] !== '$' && source.includes('\n') && !OPERATOR_AT_BREAK.test(source)) return false;
   if (!/^\$+[ \t\n]|[ \t\n]\$+$/.test(source)) return true;
   return (source[1] === '$' ? PADDED_DISPLAY : PADDED_INLINE).test(source);
 };
@@ -45,7 +54,8 @@ export function splitFormulas(text, isWanted = () => true) {
     const { 0: source, index } = found;
     const after = index + source.length;
     const continuesList = end && index === end + 1 && source[0] === '\\';
-    if (!isFormula(source, (continuesList ? ' ' : text[index - 1] ?? '\n') + (text[after] ?? '\n'))) {
+    const next = ORDINAL.test(text.slice(after, after + 4)) ? ' ' : text[after] ?? '\n';
+    if (!isFormula(source, (continuesList ? ' ' : text[index - 1] ?? '\n') + next)) {
       CANDIDATE.lastIndex = index + (source[0] === '$' ? 1 : 2);
     } else if (isWanted(source, index)) {
       pieces.push(text.slice(end, index), source);
@@ -56,12 +66,13 @@ export function splitFormulas(text, isWanted = () => true) {
 }
 
 /**
- * Splits a text at the formulas that span lines, unless they begin in an indented or quoted line.
+ * Splits a text at the display formulas that span lines, unless they begin in a quote or in indented code.
  * @param {string} text
+ * @param {boolean} inProse
  */
-export const splitFormulaBlocks = (text) =>
-  splitFormulas(text, (source, index) =>
-    source.includes('\n') && !' \t>'.includes(text[text.lastIndexOf('\n', index) + 1]));
+export const splitFormulaBlocks = (text, inProse) =>
+  splitFormulas(text, (source, index) => source.includes('\n') && /^(?:\$\$|\\)/.test(source)
+    && !(inProse ? '>' : ' \t>').includes(text[text.lastIndexOf('\n', index) + 1]));
 
 /**
  * Replaces each character of a text's formulas with a dollar.
@@ -70,17 +81,26 @@ export const splitFormulaBlocks = (text) =>
 export const maskFormulas = (text) =>
   splitFormulas(text).map((piece, index) => (index % 2 ? '$'.repeat(piece.length) : piece)).join('');
 
-const CODE_SIGN =
-  /[{}\\]|\w[([]|^[ \t]*(?:[\w.]+ ?=|(?:if|for|while) .*:$)|\$[a-zA-Z_(]|["'`]\$|[#/] \$|\/\*|<\//m;
+/**
+ * Returns the start and the end of the formula that a cut at an offset would divide, or else that offset twice.
+ * @param {string} text
+ * @param {number} offset
+ */
+export function formulaAround(text, offset) {
+  let end = 0;
+  for (const [index, { length }] of splitFormulas(text).entries()) {
+    end += length;
+    if (index % 2 && end - length < offset && offset < end) return [end - length, end];
+  }
+  return [offset, offset];
+}
 
 /**
- * Tells an exercise with indented lines from a program, as core/formatting/blocks.py does.
+ * Like `beginning`, but a formula at the cut stays whole. Drawn, it is much shorter than its source.
  * @param {string} text
+ * @param {number} length
  */
-export function isProseWithFormulas(text) {
-  const masked = maskFormulas(text);
-  return masked !== text && !CODE_SIGN.test(masked) && maskIndentedCode(text) === text;
-}
+export const beginningWithFormulas = (text, length) => beginning(text, formulaAround(text, length)[1]);
 
 /**
  * Whether a closing delimiter could still make the end of a text part of a formula.
@@ -90,8 +110,9 @@ export const mayEndInFormula = (text) =>
   ['$', '$$', '\\)', '\\]'].some((delimiter) => !splitFormulas(`${text}x${delimiter}`).at(-1));
 
 /**
- * Whether a text ends after a line with only `$$` or `\[` that is not closed yet.
+ * Whether a text ends after a line with only `$$`, `\[` or `\begin{…}` that is not closed yet.
  * @param {string} text
  */
 export const isInFormulaBlock = (text) =>
-  (text.split('$$').length % 2 === 0 && /^\$\$$/m.test(text)) || /^\\\[$(?![^]*?\\\])/m.test(text);
+  (text.split('$$').length % 2 === 0 && /^\$\$$/m.test(text)) || /^\\\[$(?![^]*?\\\])/m.test(text)
+  || /^\\begin(\{[\w*]+\})$(?![^]*?\\end\1)/m.test(text);

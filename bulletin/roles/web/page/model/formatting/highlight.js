@@ -1,6 +1,8 @@
 // @ts-check
 // Finds the words of a search in a text. The rules follow the board's, in core/board/reading/search.py.
 
+import { formulaAround } from './formulas.js';
+
 import { fold } from '../../basics/text.js';
 
 /** Emoji, and scripts without spaces, in which every character counts as a word. */
@@ -64,6 +66,6 @@ export function fromFirstHit(text, terms) {
   const lines = first.text.split('\n');
   const line = lines[lines.length - 1];
   const blank = line.length > 2 * LEAD ? line.indexOf(' ', line.length - LEAD) + 1 || line.length : 0;
-  const start = first.text.length - line.length + blank;
+  const [start] = formulaAround(text, first.text.length - line.length + blank);
   return blank || lines.length > 2 ? `… ${text.slice(start)}` : text;
 }

@@ -5,10 +5,11 @@
 
 import { everyoneWords, namesOf } from '../names/directory.js';
 import { limitCombining } from './combining.js';
-import { isProseWithFormulas, splitFormulaBlocks, splitFormulas } from './formulas.js';
+import { splitFormulaBlocks, splitFormulas } from './formulas.js';
 import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode, withoutFencePrefix } from './indentation.js';
 import { isHonestLabel, labelStart } from './labels.js';
-import { splitTables } from './tables.js';
+import { isProse } from './prose.js';
+import { splitMarkdownTables, splitPastedTables, splitTables } from './tables.js';
 
 /** Letters, digits and emoji, nearly. \p{L} would take some milliseconds before the first posts are on the screen. */
 const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
@@ -18,7 +19,7 @@ const UNSPACED = /[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]/;
 // Code
 
 /** A `word`, or what is between ```. */
-const CODE = /```[^]+?```|`[^`\s](?:[^`\n]*[^`\s])?`/g;
+const CODE = /(`{3,9})[^]+?\1|`[^`\s](?:[^`\n]*[^`\s])?`/g;
 
 const ATTACHED = new RegExp(`(?!${UNSPACED.source})[${WORD}\`]`);
 
@@ -33,7 +34,7 @@ function* code(text) {
     // The accent in "a` noite" is none. Older Safaris have no lookbehind.
     if (/^`[^`]/.test(all) && (ATTACHED.test(text[index - 1] ?? '') || text[after] === '`')) CODE.lastIndex = index + 1;
     else {
-      yield [index, all];
+      yield [index, all, found[1]];
       CODE.lastIndex = after;
     }
   }
@@ -179,8 +180,8 @@ function pieces(text, mentions, typed) {
   const result = [];
   let end = 0;
   let italic = false;
-  for (const [index, all] of code(text)) {
-    const marks = typed ? 0 : all.match(/^(?:```|`)?/)[0].length;
+  for (const [index, all, fence = '`'] of code(text)) {
+    const marks = typed ? 0 : fence.length;
     const inside = links(all.slice(marks, all.length - marks));
     result.push(...links(text.slice(end, index), mentions, !typed, italic));
     italic = endsInItalics(text.slice(end, index), italic);
@@ -207,7 +208,7 @@ export const timesCalled = (text, me, people = /** @type {Iterable<string>} */ (
 
 // Emphasis
 
-const STYLES = { '*': 'bold', '**': 'bold', _: 'italic', '~': 'struck', '~~': 'struck' };
+const STYLES = { '*': ['bold'], '**': ['bold'], '***': ['bold', 'italic'], _: ['italic'], '~': ['struck'], '~~': ['struck'] };
 /** The operator ~= and a home directory such as ~ana/src open no strikethrough. */
 const LITERAL_TILDE = /^~(?:=|[a-z][a-z\d_.-]{0,31}\/[^\s~]*(?!\S))/;
 const TOKENS = new RegExp(`\n|\\*+|_+|~+|[${WORD}]+`, 'g');
@@ -263,8 +264,10 @@ function emphasized(parts) {
     for (; next < found.length && found[next][0] < begin + part.text.length; next += 1) {
       const [index, mark] = found[next];
       result.push({ ...part, ...style, text: part.text.slice(done, index - begin) });
-      if (style[STYLES[mark]]) delete style[STYLES[mark]]; // a link's label keeps its own emphasis
-      else style[STYLES[mark]] = true;
+      for (const name of STYLES[mark]) {
+        if (style[name]) delete style[name]; // a link's label keeps its own emphasis
+        else style[name] = true;
+      }
       done = index - begin + mark.length;
     }
     result.push({ ...part, ...style, text: part.text.slice(done) });
@@ -275,6 +278,7 @@ function emphasized(parts) {
 
 // Blocks
 
+const LINE_MARKS = { text: /^/, quote: /^> ?/, heading: /^#{1,6} +(?=[^ \n])/, rule: /^(?:-{3,}|\*{3,}|_{3,}) *\n?$/ };
 const ITEM = new RegExp(`^([ \\t]*)(${LIST_MARK})`);
 /** A list item with the indented lines that continue it, or any other line. */
 const LINE = new RegExp(`[ \\t]*${LIST_MARK}.*(?:\\n+(?![ \\t]*${LIST_MARK})(?:  |\\t).*)*\\n?|.*\\n|.+`, 'g');
@@ -286,23 +290,23 @@ function itemBlock(typed, [start, indent, mark]) {
 }
 
 /** The blocks of a text without ```. */
-function lines(text) {
+function lines(text, inProse) {
   if (!text) return [];
-  const result = /^[-*•◦▪>\d\t ]/m.test(text) ? grouped(text) : [{ kind: 'text', text }];
+  const result = /^[-*•◦▪>#_\d\t ]/m.test(text) ? grouped(text, inProse) : [{ kind: 'text', text }];
   // A new block begins a new line by itself.
   return result.map((block) => ({ ...block, text: block.text.replace(/([^\n])\n$/, '$1') }));
 }
 
 /** The lines of a quote are together, and so are those of no kind. */
-function grouped(text) {
-  if (isPreformatted(text) && !isProseWithFormulas(text)) return [{ kind: 'typed', text }];
+function grouped(text, inProse) {
+  if (!inProse && isPreformatted(text)) return [{ kind: 'typed', text }];
   const result = [];
   for (const line of text.match(LINE)) {
     const last = result.at(-1);
     const item = line.match(ITEM);
     const quoted = /^> /.test(line) || (last?.kind === 'quote' && /^>\s*$/.test(line));
-    const kind = item ? 'item' : quoted ? 'quote' : 'text';
-    const rest = quoted ? line.replace(/^> ?/, '') : line;
+    const kind = quoted ? 'quote' : (inProse && ['heading', 'rule'].find((each) => LINE_MARKS[each].test(line))) || 'text';
+    const rest = line.replace(LINE_MARKS[kind], '');
     if (item) result.push(itemBlock(line, item));
     else if (kind === last?.kind) last.text += rest;
     else result.push({ kind, text: rest });
@@ -310,12 +314,15 @@ function grouped(text) {
   return result;
 }
 
-const withTables = (text) => splitTables(text).flatMap((piece, index) =>
-  (index % 2 ? piece : lines(index ? piece.replace(/^\n/, '') : piece)));
+const aroundTables = (pieces, parse) => pieces.flatMap((piece, index) => (index % 2 ? piece : parse(index ? piece.replace(/^\n/, '') : piece)));
 
-/** A formula of several lines is a block, so that its indentation and minus signs begin no code or list. */
-const unfenced = (text) => splitFormulaBlocks(text).flatMap((piece, index) =>
-  (index % 2 ? { kind: 'formula', text: piece } : withTables(index ? piece.replace(/^ *\n?/, '') : piece)));
+/** Markdown's tables come first, since their cells may hold anything. A formula of several lines is a block, so that its minus signs begin no list. */
+function unfenced(text, hasFences) {
+  const inProse = isProse(text, hasFences);
+  const rest = (piece) => aroundTables(splitPastedTables(piece), (each) => lines(each, inProse));
+  return aroundTables(splitMarkdownTables(text), (part) => splitFormulaBlocks(part, inProse).flatMap((piece, index) =>
+    (index % 2 ? { kind: 'formula', text: piece } : rest(index ? piece.replace(/^ *\n?/, '') : piece))));
+}
 
 /** Extends a function that splits a text into parts with {text, formula: true}. */
 const withFormulas = (rest) => (text) =>
@@ -330,7 +337,7 @@ function codeBlock(inside) {
 }
 
 /**
- * A text in blocks, {kind, text}: `text`, `quote`, `item` of a list, `code` from between ``` with the language that stands there,
+ * A text in blocks, {kind, text}: `text`, `heading`, `rule`, `quote`, `item` of a list, `code` from between ``` with the language that stands there,
  * and `typed`: lines of which some are indented, such as a pasted program or log. These stay as they are.
  */
 export function blocks(text) {
@@ -338,14 +345,14 @@ export function blocks(text) {
   if (!whole.includes('```')) return unfenced(whole);
   const result = [];
   let end = 0;
-  for (const { 0: all, index } of whole.matchAll(/```[^]+?```/g)) {
+  for (const { 0: all, 2: fenced, index } of whole.matchAll(/(`{3,9})([^]+?)\1/g)) {
     if (!all.includes('\n')) continue; // code within a line
-    const [before, inside] = withoutFencePrefix(whole.slice(end, index), all.slice(3, -3));
-    result.push(...unfenced(before), codeBlock(inside));
+    const [before, inside] = withoutFencePrefix(whole.slice(end, index), fenced);
+    result.push(...unfenced(before, true), codeBlock(inside));
     end = index + all.length;
     if (whole[end] === '\n') end += 1;
   }
-  return [...result, ...unfenced(whole.slice(end))];
+  return [...result, ...unfenced(whole.slice(end), end > 0)];
 }
 
 /**
@@ -374,5 +381,5 @@ export function partsFor(me, people, withAll, others) {
 export function isProgram(text) {
   const all = text.trimEnd().split('\n');
   const isCode = (line) => /^(?: {2}|\t)|[;{}=]|\d:\d\d/.test(line);
-  return all.length > 3 && all.filter(isCode).length > all.length / 3 && splitTables(text).length === 1;
+  return all.length > 3 && all.filter(isCode).length > all.length / 3 && splitTables(text).length === 1 && !text.includes('```') && !isProse(text);
 }

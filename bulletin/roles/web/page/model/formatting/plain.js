@@ -1,10 +1,10 @@
 // @ts-check
 // A post as plain text, for quotes, pins, notifications and search results.
 
-import { beginning } from '../../basics/text.js';
 import { inWords } from '../files.js';
 import { masked } from '../folding.js';
 import { withDirectionMark } from './direction.js';
+import { beginningWithFormulas } from './formulas.js';
 import { blocks, parts } from './markup.js';
 import { withoutMention } from './mention.js';
 
@@ -35,7 +35,8 @@ export function excerpt(post, length) {
   const message =
     post.responde && post.type === 'channel' ? withoutMention(post.message, post) : post.message;
   const line = plainText({ ...post, message }).replace(/\s+/g, ' ').trim();
-  return line.length > length ? `${beginning(line, length)}…` : line;
+  const shown = beginningWithFormulas(line, length);
+  return shown === line ? line : `${shown}…`;
 }
 
 /** @type {(text: string) => string[]} Returns the sources of a text's formulas. */

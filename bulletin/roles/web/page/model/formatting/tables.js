@@ -10,7 +10,8 @@ const MARKDOWN =
 const PIPE_CELLS = [/((?:\\.|[^|])*)\|/g, /((?:`[^`]+`|\$[^$]+\$|\\.|[^|])*)\|/g];
 const TAB_CELL = /(?:"((?:[^"\t]|"")*)"|[^\t\n]*)([\t\n])/g;
 const CODE_OR_LIST = /^(?: {2}|> |#[a-z]+[ \t]|(?:[-*•◦▪·]|\w{1,2}[.)])\t[^\t\n]*$)|\t {2,}[a-zA-Z_]/m;
-const STATEMENT_END = /[;{}]$|\t(?:\/\/|\/\*|[#;] |:?=[ \t]).*/gm;
+const STATEMENT_END = /[;{}]$|\t(?:\/\/|\/\*|[#;] |:?=[ \t])/m;
+const HEADING = /^(?![a-zA-Z]{1,2}[.)]$)(?:[#%] )?[a-zA-Z\xaa-\u1fff\u3040-\ud7ff][^;{}=:]*$/;
 const CONTINUATION_OR_REGISTER = /[,\\]$|\t[$%]?(?:[a-z]\d+|[er]?[a-d]x),/m;
 const LABEL = /^[^\t\n]*:\t(?!\t*\d)/m;
 const LABELED_INSTRUCTION = /^(?:[a-z_.][\w.]*|[A-Z\d_]+):\t[.a-zA-Z]/m;
@@ -62,9 +63,9 @@ const pastedTable = (source, cells) => {
   const label = indented.length === 1 && indented[0] === cells[0] ? LABELED_INSTRUCTION : LABEL;
   const isCode = indented.length && (!cells.some((row) => row[0]) || CONTINUATION_OR_REGISTER.test(source) ||
     label.test(source) || indented.some((row) => row.length < width));
-  const hasGap = isFull && !indented.length && source.includes('\t\t');
-  if ([...source.matchAll(STATEMENT_END)].length > (hasGap ? 1 : 0)) return false;
-  return isEven && !isCode && !CODE_OR_LIST.test(source) && padded(source, cells);
+  const hasHeadings = !indented.length && cells[0].every((cell) => HEADING.test(cell));
+  const hasCode = !hasHeadings && (STATEMENT_END.test(source) || CODE_OR_LIST.test(source));
+  return isEven && !isCode && !hasCode && padded(source, cells);
 };
 
 /**
@@ -102,13 +103,18 @@ const split = (text, found) => {
   return [...pieces, text.slice(end)];
 };
 
+/** @param {string} text */
+export const splitMarkdownTables = (text) => split(text, text.includes('|') ? markdownTables(text) : []);
+
+/** @param {string} text */
+export function splitPastedTables(text) {
+  const pieces = split(text, text.includes('\t') ? pastedTables(text) : []);
+  return pieces.some((each) => typeof each === 'string' && isPreformatted(each)) ? [text] : pieces;
+}
+
 /**
  * Splits a text so that the odd pieces are its tables.
  * @param {string} text
  */
 export const splitTables = (text) =>
-  split(text, text.includes('|') ? markdownTables(text) : []).flatMap((piece) => {
-    if (typeof piece !== 'string' || !piece.includes('\t')) return piece;
-    const pieces = split(piece, pastedTables(piece));
-    return pieces.some((each) => typeof each === 'string' && isPreformatted(each)) ? piece : pieces;
-  });
+  splitMarkdownTables(text).flatMap((piece) => (typeof piece === 'string' ? splitPastedTables(piece) : piece));

@@ -16,6 +16,9 @@ const say = sentenceTable(
 const ICONS = { play: 'M7 4.5v11l8.5-5.5z', pause: 'M6 5h1.5v10H6zM12.5 5H14v10h-1.5z' };
 const SPEEDS = [1, 1.5, 2];
 
+/** @type {Map<string, number>} Where the listener has stopped, by URL. Opening a thread builds a new player. */
+const positions = new Map();
+
 /**
  * @param {HTMLAudioElement} audio It becomes a child of the player, so removing the player stops it.
  * @param {string} name The file's name.
@@ -29,6 +32,7 @@ export function audioPlayer(audio, name) {
   const save = element('a', { className: 'icon', href: audio.src, download: name }, icon(SAVE));
   save.title = sayCommon('saveFile');
   let isDragging = false;
+  if (positions.get(audio.src)) audio.currentTime = positions.get(audio.src) ?? 0;
 
   function show() {
     // Some recorders write no duration. Browsers then report infinity, or as much as they have read.
@@ -38,6 +42,8 @@ export function audioPlayer(audio, name) {
     toggle.title = say(action);
     toggle.querySelector('path').setAttribute('d', ICONS[action]);
     const seconds = isDragging ? position.valueAsNumber : audio.ended ? 0 : audio.currentTime;
+    if (seconds) positions.set(audio.src, seconds);
+    else positions.delete(audio.src);
     position.max = length;
     position.value = Math.floor(seconds);
     const total = length ? formatDuration(length) : '–:––';

@@ -3,15 +3,13 @@
 
 import { FILE, element, icon } from '../../basics/dom.js';
 import { wanted } from '../../basics/sentences.js';
-import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
-import { path } from '../../model/files.js';
+import { listedName, path } from '../../model/files.js';
 import { isFolded, masked } from '../../model/folding.js';
-import { splitFormulas } from '../../model/formatting/formulas.js';
+import { beginningWithFormulas, splitFormulas } from '../../model/formatting/formulas.js';
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
 import { excerpt, formulasOf, withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
-import { readable } from '../../model/names/readable.js';
 import { writtenAt } from '../../model/posts.js';
 import { avatar, botTag } from '../people/avatar.js';
 import { badgeOf } from '../people/badge.js';
@@ -68,13 +66,13 @@ export function preview(post, { me, open, place, terms = [], href }) {
   const marked = (text) => highlighted(text, terms).map((piece) => (piece.hit ? element('mark', {}, piece.text) : piece.text));
   post = masked(post);
   const author = post.src ?? post.user;
-  const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\n\s*/g, '\n').trim(), terms), LENGTH);
+  const text = beginningWithFormulas(fromFirstHit(withoutMarks(captionOf(post)).replace(/\n\s*/g, '\n').trim(), terms), LENGTH);
   // Code has lost its backticks, so it may look like a formula now. A hit is only visible in the source.
   const formulas = formulasOf(captionOf(post)).map((source) => source.replace(/\n\s*/g, '\n'));
   const isRendered = (/** @type {string} */ source) =>
     formulas.includes(source) && !highlighted(source, terms).some(({ hit }) => hit);
   const words = splitFormulas(text, isRendered).flatMap((piece, index) => (index % 2 ? formula : marked)(piece));
-  const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(readable(file.nome)))));
+  const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(listedName(file)))));
   /** @param {MouseEvent} event */
   const follow = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // the browser opens another tab

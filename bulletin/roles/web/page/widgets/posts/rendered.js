@@ -6,9 +6,9 @@ import { element } from '../../basics/dom.js';
 import { splitFormulas } from '../../model/formatting/formulas.js';
 
 // The web role has filtered the names and values. The names are checked again where elements are built.
-const ELEMENT = /^m(ath|[ino]|text|row|style|sqrt|root|frac|phantom|space|t(able|r|d)|su(b|p|bsup)|under|(under)?over)$/;
-const ATTRIBUTES = `accent accentunder class columnalign display displaystyle form largeop linethickness lspace
-  mathvariant maxsize minsize movablelimits rspace scriptlevel stretchy symmetric width`.split(/\s+/);
+const ELEMENT = /^m(ath|[ino]|text|row|style|sqrt|root|frac|phantom|padded|(multi|pre)scripts|space|t(able|r|d)|su(b|p|bsup)|under|(under)?over)$/;
+const ATTRIBUTES = `accent accentunder class depth display displaystyle form height largeop linethickness
+  lspace mathvariant maxsize minsize movablelimits rspace scriptlevel stretchy symmetric width`.split(/\s+/);
 
 /** @type {(tree: any) => Element | string} */
 const build = (tree) => {
@@ -16,9 +16,27 @@ const build = (tree) => {
   const [name, attributes, ...children] = tree;
   const node = document.createElementNS('http://www.w3.org/1998/Math/MathML', ELEMENT.test(name) ? name : 'mrow');
   for (const key of ATTRIBUTES) if (key in attributes) node.setAttribute(key, attributes[key]);
+  if (attributes.style) node.style.cssText = attributes.style; // the page's policy forbids the attribute
   node.append(...children.map(build));
   return node;
 };
+
+/** @type {ResizeObserver | undefined} */
+let sizes;
+
+/**
+ * Fades the sides at which a formula is cut off, and lets the keyboard scroll it. Phones show no scrollbar.
+ * @param {Element} part A formula, or its `math` element.
+ */
+function showOverflow(part) {
+  const node = part.closest('.formula');
+  if (!node?.isConnected) return sizes?.unobserve(part);
+  const hidden = node.scrollWidth - node.clientWidth;
+  node.classList.toggle('cut-left', node.scrollLeft > 2);
+  node.classList.toggle('cut-right', node.scrollLeft < hidden - 2);
+  if (hidden > 2 && !node.closest('a, button')) node.setAttribute('tabindex', '0');
+  else node.removeAttribute('tabindex');
+}
 
 /** @param {string} source With its delimiters. */
 export const formula = (source) => element('span', { className: 'formula', dir: 'ltr' }, source);
@@ -62,10 +80,14 @@ export function render(root) {
     if (!node.matches('.formula') || !window.MathMLElement) continue;
     const source = node.textContent;
     renderings.want('', source, node, (tree) => {
+      if (tree.problem) return;
       node.classList.add(tree[1].display ? 'tex-display' : 'tex-inline');
       node.title = source;
       node.replaceChildren(build(tree));
       document.addEventListener('copy', copySources);
+      sizes ??= new ResizeObserver((entries) => entries.forEach(({ target }) => showOverflow(target)));
+      for (const each of [node, node.firstChild]) sizes.observe(each); // the font may come later
+      node.onscroll = () => showOverflow(node);
     });
   }
   return root;
