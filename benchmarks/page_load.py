@@ -99,7 +99,7 @@ def main() -> None:
         board = ProcessCluster(Path(folder))
         page = WebRole(board)
         relay = Relay(page)
-        person = Person(relay, "ana", size=(412, 900))
+        person = Person(relay, "ana", size=(412, 900), full_browser=True)
         try:
             board.start()
             fill(board, page)

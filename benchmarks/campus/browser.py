@@ -97,7 +97,7 @@ def _watch_stranger(deployment, browser):
 
 def measure_browser(deployment):
     print(f"a real page, with {deployment.population.people:,} people, not counting its event stream")
-    with Browser(deployment, STUDENT) as student:
+    with Browser(deployment, STUDENT, full_browser=True) as student:
         student.fill_login(next(iter(deployment.population.current_chats())))
         with student.step("the first visit, with the login"):
             student.press(Keys.ENTER)
@@ -111,7 +111,7 @@ def measure_browser(deployment):
             for key in TYPED:
                 student.press(key)
                 time.sleep(0.3)  # a slow typist, for whom every key causes a lookup
-    with Browser(deployment, ADMINISTRATOR) as administrator:
+    with Browser(deployment, ADMINISTRATOR, full_browser=True) as administrator:
         administrator.fill_login("geral")
         administrator.press(Keys.ENTER)
         administrator.find(".post")

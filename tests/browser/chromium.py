@@ -9,6 +9,7 @@ from urllib.request import ProxyHandler, build_opener
 
 import websocket
 from selenium import webdriver
+from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.remote.command import Command
 from selenium.webdriver.remote.switch_to import SwitchTo
@@ -82,6 +83,12 @@ class SharedBrowser:
         self.user_agent = self.driver.execute_script("return navigator.userAgent")
         self.current_tab = None
 
+    def is_alive(self):
+        try:
+            return bool(self.driver.window_handles)
+        except WebDriverException:
+            return False
+
 
 _shared_browser = cache(SharedBrowser)
 _turn = RLock()
@@ -92,6 +99,8 @@ class Context(webdriver.Chrome):
 
     def __init__(self, language):
         with _turn:
+            if not _shared_browser().is_alive():  # A crash must fail only one test.
+                _shared_browser.cache_clear()
             self._shared = _shared_browser()
         vars(self).update(vars(self._shared.driver))  # joins the session, instead of starting one
         self._switch_to = SwitchTo(self)

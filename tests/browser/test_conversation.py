@@ -196,7 +196,7 @@ class ConversationTests(BrowserCase):
         ana.find("#question footer button:last-child").click()
         ana.wait_until_gone("#question")
         ana.find("#text").send_keys("Fim", Keys.ENTER, Keys.ARROW_UP)
-        ana.expect_value("#text").to_equal("")  # not the post before it
+        ana.expect_value("#text").to_remain("")  # not the post before it
         ana.driver.refresh()
         ana.wait_for_posts(["Engano", "Prova às 9 em ponto"])
         ana.find(".option[aria-pressed=true]")

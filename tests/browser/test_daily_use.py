@@ -238,7 +238,7 @@ class DailyUseTests(BrowserCase):
         marta.find(badge).click()
         marta.wait_until(lambda: len(marta.find_all("#threads .previews a")) == 17, "the list")
         self.check_screen(marta, "questions")
-        marta.expect_text(badge).to_equal("16")
+        marta.expect_text(badge).to_remain("16")
         marta.run("arguments[0].scrollIntoView()", marta.find_all("#threads .previews a")[-1])
         marta.wait_until_gone(badge)
 

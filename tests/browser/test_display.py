@@ -106,7 +106,7 @@ class DisplayTests(BrowserCase):
         for text in ("@ana maria luz", "@ana"):
             self.page.write("publish", user="bia", channel="avisos", message=text)
         self.ana.wait_until(lambda: self.ana.run("return localStorage.told"), "a notification")
-        self.ana.expect(lambda: self.ana.run("return localStorage.told")).to_equal("@ana")
+        self.ana.expect(lambda: self.ana.run("return localStorage.told")).to_remain("@ana")
         browser.close()
         browser.switch_to.window(here)
         self.ana.wait_until(lambda: not self.ana.run("return localStorage.told"), "it is closed")

@@ -106,7 +106,7 @@ class RefreshTests(BrowserCase):
         ana.find("#text").send_keys("erased", Keys.CONTROL, "a", Keys.NULL, Keys.BACKSPACE)
         self.open_channel("grades")
         ana.find("#text").send_keys(Keys.CONTROL, "z")
-        ana.expect_value("#text").to_equal("")
+        ana.expect_value("#text").to_remain("")
 
         self.open_channel("party")
         ana.find("#settings-open").click()

@@ -22,6 +22,7 @@ COPY = """
 REQUESTS = (
     "return performance.getEntriesByType('resource').filter((each) => each.name.includes('/render?')).length"
 )
+FONT_STATES = "return [...document.fonts].map((font) => font.status)"
 OVERFLOW = "return arguments[0].scrollWidth - arguments[0].clientWidth"
 KEYWORDS = "return [...document.querySelectorAll('.token-keyword')].map((each) => each.textContent)"
 
@@ -68,3 +69,23 @@ class RenderingTests(BrowserCase):
         ana.expect(lambda: len(ana.find_all(".excerpt math"))).to_equal(1)
         self.check_screen(ana, "formula-card")
         self.assertEqual(ana.console_errors(), [])
+
+    def test_font_long_formulas_and_errors(self):
+        self.page.write("channel", channel="geral")
+        ana = self.person("ana")
+        ana.log_in("/#geral")
+        ana.set_viewport(390, 800)
+        ana.expect(lambda: ana.run(FONT_STATES)).to_remain(["unloaded"])
+        terms = " + ".join(f"x^{{{power}}}" for power in range(40))
+        answer = f"### Passo 1\nSome:\n  - os ***termos***\n    * todos\n---\n$${terms}$$"
+        self.page.write("publish", user="bia", channel="geral", message=answer)
+        ana.expect(lambda: ana.run(FONT_STATES)).to_equal(["loaded"])
+        ana.expect_text("#list .heading").to_equal("Passo 1")
+        ana.find(".formula.cut-right").send_keys(Keys.ARROW_RIGHT)
+        ana.find(".formula.cut-left")
+
+        self.page.write("publish", user="rui", channel="geral", message="Qual?", reply=1)
+        ana.find("#list .quote math")
+        ana.find("#text").send_keys(r"$\alfa$")
+        ana.expect_text("#formula-preview .error").to_contain(r"\alfa")
+        self.check_screen(ana, "formula-error")

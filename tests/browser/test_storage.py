@@ -143,7 +143,7 @@ class WritingTests(WritingCase):
         field.send_keys("こんにちは")
         for confirmed in ({"keyCode": 229}, {"isComposing": True}):  # in Safari, and in other browsers
             ana.run(PRESS_ENTER, field, confirmed)
-            self.ana.expect(self.draft).to_equal("こんにちは")
+            self.ana.expect(self.draft).to_remain("こんにちは")
         ana.run(PRESS_ENTER, field, {"keyCode": 13})
         ana.wait_for_posts(["こんにちは"])
         ana.expect(ana.post_texts).to_equal([shown, "こんにちは"])

@@ -135,7 +135,7 @@ class UnreadTests(BrowserCase):
             self.wait_for_view(f"n{number}")
             self.ana.find(link).click()
             self.ana.wait_until(lambda: self.ana.find_all("[href='#prova'][aria-current]"), "the channel")
-            self.ana.expect(lambda: self.unread("#geral")).to_equal(1)
+            self.ana.expect(lambda: self.unread("#geral")).to_remain(1)
         self.check_search_result_wins_over_posts_that_came_meanwhile()
 
     def check_search_result_wins_over_posts_that_came_meanwhile(self):

@@ -1,5 +1,7 @@
 """Voice messages, with Chromium's fake microphone. `voice_playback` tries them in the other browsers."""
 
+from selenium.webdriver.common.keys import Keys
+
 from tests.browser.base import BrowserCase
 
 WATCH_MICROPHONE = """
@@ -62,6 +64,13 @@ class VoiceTests(BrowserCase):
         (post,) = self.page.write("history", channel="geral")["messages"]
         self.assertEqual([file["tipo"] for file in post["arquivos"]], ["audio/webm"])
         ana.expect(ana.post_texts).to_equal(["ouçam"])
+        ana.find(".post .player input").send_keys(Keys.ARROW_RIGHT)
+        self.page.write("channel", channel="outro")
+        ana.run("location.hash = '#outro'")
+        ana.wait_until_gone(".post .player")
+        ana.run("location.hash = '#geral'")
+        ana.expect_text(".post .player").to_contain("0:01 /")
+        ana.find(".post .player input").send_keys(Keys.HOME)
         ana.driver.set_network_conditions(offline=True, latency=0, throughput=-1)
         ana.find(".post .toggle").click()
         ana.wait_until(lambda: "0:00" not in ana.find(".post .player").text, "the player's error")

@@ -165,7 +165,7 @@ class ChatTests(SessionTestCase):
         self.board.do(service, **self.bia, **data)
         self.board.settle()
         self.sockets.publish(*self.board.leader.published)
-        self.pass_time(0.1)
+        self.pass_time(1.2 if "reply" in data else 0.1)
         return self.screen.bells > bells
 
     def rings(self, text, **data):

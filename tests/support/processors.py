@@ -9,6 +9,6 @@ from contextlib import contextmanager
 def enough_processors():
     """On a small machine, wait until no other worker runs such a scenario."""
     with open(__file__) as lock:  # noqa: PTH123
-        if len(os.sched_getaffinity(0)) < 6:
+        if (os.cpu_count() or 1) < 6:
             fcntl.flock(lock, fcntl.LOCK_EX)
         yield

@@ -13,6 +13,7 @@
     read_positions.py   exchanges read positions with the board
     groups.py           follows the group conversations that have unread posts
     people.py           fetches display names and the user's settings
+    replies_for_user.py asks the board which replies are for the user
     presence.py         tracks who is online
     retrying_client.py  a client that caches names and retries while the board is unreachable
     renderer.py         formats posts, notices and errors

@@ -223,13 +223,11 @@ class Renderer(Printer):
         revised: bool = False,
         full: bool = False,
         new: bool = False,
-        is_for_user: bool | None = None,
     ) -> None:
         """Print a post with its channel, number, time and author, unless the author is ignored.
 
         :param full: whether to print a long text without truncating it.
         :param new: whether the post has just arrived, in which case it may ring the bell.
-        :param is_for_user: the board's decision, if it was asked. Otherwise only mentions count.
         """
         del stream  # a session always shows the stream
         if post.bulk_deleted or post.user in self.ignored or (revised and post == self._last_revision):
@@ -253,9 +251,7 @@ class Renderer(Printer):
                 ]
             )
             return
-        is_channel = post.kind is StreamKind.CHANNEL
-        if is_for_user is None:
-            is_for_user = self._names_user(post)
+        is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._names_user(post)
         partner = post.stream if post.user == self.user else post.user
         private = self.group_label(post.stream) if is_channel else f"@{shown_name(partner)}"
         where = (
@@ -294,13 +290,29 @@ class Renderer(Printer):
             )
             hint = self.translate(N_("(too long; for the whole text, type {command})"), command=command)
             rows.append(((Style.DETAIL, CONTINUATION_PREFIX + hint),))
-        notifies = not is_ignored and viewer.is_notified(
-            self.notification_levels.get(post.stream if is_channel else post.user, NOTIFY_MENTIONS),
+        self._print(rows, bell=new and not is_ignored and self._notifies(post, is_for_user=is_for_user))
+
+    def needs_verdict(self, post: Published) -> bool:
+        """Return whether only the board can tell if a shown post is for the user."""
+        if not post.reply or post.imported or post.deleted or post.user in self.ignored:
+            return False
+        return not (self._names_user(post) or self._viewer(post).ignores(post.user, post.stream))
+
+    def point_out(self, post: Published, *, new: bool) -> None:
+        """Say that a shown reply is for the user. Ring the bell, unless it has rung for that post."""
+        where = self.group_label(post.stream) or shown_name(self.spaces.label(post.stream))
+        text = self.translate(N_("{where} #{seq} is a reply for you."), where=where, seq=post.seq)
+        rings = self._notifies(post, is_for_user=True) and not self._notifies(post, is_for_user=False)
+        self._print(self._rows(text, Style.PRIVATE), bell=new and rings)
+
+    def _notifies(self, post: Published, *, is_for_user: bool) -> bool:
+        conversation = post.stream if post.kind is StreamKind.CHANNEL else post.user
+        return not post.imported and self._viewer(post).is_notified(
+            self.notification_levels.get(conversation, NOTIFY_MENTIONS),
             is_addressed=is_for_user,
             is_reply=bool(post.reply),
             follows_after=UNFOLLOWED if post_key(post.stream, post.thread) in self.unfollowed else None,
         )
-        self._print(rows, bell=new and not post.imported and notifies)
 
     def _viewer(self, post: Published) -> Viewer:
         """Return the attention rule's inputs for a post."""

@@ -11,6 +11,7 @@ from twisted.internet.defer import Deferred
 from bulletin.cli.chat.local_state import Landmark, LocalState, ReadState
 from bulletin.cli.chat.people import People
 from bulletin.cli.chat.read_positions import ReadPositions
+from bulletin.cli.chat.replies_for_user import RepliesForUser
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.output import BOARD_RESET_NOTICE
@@ -56,6 +57,7 @@ class Subscriptions:
         self._board = board
         self._people = people
         self._renderer = board.renderer
+        self._replies = RepliesForUser(board)
         self._state = state
         saved = state.load_read_state() if board.is_interactive else ReadState()
         self._renderer.ignored = saved.ignored
@@ -163,8 +165,7 @@ class Subscriptions:
                     await self._board.load_display_names([post.user])
                     first = first or post.seq
                     is_new = caught_up.called or (news_after is not None and post.seq > news_after)
-                    self._renderer.post(post, new=is_new, is_for_user=await self._ask_if_for_user(post))
-                    self._record_delivery(stream, channel, post)
+                    self._deliver(stream, channel, post, new=is_new)
                 case Caught() if not caught_up.called:
                     self._last_shown.setdefault(channel, (0, ""))
                     caught_up.callback(None)
@@ -190,23 +191,11 @@ class Subscriptions:
                     reason = renderer.explain(Refused(as_definite(error), ""))
                     renderer.error("{stream}: {why}", stream=channel or renderer.user, why=reason)
 
-    async def _ask_if_for_user(self, post: Published) -> bool | None:
-        """Return whether the board lists a post under the user's mentions, or None if it wasn't asked.
-
-        Only the board knows whom a reply answers, who follows its thread, and whom ``@all`` includes.
-        """
-        is_by_others = post.kind is StreamKind.CHANNEL and post.user != self._board.user
-        if not (self._board.is_interactive and is_by_others and (post.reply or post.may_mention_all)):
-            return None
-        try:
-            page = await self._board.mentions(before=post.clock + 1, limit=1)
-        except (Refused, NoAnswer):
-            return None  # The post must be shown all the same.
-        return any(each.clock == post.clock for each in page.posts)
-
-    def _record_delivery(self, stream: Stream, channel: str | None, post: Published) -> None:
+    def _deliver(self, stream: Stream, channel: str | None, post: Published, *, new: bool) -> None:
         self._last_shown[channel] = post.seq, post.id
         self._board.names.users.add(post.user)
+        self._renderer.post(post, new=new)
+        self._replies.check(post, new=new)
         if channel is None and self._board.is_interactive and post.user not in self._renderer.ignored:
             self._board.start(self._people.check_privacy(post.user))
         name = stream.name if channel else post.user
@@ -270,6 +259,7 @@ class Subscriptions:
         posts = [post for post in page.posts if post.seq <= gap.end]
         for post in posts:
             self._renderer.post(post)
+            self._replies.check(post, new=False)
             self._shown[channel or post.user] = gap.since = post.seq
             gap.last_shown = post.seq, post.id
         if posts and gap.since < gap.end:

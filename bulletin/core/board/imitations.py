@@ -217,9 +217,8 @@ def check_moved_title(board: BoardState, user: str, channel: str, space: str) ->
     if space in (channel, settings.spaces.space_of(channel)):
         return None
     if not space:
-        return _check_board_wide_title(board, channel, title) and Refusal(
-            Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE
-        )
+        refusal = _check_board_wide_title(board, channel, title)
+        return refusal and Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE)
     # An outsider is refused anyway, and must not be able to guess the space's titles.
     is_known = not user or role_of(settings, user, AuthMethod.TOKEN, space)
     return _check_title_among(_titles_in(board, space), title, "valor") if is_known else None

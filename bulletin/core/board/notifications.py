@@ -171,10 +171,8 @@ def _conversation(post: Post) -> str:
 
 def watches_new_threads(settings: BoardSettings, user: str, channel: str) -> bool:
     """Return whether a user's default level includes new threads: for a threaded channel's moderators."""
-    return bool(settings.get(THREADED, channel)) and settings.roles.role_in(channel, user) in (
-        OWNER,
-        MODERATOR,
-    )
+    is_threaded = bool(settings.get(THREADED, channel))
+    return is_threaded and settings.roles.role_in(channel, user) in (OWNER, MODERATOR)
 
 
 def recipients(board: StateMachine, post: Post, replied_to: str, now: float) -> set[str]:

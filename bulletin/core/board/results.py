@@ -58,7 +58,7 @@ class InChannel:
 
 @value
 class Batch:
-    """How many posts or roles a command has changed, and whether another batch should follow."""
+    """A count, such as of the posts or roles that a command has changed, and whether another batch should follow."""
 
     count: int
     has_more: bool = False

@@ -91,7 +91,8 @@ def _read_with_roles(cls: "type[CreateSpace | SetRoles]", fields: Fields) -> Wri
 
 
 @operation(
-    "criar espaco", "create_space", result=SpaceEntered, budget=budgets.ROSTER, first_level=20, read=lambda fields: _read_with_roles(CreateSpace, fields),
+    "criar espaco", "create_space", result=SpaceEntered, budget=budgets.ROSTER, first_level=20,
+    read=lambda fields: _read_with_roles(CreateSpace, fields),
 )  # fmt: skip
 @value
 class CreateSpace(Write):

@@ -70,6 +70,15 @@ def _copy(element: Element, depth: int) -> list[Any]:
         ]
     if element.tag in ("mover", "munder") and element[1].text == "\u0332":  # Not every browser stretches it.
         return ["mrow", {"class": f"tex-{element.tag[1:]}line"}, _copy(element[0], depth + 1)]
+    if (
+        element.tag == "mover" and element[1].text == "\u20d7"
+    ):  # WebKit would put it over the previous letter.
+        return [
+            "mover",
+            {"accent": "false"},
+            _copy(element[0], depth + 1),
+            ["mo", _attributes(element[1]), "→"],
+        ]
     _require(_CONTAINERS.fullmatch(element.tag))
     return [element.tag, _attributes(element), *(_copy(child, depth + 1) for child in element)]
 

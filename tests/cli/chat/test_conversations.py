@@ -22,7 +22,7 @@ class ConversationTests(UnreadTestCase):
             self.board.do("publish", **author, channel=channel, message=text, **fields)["seq"],
         )
         self.sockets.publish(*write_heads([Head(StreamKind.CHANNEL, channel, seq)], 1, 0.0))
-        self.pass_time(1)
+        self.pass_time(1.5)
         return self.screen.bells > bells
 
     def open_group(self):

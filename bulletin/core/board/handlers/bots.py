@@ -52,6 +52,7 @@ def _check_owner(settings: BoardSettings, actor: Actor) -> None:
 def _check_name(board: BoardState, owner: str, name: str) -> None:
     """Refuse a name unless it is new, or that of one of the owner's revoked bots."""
     settings = board.settings
+    has_enough = len(settings.bots.bots_of(owner)) >= BOTS_PER_OWNER_MAX
     if settings.bots.owner_of(name) == owner:
         if settings.users.is_banned(name):
             raise Refusal(Code.USER_REMOVED, "nome")
@@ -65,9 +66,7 @@ def _check_name(board: BoardState, owner: str, name: str) -> None:
         raise Refusal(Code.NAME_IN_USE, "nome")
     elif board.streams.is_at_user_limit():
         raise Refusal(Code.FULL, "nome", Reason.TOO_MANY_USERS)
-    elif len(settings.bots.bots_of(owner)) >= BOTS_PER_OWNER_MAX and not settings.users.is_administrator(
-        owner
-    ):
+    elif has_enough and not settings.users.is_administrator(owner):
         raise Refusal(Code.FULL, BOT, Reason.TOO_MANY_BOTS)
 
 

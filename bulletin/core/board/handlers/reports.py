@@ -3,7 +3,6 @@
 Neither a report nor its dismissal is audited: the accused may be an administrator, who reads the audit log.
 """
 
-from operator import attrgetter
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
@@ -73,11 +72,14 @@ def _check_report(board: BoardState, actor: Actor, command: Command, post: Repor
         raise Refusal(Code.FULL, "seq", Reason.REPORTS_FULL)
 
 
+def _content(report: OpenReport) -> tuple[str, ...]:
+    return report.queue, report.stored.reporter, report.stored.text, report.stored.reason
+
+
 def _report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> Routed:
     report = _new_report(board, actor, command, post)
     # A repetition succeeds silently. A refusal would tell anybody who claims a name what it has reported.
-    content = attrgetter("stored.reporter", "stored.text", "stored.reason", "queue")
-    if content(report) not in map(content, board.settings.reports.of_post(*report.post)):
+    if _content(report) not in map(_content, board.settings.reports.of_post(*report.post)):
         board.settings.set(REPORT, report.queue, report.key, report.stored)
     return Routed(to_moderators=bool(report.queue))
 
@@ -104,9 +106,8 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     visible = Reviewers(settings).visible_to(actor.user, of_post)
     if report is None or report not in visible:
         raise Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT)
-    if settings.roles.is_muted(actor.user, report.queue, actor.time) and not settings.users.is_administrator(
-        actor.user
-    ):
+    is_muted = settings.roles.is_muted(actor.user, report.queue, actor.time)
+    if is_muted and not settings.users.is_administrator(actor.user):
         raise Refusal(Code.MUTED, "user")
     for each in visible:
         if each.stored.text == report.stored.text:

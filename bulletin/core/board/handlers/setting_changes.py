@@ -497,9 +497,8 @@ def _check_new_kind(settings: BoardSettings, actor: Actor, change: SettingChange
 
 def _check_topic_permission(settings: BoardSettings, actor: Actor, channel: str) -> None:
     """Refuse a topic or title from a muted user, or from a non-moderator if the channel is archived."""
-    if actor.auth is not AuthMethod.ADMINISTRATOR and settings.roles.is_muted(
-        actor.user, channel, actor.time
-    ):
+    is_operator = actor.auth is AuthMethod.ADMINISTRATOR
+    if not is_operator and settings.roles.is_muted(actor.user, channel, actor.time):
         raise Refusal(Code.MUTED, "user")
     if settings.spaces.is_archived(channel) and not is_moderator(settings, actor.user, actor.auth, channel):
         raise Refusal(Code.FORBIDDEN, "ajuste")

@@ -212,9 +212,8 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
     for user, role in roles.items():
         if code := member_error(board, user, role):
             raise Refusal(code, "membros")
-    if board.has_channel(space) or not settings.bots.owner_of(
-        actor.user
-    ):  # A bot's new space admits its owner.
+    # A bot's new space admits its owner.
+    if board.has_channel(space) or not settings.bots.owner_of(actor.user):
         check_bots_may_join(settings, actor, space, {user for user, role in roles.items() if role})
     current = settings.roles.roles_in(space)
     for user, role in roles.items():

@@ -34,6 +34,7 @@ class Logins:
         store.watch(LOGIN_CUTOFF, self._read_limits)
         store.watch(LINKED_IDENTITY, lambda user, _which, _old, new: claimed.put(user, new))
         store.watch(TOKEN, self._index_token)
+        store.watch(TOKEN, self._remove_with_login, replays=False)
         store.watch(ADMINISTRATOR, self._store_capped_expiries, replays=False)
 
     def tokens(self, user: str) -> dict[str, StoredToken]:
@@ -71,10 +72,8 @@ class Logins:
             return token.expires_at
         if token.expires_at <= limit or token.device == LEGACY_WEBHOOK_DEVICE:
             return token.expires_at
-        is_exempt = (exempts_administrators and self._users.is_administrator(user)) or self._bots.owner_of(
-            user
-        )
-        return token.expires_at if is_exempt else limit
+        is_exempt = exempts_administrators and self._users.is_administrator(user)
+        return token.expires_at if is_exempt or self._bots.owner_of(user) else limit
 
     def _read_limits(self, *_change: object) -> None:
         self.provider = self._claimed.provider = self._store.get(PROVIDER)
@@ -91,9 +90,13 @@ class Logins:
     def _index_token(self, user: str, id_: str, _old: object, new: StoredToken | None) -> None:
         if new is not None:
             self._by_id[id_] = user, new
+        else:
+            self._by_id.pop(id_, None)
+
+    def _remove_with_login(self, user: str, id_: str, _old: object, new: object) -> None:
+        """Remove an ended login's push subscription, and the token that it has issued for the terminal."""
+        if new is not None:
             return
-        self._by_id.pop(id_, None)
-        # A login's push subscription, and the token that it has issued for the terminal, end with it.
         issued = self._store.get(TERMINAL_TOKEN, user, id_)
         self._store.discard(PUSH, user, id_)
         self._store.discard(TERMINAL_TOKEN, user, id_)

@@ -28,10 +28,10 @@ class Users:
 
     def is_banned(self, user: str) -> bool:
         """Return whether an administrator has removed a user from the board."""
-        return user in self._names.removed
+        return user in self._store.get_all(BANNED)
 
     def is_erased(self, user: str) -> bool:
-        return user in self._names.erased
+        return user in self._store.get_all(ERASED)
 
     def display_name(self, user: str) -> str:
         """Return a user's display name, or else their name."""

@@ -12,8 +12,8 @@ from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import check_administrator
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.fields import MessageCodec
+from bulletin.core.wire.operations import Write
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts, ListBusiest
-from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 PERIOD_SECONDS: Final = 300.0
 """The counts cover the current period and the previous one."""
@@ -39,8 +39,9 @@ def sender_of(request: Request, settings: BoardSettings, time: float) -> tuple[s
     operation, token = request.operation, request.incoming.token
     if token is not None:
         name = settings.logins.token_owner(id_ := token_id(token), time)
-        if name is None and isinstance(operation, PublishByWebhook):
-            name = settings.webhooks.name_of(operation.channel, id_)
+        if name is None and isinstance(operation, Write) and operation.operation.by_webhook:
+            draft = operation.draft()
+            name = None if draft is None else settings.webhooks.name_of(draft.target, id_)
         if name:
             return name, True
     named = getattr(operation, "user", "")

@@ -40,12 +40,15 @@ def _list_reports(board: StateMachine, request: Request, query: ListReports) -> 
     if not request.user:
         raise forbidden(request)
     visible = sorted(reports_for(board.settings, request.user), key=attrgetter("id"))
-    version = attrgetter("post", "stored.text")
-    cases = {version(report): report.id for report in reversed(visible)}
+    cases = {_version(report): report.id for report in reversed(visible)}
     remaining = [report for report in visible if report.id > query.after]
     page, more = take_within_size(remaining, attrgetter("size"), REPORT_PAGE_BYTES_MAX)
     reviewers = Reviewers(board.settings)
-    return ReportList(tuple(_describe(board, reviewers, each, cases[version(each)]) for each in page), more)
+    return ReportList(tuple(_describe(board, reviewers, each, cases[_version(each)]) for each in page), more)
+
+
+def _version(report: OpenReport) -> tuple[str, int, str]:
+    return *report.post, report.stored.text
 
 
 def _describe(board: StateMachine, reviewers: Reviewers, report: OpenReport, case: int) -> Report:

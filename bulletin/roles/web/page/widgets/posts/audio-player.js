@@ -63,6 +63,7 @@ export function audioPlayer(audio, name) {
   position.onchange = () => {
     isDragging = false;
     audio.currentTime = position.valueAsNumber;
+    show(); // audio that isn't loaded fires no event
   };
   // A drag that ends where it began fires no `change`.
   position.onpointerup = position.onpointercancel = () => setTimeout(() => (isDragging = false));

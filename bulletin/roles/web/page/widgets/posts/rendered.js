@@ -26,16 +26,24 @@ let sizes;
 
 /**
  * Fades the sides at which a formula is cut off, and lets the keyboard scroll it. Phones show no scrollbar.
- * @param {Element} part A formula, or its `math` element.
+ * @param {Element} node
  */
-function showOverflow(part) {
-  const node = part.closest('.formula');
-  if (!node?.isConnected) return sizes?.unobserve(part);
+function showOverflow(node) {
   const hidden = node.scrollWidth - node.clientWidth;
   node.classList.toggle('cut-left', node.scrollLeft > 2);
   node.classList.toggle('cut-right', node.scrollLeft < hidden - 2);
   if (hidden > 2 && !node.closest('a, button')) node.setAttribute('tabindex', '0');
   else node.removeAttribute('tabindex');
+}
+
+/** @param {ResizeObserverEntry[]} entries Of formulas, and of their `math` elements. */
+function fit(entries) {
+  for (const { target } of entries) if (!target.isConnected) sizes?.unobserve(target);
+  const nodes = /** @type {HTMLElement[]} */ (entries.flatMap(({ target }) => target.closest('.formula') ?? []));
+  // Firefox and WebKit leave stretched operators out of a formula's width, which would clip its end.
+  const widths = nodes.map((node) => node.scrollWidth > node.clientWidth && node.scrollWidth);
+  nodes.forEach((node, index) => widths[index] && node.style.setProperty('--width', `${widths[index]}px`));
+  nodes.forEach(showOverflow);
 }
 
 /** @param {string} source With its delimiters. */
@@ -85,7 +93,7 @@ export function render(root) {
       node.title = source;
       node.replaceChildren(build(tree));
       document.addEventListener('copy', copySources);
-      sizes ??= new ResizeObserver((entries) => entries.forEach(({ target }) => showOverflow(target)));
+      sizes ??= new ResizeObserver((entries) => requestAnimationFrame(() => fit(entries)));
       for (const each of [node, node.firstChild]) sizes.observe(each); // the font may come later
       node.onscroll = () => showOverflow(node);
     });
