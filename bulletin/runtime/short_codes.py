@@ -10,7 +10,7 @@ from bulletin.core.board.text.indentation import is_preformatted
 from bulletin.core.formatting.formulas import mask_formulas
 
 _CODES_OR_LITERAL: Final = re.compile(
-    r"```.*?(?:```|\Z)|`[^`\n]*`|[\w)\]]\[[^\[\]\n]*|://\S+"
+    r"(`{3,9}).*?(?:\1|\Z)|`[^`\n]*`|[\w)\]]\[[^\[\]\n]*|://\S+"
     r"|(?<![^\W_]|[:/])(?P<codes>(?::[a-z\d_+-]{1,60}:){1,50})(?![^\W_])",
     re.DOTALL,
 )

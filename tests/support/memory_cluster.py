@@ -48,6 +48,7 @@ class MemoryServer:
         self.core: Core
         self.store: SimulatedStore
         self.waiting: list[tuple[Callable[..., None], tuple[Any, ...]]] = []
+        self.warnings: list[str] = []
         self.events: list[str] = []
         self.published: list[tuple[bytes, bytes]] = []
         self.peer_endpoints: dict[bytes, str] = {}
@@ -183,6 +184,8 @@ class MemoryServer:
 
     def log_notice(self, text: str, *, urgent: bool) -> None:
         self.events.append(text)
+        if urgent:
+            self.warnings.append(text)
 
     def log_malformed(self, sender: str) -> None:
         raise AssertionError(f"a message of {sender} could not be read")

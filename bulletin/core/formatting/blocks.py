@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
 from functools import partial
-from itertools import groupby
+from itertools import groupby, pairwise
 from typing import Final
 
 from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted
@@ -149,13 +149,15 @@ def _item_block(item: re.Match[str]) -> Block:
 
 def _line_blocks(lines: list[str], *, in_prose: bool) -> Iterator[Block]:
     is_quoted = False
-    for line in lines:
+    for previous, line in pairwise(["\n", *lines]):
+        # Right below other text, these are rather a comment and a row of stars.
+        has_marks = in_prose and (previous == "\n" or not line.startswith(("# ", "*")))
         is_quoted = line.startswith("> ") or (is_quoted and line.rstrip() == ">")
         if item := _ITEM.match(line):
             yield _item_block(item)
-        elif in_prose and (heading := _HEADING.match(line)):
+        elif has_marks and (heading := _HEADING.match(line)):
             yield Block(Kind.HEADING, line[heading.end() :])
-        elif in_prose and _RULE.fullmatch(line):
+        elif has_marks and _RULE.fullmatch(line):
             yield Block(Kind.RULE, "")
         elif is_quoted:
             yield Block(Kind.QUOTE, line[1:].removeprefix(" "))

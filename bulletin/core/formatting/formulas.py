@@ -21,7 +21,7 @@ r"""The same for the delimiters with a backslash. It rejects ``s/\(a\)/b/``."""
 _NOT_TEX: Final = re.compile(
     r"""
     [@`] | ://                                           # mentions, code and links take precedence
-    | ^(?!..\n(?!\s*(?:[a-zA-Z]{4}|--)))[\s\S]*[^\\];\n  # statements; in a block, only after an SQL keyword
+    | ^(?!\\b|..\n(?!\s*(?:[a-zA-Z]{4}|--)))[\s\S]*[^\\];\n  # statements; in a block, only after an SQL keyword
     | ^\$\$(?:\\(?!text)[\s\S]|[^$\\])*\$[^$]            # a single dollar before any \text
     | ^\$[^$]*[/"({:]\$$ | ^\$['"] | ^\$\(['"]           # $dir/$*, '$' and $('a')
     | ^\$[\d.,]+\ [^\\^_=+<>]*(?:R|US|[a-z]\ [\d.,]+)\$$ # $5 ou R$ 25, and $5 or 5$
@@ -45,17 +45,17 @@ _PADDED_INLINE: Final = re.compile(r"^\$ (?=.* \$$)(?:[0-9]*[a-z] ?[-+<>]|.*(?:\
 
 
 _SURELY_TEX: Final = re.compile(
-    r"^\\begin|^[^\"]*?(?:[^\w\\]|\b\w|[0-9])\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{0-9]", re.ASCII
+    r"^\\begin|^(?!\$ )[^\"]*?(?:[^\w\\]|\b\w|[0-9])\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{0-9]", re.ASCII
 )
 r"""Matches a command or a leading exponent, which outweigh odd neighbors and blanks, as in ``cm\(^3\)``."""
 
 _OPERATOR_AT_BREAK: Final = re.compile(r"[-+=<>] ?\n|\n[+=<]")
 """Matches where an editor has wrapped a formula between single dollars."""
 
-_ORDINAL: Final = re.compile("th [a-z]")
-"""Matches after the formula in ``the $n$th root``."""
+_NEXT_CHARACTER: Final = re.compile(r"(?:th(?= [a-z])|\.(?=[0-9]))?(.)")
+"""Finds a formula's right neighbor. It skips the suffix in ``the $n$th root``, and the point in ``$1-$.50``."""
 
-_SURE_NEIGHBORS: Final = re.compile(r"[^$/R][^a-zA-Z0-9_${(/]")
+_SURE_NEIGHBORS: Final = re.compile(r"[^$/R'\"][^a-zA-Z0-9_${(/]")
 
 
 def _is_formula(source: str, neighbors: str) -> bool:
@@ -82,8 +82,8 @@ def split_formulas(text: str, is_wanted: Callable[[re.Match[str]], bool] = bool)
         start, position = match.span()
         continues_list = end and start == end + 1 and text[start] == "\\"  # as in \(a\),\(b\)
         before = " " if continues_list else text[start - 1] if start else "\n"
-        after = " " if _ORDINAL.match(text, position) else text[position : position + 1] or "\n"
-        neighbors = before + after
+        after = _NEXT_CHARACTER.match(text, position)
+        neighbors = before + (after[1] if after else "\n")
         if not _is_formula(match[0], neighbors):
             position = start + (1 if text[start] == "$" else 2)
         elif is_wanted(match):

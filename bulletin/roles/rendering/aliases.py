@@ -13,16 +13,21 @@ COMMANDS: Final = {
     "emph": r"\textit{#1}",
     "pmb": r"\boldsymbol{#1}",
     "cr": r"\\",
-    "smash": "{#1}",
+    "mathclap": "{#1}",
+    "euro": r"\text{€}",
+    "LaTeX": r"\text{LaTeX}",
     # These only affect sizes, or a printed page.
-    **dict.fromkeys(("tiny", "scriptsize", "footnotesize", "small", "normalsize", "large", "Large"), ""),
+    **dict.fromkeys(("tiny", "scriptsize", "footnotesize", "small", "normalsize"), ""),
+    **dict.fromkeys(("large", "Large", "LARGE", "huge", "Huge"), ""),
     **dict.fromkeys(("allowbreak", "nobreak", "qedhere", "nonumber", "notag"), ""),
 }
 
 ENVIRONMENTS: Final = {
     # Automatic numbers would start again in each formula. The starred forms show only explicit tags.
-    **{name: f"{name}*" for name in ("align", "equation", "gather", "multline")},
-    **dict.fromkeys(("displaymath", "math"), "equation*"),
+    **{name: f"{name}*" for name in ("align", "gather", "multline")},
+    # In an equation, the converter would drop line breaks.
+    **dict.fromkeys(("equation", "equation*", "displaymath", "math"), "gather*"),
+    "smallmatrix": "matrix",
     **dict.fromkeys(("alignat", "alignat*", "flalign", "flalign*"), "align*"),
     **dict.fromkeys(("split", "alignedat"), "aligned"),
     **dict.fromkeys(("eqnarray", "eqnarray*"), "darray"),

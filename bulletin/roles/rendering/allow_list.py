@@ -23,7 +23,7 @@ _CONTAINERS: Final = re.compile(
 _TEXT_STYLES: Final = {"b": "tex-bold", "i": "tex-italic", "em": "tex-italic", "code": "tex-code"}
 """The class for each HTML element inside a text."""
 
-_LENGTH: Final = r"0|[0-5](\.[0-9]+)?(em|ex|cm)|[0-9]{1,2}(\.[0-9]+)?(pt|px|mm)"
+_LENGTH: Final = r"0|1?[0-9](\.[0-9]+)?(r?em|ex)"
 _ATTRIBUTES: Final = {
     **dict.fromkeys(("accent", "accentunder", "displaystyle", "largeop"), "true|false"),
     **dict.fromkeys(("movablelimits", "stretchy", "symmetric"), "true|false"),
@@ -38,7 +38,7 @@ _ATTRIBUTES: Final = {
 
 _STYLE: Final = re.compile(
     r"text-align: ?(left|right|center)|justify-items: ?(start|end|center)"
-    rf"|padding-(left|right|top|bottom): ?({_LENGTH})|margin-left: ?-0\.[0-9]+em"
+    rf"|padding-(left|right|top|bottom): ?({_LENGTH})|margin-left: ?-0\.[0-9]+r?em"
     r"|border-(left|right|top|bottom): ?0\.[0-9]+em (solid|dashed|double) currentcolor"
 )
 _COLOR: Final = re.compile("color: ?(#[0-9A-Fa-f]{6})")
@@ -79,6 +79,9 @@ def _copy(element: Element, depth: int) -> list[Any]:
             _copy(element[0], depth + 1),
             ["mo", _attributes(element[1]), "→"],
         ]
+    if element.tag == "msup" and element[1].text in ("′", "″", "‴"):  # These glyphs are raised already.
+        element.tag = "mrow"
+        element[1].attrib |= {"lspace": "0", "rspace": "0"}
     _require(_CONTAINERS.fullmatch(element.tag))
     return [element.tag, _attributes(element), *(_copy(child, depth + 1) for child in element)]
 

@@ -1,6 +1,7 @@
 """Converts TeX to MathML Core with ``math-core``, which refuses what it doesn't understand."""
 
 import re
+from collections.abc import Callable
 from itertools import accumulate
 from typing import Any, Final
 from xml.etree.ElementTree import fromstring
@@ -18,18 +19,34 @@ _OUTSIDE_BRACKETS: Final = r"(?!\[|(?:(?!\\\{|\\langle)[^(\[])*(?:[)\]]|\\\}|\\r
 """Fails if the next bracket closes, as in a point, an interval or a set."""
 
 
-_REWRITES: Final = (
+_ARGUMENT: Final = r"\s*\{((?:[^{}]|\{(?:[^{}]|\{[^{}]*\})*\})*)\}"
+_COMMENT: Final = re.compile(r"(?<![\\\d])(?<!\d )%.*\n")
+
+
+def _rewrite_text(match: re.Match[str]) -> str:
+    r"""Move the formulas out of a ``\text``, and keep the blank after an escaped sign."""
+    command = match[1]
+    text = re.sub(r"(?<![\\\w])\$([^$]+)\$", lambda inner: f"}}{inner[1]}{command}{{", match[2])
+    text = re.sub(r"(?<!\\)\$", r"\\$", text)  # as in R$ 5
+    text = re.sub(r"(\\[%$#&_{}]) ", r"\1\\ ", text)
+    return f"{{{command}{{{text}}}}}"
+
+
+_REWRITES: Final[tuple[tuple[str, str | Callable[[re.Match[str]], str]], ...]] = (
     # The blank keeps the rules below from reading a line break's second backslash as the start of a command.
     (r"\\\\(?:\[ *-?[\d.]+ *(?:pt|em|ex|mm|cm|in) *\])?", r"\\\\ "),
-    (r"(?<![\\\w])\$([^$]+)\$(?=[^}]*\})", r"}\1\\text{"),  # a formula inside \text
-    (r"(?m)^[ \t]*%.*\n", ""),  # a line of comment
-    (r"(?<!\\)%", r"\\%"),  # elsewhere it is a percentage, and a comment would hide the rest
+    (r"(?<!\\)%", r"\\%"),  # in a chat it is a percentage, and a comment would hide the rest
     (r"\\label *\{[^{}]*\}", " "),
-    (rf"(?<![\d,_^])(\d+),(?=\d+(?![\d,]){_OUTSIDE_BRACKETS})", r"\1{,}"),  # a decimal comma; not in 1,2,3
-    (r"(\\begin\{(?:\w?matrix\*|aligned|alignedat|gathered)\})\s*\[[lcrtb]\]", r"\1"),  # only alignment
+    (
+        rf"(?<![\d,_^])(?<!tag\{{)(\d+),(?=\d+(?![\d,]){_OUTSIDE_BRACKETS})",
+        r"\1{,}",
+    ),  # a decimal comma; not in 1,2,3
+    (r"(\\begin\{(?:\w?matrix\*|aligned|alignedat|gathered)\})\[[lcrtb]\]", r"\1"),  # only alignment
     (r"(\\begin\{align(?:ed)?at\*?\})\s*\{\d+\}", r"\1"),  # the number of columns
     (r"\\begin\{eqnarray\*?\}", r"\g<0>{rcl}"),
-    (r"\\substack\s*\{((?:[^{}]|\{(?:[^{}]|\{[^{}]*\})*\})*)\}", r"{\\begin{subarray}{c}\1\\end{subarray}}"),
+    (r"(\\left|\\right) *([<>])", lambda match: match[1] + {"<": r"\langle ", ">": r"\rangle "}[match[2]]),
+    (rf"\\substack{_ARGUMENT}", r"{\\begin{subarray}{c}\1\\end{subarray}}"),
+    (rf"(\\text(?:bf|it|rm|tt|normal)?|\\[hm]box){_ARGUMENT}", _rewrite_text),
 )
 _ENVIRONMENT: Final = re.compile(r"\\(begin|end)\s*\{([\w*]+)\}")
 _TOKEN: Final = re.compile(r"\\[a-zA-Z]+|\\.|[{}&]", re.DOTALL)
@@ -43,11 +60,12 @@ def render_formula(source: str) -> list[Any]:
     """
     is_display = source.startswith(("$$", "\\[", "\\begin"))
     delimiter = 0 if source.startswith("\\begin") else 1 if source[0] == "$" and not is_display else 2
-    tex = _prepare(source[delimiter : len(source) - delimiter])
+    # A bare environment comes from a LaTeX file, where comments are meant as such.
+    tex = _prepare(source[delimiter:-delimiter] if delimiter else _COMMENT.sub("\n", source))
     try:
         markup = _CONVERTER.convert_with_local_state(tex, displaystyle=is_display)
     except LatexError as error:
-        raise _explain(str(error), tex) from error
+        raise _explain(str(error), tex, source) from error
     root = fromstring(markup.replace("&ApplyFunction;", "\u2061"))  # noqa: S314 - it declares no entities
     if sum(1 + len(each.text or "") for each in root.iter()) > EXPANSION_MAX * len(source):
         raise FormulaError("large")
@@ -72,10 +90,13 @@ def _prepare(tex: str) -> str:
     return rf"\begin{{{environment}}}{tex}\end{{{environment}}}"
 
 
-def _explain(message: str, tex: str) -> FormulaError:
+def _explain(message: str, tex: str, source: str) -> FormulaError:
     if unknown := re.search(r'Unknown (?:command|environment) "(.{1,40}?)"', message):
         return FormulaError("unknown", unknown[1])
     if "Expected closing" in message:
         return FormulaError("unclosed")
     offset = re.match(r"\d+", message)
-    return FormulaError("syntax", tex[int(offset[0]) :][:20].strip() if offset else "")
+    excerpt = tex[int(offset[0]) :][:20] if offset else ""
+    while excerpt not in source:  # The author has not typed what the rewrites added.
+        excerpt = excerpt[:-1]
+    return FormulaError("syntax", excerpt.strip())

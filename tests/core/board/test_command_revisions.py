@@ -7,8 +7,9 @@ import msgpack
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.commands import AuthMethod, Findings
 from bulletin.core.board.post_completion import complete_post
+from bulletin.core.board.rows import EditRow
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, create, login, publish
@@ -51,6 +52,23 @@ class EarlierCommandTests(SynchronousTestCase):
         self.assertEqual(self.apply(CommandKind.UPLOAD, "a" * 32, [1, 200_000]), "")
         self.assertEqual(self.apply(CommandKind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0), "sem_espaco")
         self.assertEqual(self.apply(CommandKind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0, revision=1), "")
+
+    def test_edit_stores_mentions_from_revision_3(self):
+        for revision, expected in (2, None), (3, ("bia",)):
+            edit = publish(f"e{revision}", "ana", "geral", "@bia", auth=AuthMethod.TOKEN, revision=revision)
+            findings = Findings(author="ana", mentions=["bia"]).pack()
+            edit = evolve(
+                edit, kind=CommandKind.EDIT, payload=msgpack.packb([False, 1, "ana"]), findings=findings
+            )
+            self.assertEqual(
+                [row.mentions for row in self.driver.apply(edit).rows if type(row) is EditRow], [expected]
+            )
+
+    def test_id_that_was_evicted_under_the_old_rules_is_still_refused(self):
+        driver = Driver(StateMachine.empty(10, 10, window=2))
+        first = publish("ab:1", "ana", "geral", revision=2)
+        driver.apply_entry(create("c", "geral"), first, login("x", "bia"), login("y", "bia"))
+        self.assertEqual(driver.answer(evolve(first, revision=3)).code, "id_expirado")
 
     def test_command_retried_under_newer_rules_gets_its_original_answer(self):
         payload = msgpack.packb([False, 1, HEART])

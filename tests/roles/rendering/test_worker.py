@@ -138,6 +138,9 @@ class FormulaTests(SynchronousTestCase):
             r"$$\begin{pmatrix}A&B\\C&\C\end{pmatrix}$$": "(ABCℂ)",
             r"$$P\\Q\\sen\\[2pt]\R\\\R\\[0,1]$$": "PQsenℝℝ[0,1]",
             r"$$1\text{($x^{2}$,$y$)}\text{$z$}$$": "1(x2,y)z",
+            r"$\text{20\% de R$ 5}\hspace{1cm}\left<a\right>$": "20%\xa0de\xa0R$\xa05⟨a⟩",
+            "$$\n% a\n+ 1\n$$": "%a+1",
+            "\\begin{equation}% old\n5%\n\\end{equation}": "5%",
             "$5% + 1$": "5%+1",
             r"$\mathbf{v1}\mathbb{RA}$": "𝐯𝟏ℝ𝔸",
             r"$\begin{aligned}a&=b\end{aligned}$": "a=b",
@@ -180,12 +183,16 @@ class FormulaTests(SynchronousTestCase):
             r"\begin{pmatrix} 1 & 2 \\ 3 & \end{pmatrix}": [["1", "2"], ["3", ""]],
             r"1 & 2 \\ 3 &": [["1", "2"], ["3", ""]],
             r"\begin{pmatrix} {c} & d \end{pmatrix}": [["c", "d"]],
+            r"\begin{equation}x=2\\3y\end{equation}": [["x=2"], ["3y"]],
+            "\\begin{aligned}\n[c] &= 1\\end{aligned}": [["[c]", "=1"]],
             r"[r] \\ 1": [["[r]"], ["1"]],
         }.items():
             self.assertEqual(rows_of(rendered(f"$${tex}$$")), rows, tex)
 
     def test_layout_that_would_be_lost_has_no_result(self):
         for tex in (
+            r"\fbox{$x=1$}",
+            r"x \tag{$*$}",
             r"\boxed{x = 1 \\ 2y = 3}",
             r"\left\{ x = 1 \\ 2y = 3 \right.",
             r"a \\ \sum_{i = 1 \\ 2j = 3} i",

@@ -111,6 +111,7 @@ class ErasureTests(FeedTestCase):
         self.assertEqual(
             self.events(page, "erased"), [{"event": "erased", "fingerprints": [fingerprint("caio")]}]
         )
+        self.assertEqual(fingerprint("a"), 0xE40C292C)  # the page computes the same
         self.assertNotIn(b"caio", page.body)
         self.assertFalse(self.done("changes", **self.bia, cursor=cursor)["complete"])
 

@@ -25,6 +25,10 @@ class SecurityLogTests(SetUpBoardTestCase):
         self.cluster.leader.core.security_log.tick(attrs.evolve(now, monotonic=now.monotonic + seconds))
         self.cluster.run(0.2)
 
+    def test_ordinary_login_is_no_warning(self):
+        self.token("bia")
+        self.assertEqual([line for line in self.cluster.leader.warnings if "bia" in line], [])
+
     def test_logins_name_the_account_and_no_secret(self):
         self.done("login", **self.bia)  # Every page load checks its token like this.
         self.token("bia", device='x" account="ana')

@@ -30,6 +30,13 @@ class RetentionTests(CatchUpCase):
         cluster.run(LOG_RETENTION_SECONDS + 45.0)
         self.assertFalse([server.name for server in cluster.alive if b"a mistake" in self.log_of(server)])
 
+    def test_recent_entries_are_kept_although_every_server_has_them(self):
+        cluster = self.cluster()
+        self.publish(cluster, 100, "recent")
+        first = cluster.leader.replica.log.status().first
+        cluster.run(45.0)
+        self.assertEqual(cluster.leader.replica.log.status().first, first)
+
     def test_removed_learner_rejoins_without_a_snapshot(self):
         cluster = self.cluster()
         absent = cluster.add()

@@ -132,6 +132,12 @@ class PlacementTests(BoardTestCase):
         self.join(4)
         self.assertEqual(self.voters(), [1, 2, 3])
 
+    def test_only_a_later_server_says_that_it_joins(self):
+        self.join(4)
+        self.run_for(3)
+        joining = [each.name for each in self.board.servers if "existing board" in "".join(each.events)]
+        self.assertEqual(joining, ["server4"])
+
     def test_refused_change_pins_nothing(self):
         self.grow()
         self.server(5).kill()

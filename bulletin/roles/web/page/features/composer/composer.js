@@ -244,7 +244,7 @@ export class Composer {
       const end = this.text.selectionStart;
       const begin = end - pasted.length;
       const { value } = this.text;
-      if (value.slice(begin, end) !== pasted || value.slice(0, begin).split('```').length % 2 === 0) return; // it is in a block
+      if (value.slice(begin, end) !== pasted || isInCodeBlock(value.slice(0, begin))) return;
       find('block').hidden = false;
       find('block').onclick = () => {
         const before = begin && value[begin - 1] !== '\n' ? '\n' : '';

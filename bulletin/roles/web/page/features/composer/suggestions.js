@@ -31,7 +31,7 @@ const MOST = 6;
  */
 
 /** @param {string} before The text before the cursor. */
-export const isInCodeBlock = (before) => before.split('```').length % 2 === 0;
+export const isInCodeBlock = (before) => [...before.matchAll(/(`{3,9})[^]*?(\1|$)/g)].at(-1)?.[2] === '';
 
 /**
  * Whether the end of a text is inside code, where everything is meant literally: after an open backtick or `a[`, or in an indented line.

@@ -15,7 +15,7 @@ const DOLLAR_NEIGHBORS = /^[^a-zA-Z\d$\u00c0-\u052f][^a-zA-Z\d$\u00c0-\u052f{(@#
 const BRACKET_NEIGHBORS = /^[ \t\n(*_~:\u00a0-\u00bf\u0e01-\uffff][^/\\]/;
 const NOT_TEX = new RegExp([
   /[@`]|:\/\/|^\$[^$]*[/"({:]\$$|^\$['"]|^\$\(['"]/,
-  /^(?!..\n(?![ \t\n]*(?:[a-zA-Z]{4}|--)))[^]*[^\\];\n|^\$\$(?:\\(?!text)[^]|[^$\\])*\$[^$]/,
+  /^(?!\\b|..\n(?![ \t\n]*(?:[a-zA-Z]{4}|--)))[^]*[^\\];\n|^\$\$(?:\\(?!text)[^]|[^$\\])*\$[^$]/,
   /^\$[\d.,]+ [^\\^_=+<>]*(?:R|US|[a-z] [\d.,]+)\$$/,
   /^\\(?:\( (?:! )?-[a-z]{4}|\[(?! \w|[a-zA-Z]\\)[a-zA-Z\d ]+\\\]|.*(?:\.\*|\[(?:\^|0-9|a-z)))/,
 ].map(({ source }) => source).join('|'));
@@ -23,10 +23,10 @@ const CHECKBOX_OR_KEY = /\n\\\[\w\\\] |\\\[\w\\\]\w/;
 const SPECIAL_VARIABLE = /^[^^](?:[-+=>.,]\$_|-\$\?)/;
 const PADDED_DISPLAY = /[\\^_=+<>]|^(?![^]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])/;
 const PADDED_INLINE = /^\$ (?=.* \$$)(?:\d*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))/;
-const SURELY_TEX = /^\\begin|^[^"]*?(?:[^\w\\]|\b\w|\d)\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{\d]/;
-const SURE_NEIGHBORS = /^[^$/R][^\w${(/]/;
+const SURELY_TEX = /^\\begin|^(?!\$ )[^"]*?(?:[^\w\\]|\b\w|\d)\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{\d]/;
+const SURE_NEIGHBORS = /^[^$/R'"][^\w${(/]/;
 const OPERATOR_AT_BREAK = /[-+=<>] ?\n|\n[+=<]/;
-const ORDINAL = /^th [a-z]/;
+const NEXT_CHARACTER = /^(?:th(?= [a-z])|\.(?=\d))?(.)/;
 
 /** @type {(source: string, neighbors: string) => boolean} */
 const isFormula = (source, neighbors) => {
@@ -54,7 +54,7 @@ export function splitFormulas(text, isWanted = () => true) {
     const { 0: source, index } = found;
     const after = index + source.length;
     const continuesList = end && index === end + 1 && source[0] === '\\';
-    const next = ORDINAL.test(text.slice(after, after + 4)) ? ' ' : text[after] ?? '\n';
+    const next = NEXT_CHARACTER.exec(text.slice(after, after + 4))?.[1] ?? '\n';
     if (!isFormula(source, (continuesList ? ' ' : text[index - 1] ?? '\n') + next)) {
       CANDIDATE.lastIndex = index + (source[0] === '$' ? 1 : 2);
     } else if (isWanted(source, index)) {

@@ -301,11 +301,14 @@ function lines(text, inProse) {
 function grouped(text, inProse) {
   if (!inProse && isPreformatted(text)) return [{ kind: 'typed', text }];
   const result = [];
+  let previous = '\n';
   for (const line of text.match(LINE)) {
+    const hasMarks = inProse && (previous === '\n' || !/^(?:# |\*)/.test(line)); // else a comment, or a row of stars
+    previous = line;
     const last = result.at(-1);
     const item = line.match(ITEM);
     const quoted = /^> /.test(line) || (last?.kind === 'quote' && /^>\s*$/.test(line));
-    const kind = quoted ? 'quote' : (inProse && ['heading', 'rule'].find((each) => LINE_MARKS[each].test(line))) || 'text';
+    const kind = quoted ? 'quote' : (hasMarks && ['heading', 'rule'].find((each) => LINE_MARKS[each].test(line))) || 'text';
     const rest = line.replace(LINE_MARKS[kind], '');
     if (item) result.push(itemBlock(line, item));
     else if (kind === last?.kind) last.text += rest;

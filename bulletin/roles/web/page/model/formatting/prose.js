@@ -7,21 +7,23 @@ import { maskIndentedCode } from './indentation.js';
 const anyOf = (/** @type {RegExp[]} */ ...patterns) => patterns.map(({ source }) => source).join('|');
 
 const FORMULA = '\ufffc';
-const NEUTRAL = /`[^`\n]+`|https?:\/\/[^ \n]+|\\(?!begin\{|end\{|item\b)[a-zA-Z]{2,}\*?(?:\{[^{}\n]*\})*/g;
+const NEUTRAL = /`[^`\n]+`|https?:\/\/[^ \n]+|\w@|\\(?!begin\{|end\{|item\b)[a-zA-Z]{2,}\*?(?:\{[^{}\n]*\})*/g;
 const PROSE_SIGN = new RegExp(anyOf(
   /\ufffc/,
   /(?:^| )\*\*\*?[^ *\n/][^*\n]*\*\*/,
   /^[ \t]*\\(?:begin\{|end\{|item\b)/,
-  /^#{2,6} [^a-z#\n][^#\n]*$/,
-  /^(?:# [^a-z\n].*|---+)\n+[A-ZÀ-Ý][a-zß-ÿ]*(?:[ ,]|$)/,
-  /^(?:[A-ZÀ-Ý*]|[a-zß-ÿ]+ ).*\n+[ \t]+(?:[-*•]|[0-9a-zA-Z][.)]) /,
+  /^(?:## [^a-z#\n]|#{3,6} [^#\n])(?!.*##$)/,
+  /^(?:# [^a-z\n].*|---+)\n(?:\n[A-ZÀ-Ý][a-zß-ÿ ]|\n?(?:1\.|-) [A-ZÀ-Ý]|[A-ZÀ-Ý][a-zß-ÿ]*,? [a-zß-ÿ]+[ .])/,
+  /^(?:[A-Z](?![A-Z]*$)|[a-zß-ÿ]+ |\*|[^\t-~])[^=\n]*\n+[ \t]+(?:[-*•]|\(?[0-9a-zA-Z][.)]) /,
 ), 'gm');
-const OUTSIDE_LISTS = /^(?![ \t]*(?:\\|\*\*|[0-9a-z][.)] |[-•] [^a-z]))/.source;
-const CODE_SIGN = new RegExp(`${OUTSIDE_LISTS}(?:${anyOf(
-  /[ \t]*(?:[\w.[\]]+ ?[-+:]?=|[\w.]+\(|[}<]|\/\/|#[a-z!]|\$ )/,
+const SIGN_BESIDE_FENCES = /^[ \t]+(?:[-*] |[A-ZÀ-Ý][a-zß-ÿ]*,? [a-zß-ÿX])|^# [A-Z]/m;
+const OUTSIDE_LISTS_AND_LATEX = /^(?![ \t]*(?:\\|\*\*|\(?[0-9a-z][.)] |[-•*] (?![a-z_]+:)))/.source;
+const CODE_SIGN = new RegExp(`${OUTSIDE_LISTS_AND_LATEX}(?:${anyOf(
+  /(?:[ \t]+[\w.[\]]+|[a-zA-Z_][\w.[\]]+|[a-z](?= <-)) ?(?:[-+:]?=|<-)/,
+  /[ \t]*(?:[\w.]{2,}\(|[}<]|\/\/|#[a-z!]|\$ )/,
   /[ \t]*(?:- )?[a-z_][\w.-]*:(?: [a-z]*[^ a-z\n][^ \n]*)?$/,
   /[ \t]*(?:if|for|while|def|class) [^\ufffc\n]*:$/,
-  /[ \t]*(?:import|return|echo|sudo|export|fi|done)\b/,
+  /[ \t]*(?:import|return|echo|sudo|export|fi|done|cd|pip|npm|git|apt)\b/,
   /.*(?:\{$|[\w)\]'"];$|\$[a-zA-Z_({]|["'`]\ufffc["'`]|\/\*|\*\/| --?[a-z]|"{3})/,
 )})`, 'gm');
 
@@ -31,8 +33,8 @@ const CODE_SIGN = new RegExp(`${OUTSIDE_LISTS}(?:${anyOf(
  * @param {boolean} hasFences Whether its post has a code block, which suggests that the rest is no code.
  */
 export function isProse(text, hasFences = false) {
-  if (text.includes('@') && maskIndentedCode(text) !== text) return false;
   const masked = splitFormulas(text).filter((_, index) => index % 2 === 0).join(FORMULA).replace(NEUTRAL, 'X');
-  const signs = (masked.match(PROSE_SIGN)?.length ?? 0) + Number(hasFences);
+  if (masked.includes('@') && maskIndentedCode(masked) !== masked) return false;
+  const signs = (masked.match(PROSE_SIGN)?.length ?? 0) + Number(hasFences && SIGN_BESIDE_FENCES.test(masked));
   return signs > 0 && signs > 2 * (masked.match(CODE_SIGN)?.length ?? 0);
 }
