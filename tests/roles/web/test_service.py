@@ -39,7 +39,8 @@ class StaticRouteTests(TestCase):
         for name in ("index.html", "media/photos.js", "media/types.d.ts"):
             (page / name).touch()
         self.assertEqual(
-            set(static_routes(load_page(page, laboratory=False))), {"/", "/index.html", "/media/photos.js"}
+            set(static_routes(load_page(page, laboratory=False))),
+            {"/math.ttf", "/", "/index.html", "/media/photos.js"},
         )
 
     def test_page_changes_when_a_module_that_it_imports_indirectly_changes(self):
