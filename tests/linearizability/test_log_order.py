@@ -70,7 +70,7 @@ class RecordedBoard:
         if outcome.post is not None:
             self.posts.setdefault(outcome.post.stream, []).append(outcome.post)
         self.log.append((position, command))
-        answer = result_of(request, outcome.answer)
+        answer = result_of(request, outcome.answer, self.board)
         self.writes.append(WriteCall(command.operation, request, invoked, returned, answer))
 
     def read(self, query, invoked, returned):
