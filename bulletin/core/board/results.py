@@ -1,4 +1,4 @@
-"""What handlers return, and how an `Answer` stores it.
+"""The result types of handlers, and their encoding in an `Answer`.
 
 A retry must get the original result, so the deduplication window keeps it. A record there has room for one
 flag and one number, which the digest covers. Only this module knows what the two mean.

@@ -85,7 +85,7 @@ class ImportedUser(NamedTuple):
 
 
 class Creation(NamedTuple):
-    """Who created a channel, and when."""
+    """A channel's creator and creation time."""
 
     creator: str
     time: float

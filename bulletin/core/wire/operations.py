@@ -99,7 +99,7 @@ class Tariff(Enum):
 
 
 class BaseRequest:
-    """What the server's generic request path asks of every request. The defaults suit most operations."""
+    """The interface of all requests to the generic request path. The defaults suit most operations."""
 
     __slots__ = ()
 

@@ -1,4 +1,4 @@
-"""Who is a member of which channel, and who is muted there."""
+"""Channel memberships, roles and mutes."""
 
 from collections.abc import Mapping, Set as AbstractSet
 from typing import Final
