@@ -35,12 +35,9 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 """
 
 LOG_ADDITIONS = {
-    **dict.fromkeys(("60", "61", "62", "63"), "single sign-on needs level 20"),
-    **dict.fromkeys(("27", "28", "29", "30", "31"), "spaces and their links need level 20"),
-    **dict.fromkeys(("40", "41", "findings.copy"), "`report` and `close_report` need level 20"),
-    "6.whole_space": "a `set` with this field needs level 20",
-    "50": "extend_login needs level 20",
-    "51": "end_logins needs level 20",
+    **dict.fromkeys(("64", "65"), "anonymous questions need level 21"),
+    "66": "accept needs level 21",
+    "67": "mark_unread needs level 21",
 }
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 

@@ -17,9 +17,12 @@ OLD, NEW = NEWEST_LEVEL - 1, NEWEST_LEVEL
 
 class LevelTests(BoardTestCase):
     def setUp(self):
+        self.form(OLD)
+
+    def form(self, level):
         self.board = MemoryCluster(3)
         for server in self.board.servers:
-            server.settings = {"newest_level": OLD}
+            server.settings = {"newest_level": level}
         self.board.form()
         self.board.ask("channel", channel="geral")
 
@@ -58,6 +61,7 @@ class LevelTests(BoardTestCase):
         self.assert_level(NEW)
 
     def test_read_receipts_cover_only_the_posts_after_the_upgrade(self):
+        self.form(19)
         ask = self.board.ask
         owner = {"channel": "avisos", "token": ask("login", user="ana", password="segredo")["token"]}
         ask("channel", **owner, private=True, announcements=True)
