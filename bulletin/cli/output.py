@@ -265,7 +265,9 @@ class Printer:
         lines += [
             f"{escape_controls(emoji)} {name_list(users, len(users))}" for emoji, users in post.reactions
         ]
-        if post.resolved:
+        if post.accepted:
+            lines.append("✓ " + self.translate(N_("resolved by answer #{seq}"), seq=post.accepted))
+        elif post.resolved:
             lines.append("✓ " + self.translate(N_("resolved")))
         return [DETAIL_INDENT + line for line in lines]
 

@@ -69,6 +69,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import replies, requests, setting_requests, webhook_requests
+from bulletin.core.wire.anonymous_requests import AskAnonymously
 from bulletin.core.wire.english import english_settings, wire_setting
 from bulletin.core.wire.file_requests import Attachment
 from bulletin.core.wire.operations import Query, ReadLevel, Write
@@ -99,6 +100,9 @@ _ATTRIBUTES_BY_FIELD: Final[dict[str, tuple[str, ...]]] = {
 """Maps the protocol field named in a refusal to the request attributes that may hold the refused name."""
 
 _NAME_ATTRIBUTES: Final = frozenset(chain.from_iterable(_ATTRIBUTES_BY_FIELD.values()))
+
+
+_NewPost = requests.Publish | requests.Send | AskAnonymously
 
 
 class PostOptions(TypedDict, total=False):
@@ -364,6 +368,16 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         request = requests.Publish(self.user, channel, text, self._careful, reply)
         return await self._post(request, **extras)
 
+    async def ask_anonymously(
+        self, channel: str, text: str, *, reply: int = 0, **extras: Unpack[PostOptions]
+    ) -> Posted:
+        """Like `publish`, but only the staff can learn who asked. With ``reply``, follow up in one's own thread."""
+        warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
+        reject_posts(channel, reply)
+        warn_of_invalid_reply(reply)
+        self._require_token()
+        return await self._post(AskAnonymously(self.user, channel, clean_text(text), reply), **extras)
+
     async def _check_channel(self, channel: str) -> None:
         """Raise `Refused` if the channel is missing or inaccessible, before any file is uploaded for it."""
         try:
@@ -415,9 +429,7 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         )
         return await self._ask_to_post(request, id)
 
-    async def _ask_to_post(
-        self, request: requests.Publish | requests.Send | CreatePoll, id_: str | None
-    ) -> Posted:
+    async def _ask_to_post(self, request: _NewPost | CreatePoll, id_: str | None) -> Posted:
         posted = await self.ask(request, Posted, id=id_)
         if isinstance(request, requests.Send):
             return attrs.evolve(posted, kind=StreamKind.INBOX, stream=self.spelled(request.receiver))
@@ -427,14 +439,20 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         is_callers_id = id_ is not None and _GENERATED_ID.fullmatch(id_) is None
         return self.secret or ("" if is_callers_id else self._default_secret)
 
-    async def _post(self, request: requests.Publish | requests.Send, **extras: Unpack[PostOptions]) -> Posted:
+    async def _post(self, request: _NewPost, **extras: Unpack[PostOptions]) -> Posted:
         id_ = extras.get("id")
-        request = attrs.evolve(request, secret=self._secret_for(id_))
+        if isinstance(request, AskAnonymously):
+            # Without a secret in them, classmates could compute the ids of each person's files.
+            file_secret = self.link.caller.token or ""
+        else:
+            request, file_secret = attrs.evolve(request, secret=self._secret_for(id_)), ""
         if not (sources := sources_of(extras.get("files"))):
             return await self._ask_to_post(request, id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
         settings, progress = await self.settings(mine=True), extras.get("progress", lambda *_: None)
-        uploader = PostUploader(self.link, self.user, id_, settings.get(FILE_SIZE_LIMIT, inf), progress)
+        uploader = PostUploader(
+            self.link, self.user, id_ + file_secret, settings.get(FILE_SIZE_LIMIT, inf), progress
+        )
         attached, page = await uploader.upload_all(sources), settings.get(PAGE_URL) or ""
 
         def post_with(files: tuple[Attachment, ...]) -> Awaitable[Posted]:
@@ -667,16 +685,20 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         before: int | None = None,
         limit: int = PAGE_POSTS_DEFAULT,
         local: bool = False,
+        close_matches: bool = False,
     ) -> PublishedPage:
         """Return the posts that contain all these words, newest first.
 
         After a login with a password, the user's private messages are searched too. ``from:ana`` and ``in:geral``
         among the words select authors and channels. The page's ``filters`` tell which of them had a ``problem``.
+
+        :param close_matches: return the posts that resemble the words instead, the best first.
         """
         if not isinstance(words, str):
             raise wrong_type("the words as a str", words)
+        operation = requests.SearchCloseMatches if close_matches else requests.Search
         return await self.ask(
-            requests.Search(
+            operation(
                 _read_level(local=local),
                 self.user,
                 words,

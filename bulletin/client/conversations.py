@@ -11,6 +11,7 @@ from bulletin.core.board.settings import ANNOUNCEMENTS, READ_POSITION, ROLE, THR
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
+from bulletin.core.wire.anonymous_requests import AskerRevealed, RevealAsker
 from bulletin.core.wire.channel_replies import ConversationState, UnreadChannels
 from bulletin.core.wire.channel_requests import POSITIONS_MAX, CountUnread
 from bulletin.core.wire.operations import ReadLevel
@@ -22,9 +23,12 @@ from bulletin.core.wire.receipt_requests import SeenBy, ShowSeenBy
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage, SettingsShown
 from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import (
+    AcceptAnswer,
     FollowThread,
     ListThreads,
+    ListUnanswered,
     MarkThread,
+    MarkThreadUnread,
     ResolveThread,
     ThreadList,
 )
@@ -94,6 +98,18 @@ class ConversationOperations(DirectoryOperations):
         """Mark the thread of a post as resolved, or reopen it. Return the number of its first post."""
         return (await self.ask(ResolveThread(self.user, channel, seq, remove), Amended)).seq
 
+    async def unanswered(self, channel: str) -> ThreadList:
+        """Return the open threads that wait for a reply by the staff, the longest wait first."""
+        return await self.ask(ListUnanswered(ReadLevel.LINEARIZABLE, self.user, channel), ThreadList)
+
+    async def accept(self, channel: str, seq: int, *, remove: bool = False) -> int:
+        """Resolve a thread with this reply as its answer, or take that back. Return the question's number."""
+        return (await self.ask(AcceptAnswer(self.user, channel, seq, remove), Amended)).seq
+
+    async def reveal_asker(self, channel: str, seq: int) -> str:
+        """Return who wrote an anonymous post. Only the staff and administrators may, and it is audited."""
+        return (await self.ask(RevealAsker(self.user, channel, seq), AskerRevealed)).asker
+
     async def follow_thread(self, channel: str, seq: int, *, remove: bool = False) -> int:
         """Count later replies in the thread of a post as mentions, or stop that. Return the number of its first post."""
         return (await self.ask(FollowThread(self.user, channel, seq, remove), Amended)).seq
@@ -149,6 +165,10 @@ class ConversationOperations(DirectoryOperations):
         """
         await self.ask(MarkThread(self.user, channel, thread, seq), Noted)
 
+    async def mark_thread_unread(self, channel: str, seq: int, *, remove: bool = False) -> None:
+        """Count a thread of a threaded channel as one unread post, until the user opens it in the page."""
+        await self.ask(MarkThreadUnread(self.user, channel, seq, remove), Amended)
+
     async def unread_state(self, positions: Mapping[str, tuple[int, int]] | None = None) -> UnreadChannels:
         """Return the read position and the final count of unread posts of each conversation.
 
@@ -196,7 +216,7 @@ class ConversationOperations(DirectoryOperations):
     async def mark_read(self, channel: str | None = None) -> list[str]:
         """Mark a channel as read, with all its threads. Without one, mark all channels and private messages.
 
-        Return the channels whose read position has advanced.
+        Return the channels in which that has changed anything.
         """
         self._require_token()
         if channel is None:
@@ -210,7 +230,11 @@ class ConversationOperations(DirectoryOperations):
         }
         for name, seq in behind.items():
             await self.ask(SetSetting(self.user, READ_POSITION, "", name, seq, only_higher=True), Noted)
-        return [name for name in behind if name in heads]
+        states = (await self.unread_state()).conversations or ()
+        marked = [(state.name, root) for state in states if state.name in heads for root in state.marked]
+        for name, root in marked:
+            await self.mark_thread_unread(name, root, remove=True)
+        return [name for name in behind | dict(marked) if name in heads]
 
     async def seen_by(self, channel: str, seq: int) -> SeenBy:
         """Return who has not reached a post of a private announcement channel. Only its moderators may."""

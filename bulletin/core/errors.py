@@ -394,6 +394,53 @@ class Reason(Enum):
         "Só quem recebeu uma mensagem privada pode reagir a ela.",
         "Only the recipient of a private message can react to it.",
     )
+    ANONYMITY_OFF = (
+        "sem_anonimas",
+        "Este canal não aceita perguntas anônimas. Pergunte com seu nome, ou só à equipe.",
+        "This channel does not take anonymous questions. Ask under your name, or ask only the staff.",
+    )
+    ANONYMITY_FOR_MEMBERS = (
+        "anonimas_so_membros",
+        "Equipe, administradores e bots não podem perguntar anonimamente. Publique com seu nome.",
+        "Staff, administrators and bots cannot ask anonymously. Post under your name.",
+    )
+    NOT_THE_ASKER = (
+        "nao_perguntou",
+        "Só quem fez uma pergunta anônima pode responder a ela anonimamente. Responda com seu nome.",
+        "Only the asker of an anonymous question can reply to it anonymously. Reply under your name.",
+    )
+    WOULD_REVEAL_ASKER = (
+        "revelaria_autor",
+        (
+            "Sua pergunta é anônima, e esta resposta mostraria seu nome. "
+            "Abra ou recarregue a página do mural e responda por lá."
+        ),
+        (
+            "You asked anonymously, and this reply would show your name. "
+            "Open or reload the board's page, and reply there."
+        ),
+    )
+    NOT_ANONYMOUS = (
+        "nao_anonima",
+        "Não há mensagem anônima com este número. Confira o número.",
+        "There is no anonymous post with this number. Check the number.",
+    )
+    PSEUDONYM_TAKEN = (
+        "pseudonimo_em_uso",
+        (
+            "Este mural não pode ter perguntas anônimas, pois o nome (anonymous) já está em uso. "
+            "Peça aos membros que perguntem só à equipe."
+        ),
+        (
+            "This board cannot have anonymous questions, because the name (anonymous) is taken. "
+            "Tell members to ask only the staff instead."
+        ),
+    )
+    NOT_A_REPLY = (
+        "nao_e_resposta",
+        "Esta mensagem é a própria pergunta. Escolha uma das respostas.",
+        "This post is the question itself. Choose one of its replies.",
+    )
     OWN_POST = (
         "propria_mensagem",
         "Você não pode denunciar sua própria mensagem. Apague-a, se quiser.",

@@ -34,6 +34,7 @@ RANKS_NEEDED: Final = {
     "removido": OWNER,
     "anuncios": OWNER,
     "fios": OWNER,
+    "anonimas": OWNER,
     "mencao_todos": OWNER,
 }
 """The minimum rank needed to change each channel setting."""
@@ -50,6 +51,8 @@ _CHANNEL_WRITES: Final = (
     CommandKind.REACT,
     CommandKind.PIN,
     CommandKind.RESOLVE,
+    CommandKind.ACCEPT,
+    CommandKind.ASK_ANONYMOUSLY,
     CommandKind.VOTE,
 )
 
@@ -182,7 +185,10 @@ class Accounts:
             CommandKind.CLOSE_REPORT,
         ):
             return None
-        if command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD, CommandKind.REPORT):
+        reveals = command.kind == CommandKind.REVEAL_ASKER
+        if reveals and self._muted(requester.user, command.target, command.time):
+            return Code.MUTED
+        if reveals or command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD, CommandKind.REPORT):
             reader = requester.user if requester.is_authenticated else ""
             return None if self.can_read_channel(reader, command.target) else Code.FORBIDDEN
         return self._channel_refusal(requester, command)
@@ -192,7 +198,8 @@ class Accounts:
         channel = command.target if command.kind in _CHANNEL_WRITES else ""
         if self._muted(requester.user, channel, command.time):
             return Code.MUTED
-        announces = command.kind == CommandKind.PUBLISH and self.get("anuncios", channel)
+        posts = command.kind in (CommandKind.PUBLISH, CommandKind.ASK_ANONYMOUSLY)
+        announces = posts and self.get("anuncios", channel)
         needed = MODERATOR if announces else 1 if self.get("privado", channel) else 0
         outside = self._rank(requester, channel) < needed and requester.auth is not AuthMethod.WEBHOOK
         if outside or self.get("arquivado", channel):

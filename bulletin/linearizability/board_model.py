@@ -16,6 +16,7 @@ from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.content.attachments import blob_hash, piece_count, references_to
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.accounts import ChannelKind, NewToken
+from bulletin.core.board.handlers.anonymous_posts import AnonymousPost, AskerLookup
 from bulletin.core.board.handlers.bulk_deletion import RecentPosts
 from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
@@ -53,6 +54,7 @@ from bulletin.core.wire.thread_requests import (
 )
 from bulletin.core.wire.webhook_requests import ListWebhooks
 from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
+from bulletin.linearizability.anonymity_model import PSEUDONYM, Anonymity
 from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.linearizability.identity_model import Identities
 from bulletin.linearizability.report_model import ModelReport, Reports
@@ -72,6 +74,7 @@ class WriteOutcome:
     :param clock: the board's logical clock after the write, or 0 for a refusal that is not remembered.
     :param secret: for an edit or deletion, the hash of the post's secret, or empty.
     :param channel: the group conversation, space or space's channel that the reply names, or empty.
+    :param asker: the author of an anonymous post that the reply reveals, or empty.
     """
 
     refused: Code | None = None
@@ -80,6 +83,7 @@ class WriteOutcome:
     clock: int = 0
     secret: bytes = b""
     channel: str = ""
+    asker: str = ""
 
 
 @attrs.frozen
@@ -142,6 +146,9 @@ class BoardModel:
     threads: Threads = attrs.field(init=False, factory=Threads)
     _reports: Reports = attrs.field(
         init=False, default=attrs.Factory(lambda self: Reports(self.accounts), takes_self=True)
+    )
+    _anonymity: Anonymity = attrs.field(
+        init=False, default=attrs.Factory(lambda self: Anonymity(self.accounts), takes_self=True)
     )
     _position: int = attrs.field(init=False, default=0)
     _former_texts: set[tuple[str, int, str | None]] = attrs.field(init=False, factory=set)
@@ -233,6 +240,9 @@ class BoardModel:
             CommandKind.JOIN_SPACE: self._change_space,
             CommandKind.FOLLOW: self._follow,
             CommandKind.RESOLVE: self._resolve,
+            CommandKind.ACCEPT: self._resolve,
+            CommandKind.ASK_ANONYMOUSLY: self._ask_anonymously,
+            CommandKind.REVEAL_ASKER: self._reveal_asker,
             CommandKind.MARK_THREAD: self._mark_thread,
             CommandKind.VOTE: self._vote,
             CommandKind.REPORT: self._report,
@@ -394,12 +404,48 @@ class BoardModel:
             return WriteOutcome(Code.NO_SUCH_POST)
         root = self._root_of(channel, mark.seq)
         is_author = root.user == requester.user and (channel, root.seq) not in self._webhook_posts
+        is_author |= self._anonymity.wrote(requester, (channel, root.seq))
         if not (is_author or self.accounts.moderates(requester, channel)):
             return WriteOutcome(Code.FORBIDDEN)
         if not self._has_post(channel, root.seq):
             return WriteOutcome(Code.NO_SUCH_POST)
-        self.threads.resolve((channel, root.seq), reopens=mark.removes)
+        if command.kind == CommandKind.RESOLVE:
+            self.threads.resolve((channel, root.seq), reopens=mark.removes)
+        elif mark.seq == root.seq:
+            return WriteOutcome(Code.INVALID_FIELD)
+        else:
+            self.threads.accept((channel, root.seq), mark.seq, removes=mark.removes)
         return WriteOutcome(seq=root.seq)
+
+    def _ask_anonymously(self, requester: Requester, command: Command) -> WriteOutcome:
+        new, channel = AnonymousPost.unpack(command.payload), command.target
+        if self._kind_of(channel) is not StreamKind.CHANNEL:
+            return WriteOutcome(Code.NO_SUCH_CHANNEL)
+        if requester.auth is not AuthMethod.TOKEN:
+            return WriteOutcome(Code.FORBIDDEN)
+        posts, extras = self._posts[channel], PostExtras(new.reply)
+        if new.reply > len(posts):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        refused = self._anonymity.refusal(
+            requester, channel, findings_of(command).thread if new.reply else None
+        )
+        if refused := refused or self._extras_refusal(requester, command, extras):
+            return WriteOutcome(refused)
+        seq = self._post(command, extras).seq
+        posts[-1] = attrs.evolve(posts[-1], id=new.public_id, user=PSEUDONYM, by_administrator=False)
+        self._anonymity.authors[channel, seq] = requester.user
+        if not new.reply:
+            self.threads.follow(requester.user, (channel, seq), seq)
+        self.threads.save_position(requester.user, (channel, seq), seq, only_higher=False)
+        return WriteOutcome(seq=seq)
+
+    def _reveal_asker(self, requester: Requester, command: Command) -> WriteOutcome:
+        if self._kind_of(command.target) is not StreamKind.CHANNEL:
+            return WriteOutcome(Code.NO_SUCH_CHANNEL)
+        if not self.accounts.moderates(requester, command.target):
+            return WriteOutcome(Code.FORBIDDEN)
+        asker = self._anonymity.asker_of((command.target, AskerLookup.unpack(command.payload).seq))
+        return WriteOutcome(asker=asker) if asker else WriteOutcome(Code.NO_SUCH_POST)
 
     def _mark_thread(self, requester: Requester, command: Command) -> WriteOutcome:
         position, channel = ThreadPosition.unpack(command.payload), command.target
@@ -470,7 +516,7 @@ class BoardModel:
             for channel, seq in findings_of(command).posts
             if self._kinds[channel] is StreamKind.CHANNEL
             and not self.accounts.get("grupo", channel)
-            and self._posts[channel][seq - 1].user == author
+            and author in (self._posts[channel][seq - 1].user, self._anonymity.authors.get((channel, seq)))
         ]
         for channel, seq in deletable:
             self._delete_post(channel, seq)
@@ -539,6 +585,9 @@ class BoardModel:
                 return Code.NO_SUCH_FILE
             if not file.is_complete:
                 return Code.NO_SUCH_FILE
+        thread = command.target, findings_of(command).thread or extras.reply
+        if command.kind == CommandKind.PUBLISH and self._anonymity.wrote(requester, thread):
+            return Code.FORBIDDEN
         return (
             Code.TIMED_OUT if findings_of(command).content else None
         )  # without its text, it must be retried
@@ -549,9 +598,10 @@ class BoardModel:
         sent = command.id, command.user, command.message
         has_badge, thread = self.accounts.has_badge(command), 0
         # The server may have looked for the parent before it existed, or after it was purged.
-        if command.kind == CommandKind.PUBLISH and extras.reply and findings_of(command).thread:
+        if command.kind != CommandKind.SEND and extras.reply and findings_of(command).thread:
             thread = self._root_of(command.target, extras.reply).seq
             self._follow_on_reply(command, posts[extras.reply - 1], thread)
+            self._anonymity.note_reply((command.target, thread), len(posts) + 1)
         post = ModelPost(len(posts) + 1, *sent, self.clock, received, None, extras.reply, has_badge, thread)
         posts.append(post)
         if extras.poll_options:
@@ -704,6 +754,7 @@ class BoardModel:
             post.seq,
         ) in self._webhook_posts and post.user == requester.user
         author = "" if shares_webhook_name else post.user
+        author = requester.user if self._anonymity.wrote(requester, (channel, post.seq)) else author
         if not self.accounts.can_edit_or_delete(
             requester, author, channel, command.message, owned=findings_of(command).has_secret
         ):
@@ -1064,9 +1115,10 @@ class BoardModel:
                 "papel": of("papel", channel),
                 "espaco": get("espaco", channel) or "",
                 "arquivado": get("arquivado", channel) is True,
-                "silenciado": of("silenciado", channel),
+                "silenciado": self._anonymity.visible_mutes(channel, reader, query.user),
                 **{
-                    kind: get(kind, channel) is True for kind in ("anuncios", "fios", "mencao_todos", "grupo")
+                    kind: get(kind, channel) is True
+                    for kind in ("anuncios", "fios", "mencao_todos", "grupo", "anonimas")
                 },
                 "fixados": [
                     int(seq) for seq, _ in sorted(of("fixado", channel).items(), key=lambda pin: -pin[1])

@@ -35,3 +35,6 @@ class CommandKind(IntEnum):
     TERMINAL_TOKEN = 61
     SET_PROVIDER = 62
     RELEASE_IDENTITY = 63
+    ASK_ANONYMOUSLY = 64
+    REVEAL_ASKER = 65
+    ACCEPT = 66

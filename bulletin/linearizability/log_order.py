@@ -16,8 +16,10 @@ from bulletin.core.board.handlers.accounts import NewToken
 from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.sso import IdentityLogin
 from bulletin.core.board.reading.history import HistoryPage
+from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import index_of
+from bulletin.core.wire.anonymous_requests import AskerRevealed
 from bulletin.core.wire.channel_requests import PinPost
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.people_replies import GroupOpened, LinkCreated, PostsDeleted
@@ -265,7 +267,8 @@ class _Replay:
             if isinstance(call.answer, PublishedPage):
                 shown = (post for post in call.answer.posts if not post.deleted)
                 self._unexplained += [
-                    ((post.stream, post.seq), Marks(post.resolved, post.poll)) for post in shown
+                    ((post.stream, post.seq), Marks(post.resolved, post.poll, post.accepted))
+                    for post in shown
                 ]
                 self._explain_marks()
         # A local read may be stale, but it cannot see a write that was invoked after it returned.
@@ -415,6 +418,9 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
                 RolesChanged(outcome.seq, left_out),
             )
             return None if is_right else f"got {answer}, expected {outcome}"
+        case AskerRevealed(asker):
+            # A retry finds the record gone if the thread has expired since.
+            return None if asker in (outcome.asker, ERASED_NAME) else f"got {asker}, expected {outcome.asker}"
         case Noted() | WebhookCreated() | LinkCreated() if not outcome.seq:
             return None
         case Posted(reply_id, seq, receipt) if outcome.seq:

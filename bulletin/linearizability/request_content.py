@@ -5,6 +5,7 @@ from typing import Any, TypeAlias
 from bulletin.core.board.commands import Command, secret_hash, token_id
 from bulletin.core.board.content.attachments import blob_hash, references_to, split_pieces
 from bulletin.core.board.handlers.accounts import ChannelKind, LinkChange
+from bulletin.core.board.handlers.anonymous_posts import AnonymousPost, AskerLookup
 from bulletin.core.board.handlers.bulk_deletion import RecentPosts
 from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
@@ -17,6 +18,7 @@ from bulletin.core.board.handlers.sso import ProviderChange, TerminalToken
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.handlers.webhooks import WebhookChange
+from bulletin.core.wire.anonymous_requests import AskAnonymously, RevealAsker
 from bulletin.core.wire.channel_requests import PinPost
 from bulletin.core.wire.file_requests import CancelUpload, Upload
 from bulletin.core.wire.operations import Write
@@ -28,6 +30,7 @@ from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
 from bulletin.core.wire.sso_requests import IssueTerminalToken, ReleaseIdentity, SetProvider
 from bulletin.core.wire.thread_requests import (
+    AcceptAnswer,
     FollowThread,
     MarkThread,
     ResolveThread,
@@ -123,6 +126,23 @@ def _content_of_setting_request(request: Write) -> RequestContent:
                     whole_space=request.whole_space,
                 ),
             )
+    return _content_of_question_request(request)
+
+
+def _content_of_question_request(request: Write) -> RequestContent:
+    match request:
+        case AskAnonymously(user, channel, message, reply, (), public_id):
+            return (
+                CommandKind.ASK_ANONYMOUSLY,
+                user,
+                channel,
+                message,
+                AnonymousPost(public_id, reply, ()).pack(),
+            )
+        case RevealAsker(user, channel, seq):
+            return CommandKind.REVEAL_ASKER, user, channel, "", AskerLookup(seq).pack()
+        case AcceptAnswer(user, channel, seq, removes):
+            return CommandKind.ACCEPT, user, channel, "", ThreadFlag(seq, removes).pack()
     return _content_of_conversation_request(request)
 
 

@@ -227,6 +227,8 @@ class Spaces:
         elif space and change.setting == "papel" and (change.value or change.which != requester.user):
             accounts.set(SettingChange("barrado", space, change.which, None if change.value else True), time)
         accounts.set(change, time)
+        if change.setting == "anonimas" and change.value:
+            accounts.values["silencio_oculto", channel, ""] = True
         for key, creator in list(accounts.values.items()):
             if key[0] == "link_espaco" and not accounts.moderates(
                 Requester(creator, AuthMethod.TOKEN), key[1]

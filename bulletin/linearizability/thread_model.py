@@ -17,10 +17,11 @@ Place: TypeAlias = tuple[str, int]
 
 @attrs.frozen
 class Marks:
-    """What a post shows apart from its text: whether its thread is resolved, and its poll."""
+    """What a post shows apart from its text: whether its thread is resolved and by which answer, and its poll."""
 
     resolved: bool
     poll: Poll | None
+    accepted: int = 0
 
 
 @attrs.define
@@ -45,7 +46,8 @@ class Threads:
     """Each user's ``seguindo``."""
     positions: dict[str, dict[str, int]] = attrs.Factory(dict)
     """Each user's ``lido_fios``."""
-    _resolved: set[Place] = attrs.Factory(set)
+    _resolved: dict[Place, int] = attrs.Factory(dict)
+    """The accepted answer of each resolved thread, or 0."""
     _polls: dict[Place, _ModelPoll] = attrs.Factory(dict)
 
     def follow(self, user: str, thread: Place, last: int) -> None:
@@ -73,7 +75,16 @@ class Threads:
         self.positions.pop(user, None)
 
     def resolve(self, thread: Place, *, reopens: bool) -> None:
-        (self._resolved.discard if reopens else self._resolved.add)(thread)
+        if reopens:
+            self._resolved.pop(thread, None)
+        else:
+            self._resolved.setdefault(thread, 0)
+
+    def accept(self, thread: Place, answer: int, *, removes: bool) -> None:
+        if not removes:
+            self._resolved[thread] = answer
+        elif self._resolved.get(thread) == answer:
+            del self._resolved[thread]
 
     def add_poll(self, post: Place, text: str, *, multiple: bool) -> None:
         self._polls[post] = _ModelPoll(text, multiple)
@@ -93,11 +104,15 @@ class Threads:
 
     def marks_of(self, post: Place) -> Marks:
         poll = self._polls.get(post)
-        return Marks(post in self._resolved, None if poll is None else poll.shown())
+        return Marks(
+            post in self._resolved, None if poll is None else poll.shown(), self._resolved.get(post, 0)
+        )
 
     def drop_posts(self, channel: str, seqs: range) -> None:
+        for (name, root), answer in list(self._resolved.items()):
+            if name == channel and (root in seqs or (answer and answer in seqs)):
+                del self._resolved[name, root]
         for seq in seqs:
-            self._resolved.discard((channel, seq))
             self._polls.pop((channel, seq), None)
 
 

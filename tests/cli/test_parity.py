@@ -51,6 +51,12 @@ ENTRY_POINTS = {
     "mentions": ("mentions", "mentions", "mentions"),
     "threads": ("threads", "thread", "threads"),
     "resolve": ("resolve", "resolve", "resolve"),
+    "accept": ("accept", None, None),
+    "unanswered": ("unanswered", None, None),
+    "ask_anonymously": ("ask_anonymously", None, None),
+    "reveal_asker": ("reveal_asker", None, None),
+    "mark_unread": ("mark_thread_unread", None, None),
+    "close_matches": ("search", None, None),
     "follow": ("follow_thread", "thread", "follow"),
     "mark_thread": ("mark_thread", "unread", "unread"),
     "unread": ("unread", "unread", None),  # a session counts for itself, since it knows what it has shown

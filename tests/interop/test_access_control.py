@@ -12,6 +12,7 @@ TEXT = "o cofre abre com 4711"
 ACCESS_ERRORS = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas", "link_invalido"}
 PUBLIC_OPERATIONS = {
     "search",
+    "close_matches",
     "settings",
     "users",
     "channels",
@@ -133,7 +134,10 @@ class AccessControlTests(BoardTestCase):
             ),
             "settings": ({"channel": private}, {"user": ana}),
             "present": ({"user": ana},),
-            **dict.fromkeys(("pins", "files", "reply_counts", "threads"), ({"channel": private},)),
+            **dict.fromkeys(
+                ("pins", "files", "reply_counts", "threads", "unanswered"), ({"channel": private},)
+            ),
+            "close_matches": ({"channel": private, "text": "cofres"},),
             "thread": ({"channel": private, "seq": 1},),
             "check_mentions": ({"channel": private, "text": "@all"},),
             **dict.fromkeys(
@@ -152,7 +156,8 @@ class AccessControlTests(BoardTestCase):
                     {"user": caio, "channel": private, **fields},
                 )
                 for operation, fields in {
-                    "follow": {"seq": 1},
+                    **{name: {"seq": 1} for name in ("follow", "accept", "mark_unread", "reveal_asker")},
+                    "ask_anonymously": {"message": "falso"},
                     "mark_thread": {"thread": 1, "seq": 1},
                     "poll": {"question": "falso", "options": ["sim", "não"]},
                     "vote": {"seq": 1, "options": [1]},

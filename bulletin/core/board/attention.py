@@ -50,7 +50,7 @@ def address_of(user: str, mentions: Container[str], mentions_all: bool, replied_
 
 def parent_author(parent: Post) -> str:
     """Return the user whom a reply to this post addresses, or an empty string."""
-    return "" if parent.by_webhook else parent.user
+    return "" if parent.by_webhook or parent.anonymous else parent.user
 
 
 def addressees(post: Post, replied_to: str) -> set[str]:
@@ -70,6 +70,7 @@ class Viewer:
     :param blocked: the blocked people, with their bots.
     :param blocked_webhooks: the channel and name of each of their webhooks.
     :param is_quiet: whether quiet hours or a pause apply.
+    :param anonymous_posts: the channel and ``seq`` of the user's own anonymous posts.
     """
 
     name: str
@@ -78,6 +79,10 @@ class Viewer:
     blocked: frozenset[str] = frozenset()
     blocked_webhooks: frozenset[tuple[str, str]] = frozenset()
     is_quiet: bool = False
+    anonymous_posts: frozenset[tuple[str, int]] = attrs.field(default=frozenset(), eq=False)
+
+    def wrote(self, post: Post) -> bool:
+        return post.user == self.name or (post.stream, post.seq) in self.anonymous_posts
 
     def ignores(self, author: str, channel: str = "") -> bool:
         """Return whether an author's posts neither address nor notify the user."""
@@ -120,7 +125,7 @@ class Viewer:
 
     def is_addressed_by(self, post: Post, replied_to: str, follows_after: int | None) -> bool:
         """Return whether a post is for the user. Private messages are counted separately, so they are not."""
-        if post.deleted or post.imported or post.kind is StreamKind.INBOX:
+        if post.deleted or post.imported or post.kind is StreamKind.INBOX or self.wrote(post):
             return False
         mentions_all = post.may_mention_all and post.seq > self.arrivals.get(post.stream, 0)
         address = address_of(self.name, post.mentions or (), mentions_all, replied_to)
@@ -136,7 +141,7 @@ class Viewer:
         is_announcement: bool = False,
     ) -> int:
         """Return the attention flags of a post that the user may read."""
-        if post.deleted or post.imported or post.user == self.name:
+        if post.deleted or post.imported or self.wrote(post):
             return 0
         if self.ignores(post.user, post.stream):
             # An announcement is shown and unread. It can't notify, since anybody may own such a channel.

@@ -6,6 +6,7 @@ from typing import Final
 from bulletin.core.board.rows import Row, SettingRow
 from bulletin.core.board.settings import OPEN, POLICY
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.anonymous_posts import AnonymousPosts
 from bulletin.core.board.subjects.attention import AttentionIndex
 from bulletin.core.board.subjects.audit import AuditIndex
 from bulletin.core.board.subjects.bots import Bots
@@ -41,6 +42,7 @@ class BoardSettings(SettingsStore):
         self.channels: Final = Channels(self, self.spaces, self.roles, names.titles)
         self.groups: Final = Groups(self, self.users, self.roles)
         self.posts: Final = Posts(self)
+        self.anonymous: Final = AnonymousPosts(self)
         self.files: Final = Files(self)
         self.reactions: Final = ReactionIndex(self)
         self.attention: Final = AttentionIndex(self)

@@ -174,6 +174,8 @@ class AuthMethod(IntEnum):
     """Authenticated by a webhook's key. The name is the webhook's, and need not be a registered user."""
     IMPORTED = 5
     """Marks a post that was imported from another service. No command has it."""
+    ANONYMOUS = 6
+    """Marks a post that is stored under the pseudonym of anonymous askers. No command has it."""
 
 
 class OperationId(NamedTuple):

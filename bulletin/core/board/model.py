@@ -9,6 +9,7 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.value_class import value
 
 _WEBHOOK: Final = AuthMethod.WEBHOOK
+_ANONYMOUS: Final = AuthMethod.ANONYMOUS
 _IMPORTED: Final = AuthMethod.IMPORTED
 
 
@@ -107,6 +108,7 @@ class Post:
     :param parent_author: the author of the post that it replies to, if its text begins with ``@``. It is
         neither stored nor sent.
     :param reply_mention: a reply's leading mention of the author whom it answers, which clients hide.
+    :param accepted: the ``seq`` of the accepted answer in the thread that the post begins, or 0.
     """
 
     kind: StreamKind
@@ -142,6 +144,7 @@ class Post:
     bulk_deleted: bool = False
     parent_author: str = ""
     reply_mention: str = ""
+    accepted: int = 0
 
     @property
     def time(self) -> float:
@@ -156,6 +159,10 @@ class Post:
     def bot(self) -> bool:
         """Whether a webhook or a bot wrote the post."""
         return self.auth is _WEBHOOK or self.owner != ""
+
+    @property
+    def anonymous(self) -> bool:
+        return self.auth is _ANONYMOUS
 
     @property
     def imported(self) -> bool:

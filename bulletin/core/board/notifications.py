@@ -104,6 +104,8 @@ def viewer_of(board: StateMachine, user: str, *times: float, channels: Iterable[
         blocked=blocked,
         blocked_webhooks=blocked_webhooks(settings, user, blocked) if blocked else frozenset(),
         is_quiet=bool(times) and is_quiet(settings, user, *times),
+        # Anybody may ask for the counts of a name without a password.
+        anonymous_posts=settings.anonymous.posts_of([user] if settings.users.has_password(user) else []),
     )
 
 
@@ -142,7 +144,8 @@ def singled_out(board: StateMachine, post: Post, replied_to: str, among: Abstrac
 
     The others' flags depend only on their level, following and quiet hours, so they are decided in bulk.
     """
-    users = {user for user in (post.user, *addressees(post, replied_to)) if user in among}
+    author = board.settings.anonymous.author_of(post.stream, post.seq) or post.user
+    users = {user for user in (author, *addressees(post, replied_to)) if user in among}
     if board.settings.by_subject(BLOCKED):
         users |= possible_blockers(board.settings, post.user, among)
     if post.may_mention_all:

@@ -45,4 +45,5 @@ def complete_post(settings: BoardSettings, post: Post, voter: str = "", summary_
         reaction_counts=counts,
         poll=poll and read_poll(post.message, poll, settings.get_all(VOTE, key), voter),
         resolved=resolved,
+        accepted=settings.posts.accepted_answer(post.stream, post.seq),
     )

@@ -150,6 +150,16 @@ class ThreadMark(NamedTuple):
     clock: int
 
 
+class Asker(NamedTuple):
+    """The author of an anonymous post.
+
+    :param kept_until: the post with which this record expires. For a question, that is its thread's last one.
+    """
+
+    user: str
+    kept_until: int
+
+
 class ReactionTime(NamedTuple):
     """The time and the Lamport clock of a reaction."""
 

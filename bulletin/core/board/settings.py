@@ -36,6 +36,7 @@ from bulletin.core.board.setting_rules import (
 )
 from bulletin.core.board.setting_values import (
     Arrival,
+    Asker,
     AuditEntry,
     AuthoredTopic,
     Creation,
@@ -78,6 +79,7 @@ DELETED: Final = "apagar"
 EDITED: Final = "editar"
 RECENT_DELETED: Final = "apagar_recentes"
 ALL_RECENT_DELETED: Final = "apagar_tudo_recente"
+ASKER_REVEALED: Final = "revelar"
 EXPORTED: Final = "exportar"
 SPACE_CREATED: Final = "criar_espaco"
 SPACE_RESET: Final = "espaco_redefinido"
@@ -382,6 +384,14 @@ THREADED: Final = declare("fios", Scope.CHANNEL, Key.NONE, TRUE,
 ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 
+ANONYMOUS_QUESTIONS: Final = declare("anonimas", Scope.CHANNEL, Key.NONE, TRUE,
+    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, first_level=21)
+"""Members may begin anonymous threads; see :mod:`bulletin.core.board.handlers.anonymous_posts`."""
+
+HIDDEN_MUTES: Final = declare("silencio_oculto", Scope.CHANNEL, Key.NONE, TRUE,
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=21)
+"""A channel with this roster has allowed anonymous questions, so members don't see each other's mutes."""
+
 GROUP_CREATOR: Final = declare("criador_grupo", Scope.CHANNEL, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.VALUE, export={}, erasure=Erasure.KEEPS)])
@@ -448,7 +458,7 @@ BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20)
 """Somebody else removed the user from the space, so its links don't admit them."""
 
-SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, ARCHIVED, SPACE_TITLE})
+SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_TITLE})
 """The settings of a space's first channel that apply to all its channels."""
 
 # Users
@@ -529,6 +539,11 @@ THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, record(ThreadMark
     personal=[Personal(Place.SUBJECT, export={"seq": "read"})])
 """The last post that the user has read in a thread. It counts where it is above :data:`READ_POSITION`."""
 
+MARKED_UNREAD: Final = declare("fio_nao_lido", Scope.OWN, Key.POST, record(ThreadMark),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD | Ends.WITH_POST, restricts=False,
+    first_level=21, personal=[Personal(Place.SUBJECT, export={})])
+"""The user has marked a thread as unread, so its first post counts whatever the read positions say."""
+
 # Single sign-on; see `bulletin.core.board.access.identities`
 
 PROVIDER: Final = declare("provedor", Scope.BOARD, Key.NONE, record(Provider),
@@ -569,9 +584,14 @@ REACTION: Final = declare("reacao", Scope.POST, Key.OTHER, internal(int),
     personal=[Personal(Place.KEY_SUFFIX, export={}, key_label="emoji")])
 """The Lamport clock of each `StoredReaction`."""
 
-RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, internal(bool),
+RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
-"""The thread that begins with this post is resolved."""
+"""The thread that begins with this post is resolved. The value is its accepted answer's ``seq``, or True."""
+
+ASKER: Final = declare("autor_anonimo", Scope.CHANNEL, Key.SEQ, record(Asker),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=21,
+    personal=[Personal("user", export={}, erasure=Erasure.BY_HANDLER)])
+"""The author of an anonymous post. The record outlasts the post's deletion, so that an abuser can't vanish."""
 
 POLL: Final = declare("enquete", Scope.POST, Key.NONE, record(StoredPoll),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])

@@ -31,6 +31,7 @@ from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findi
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers import (  # noqa: F401 - importing a module declares its commands
     accounts,
+    anonymous_posts,
     arrivals,
     bot_membership,
     bots,

@@ -2,11 +2,20 @@
 
 import re
 from collections.abc import Sequence
+from typing import Protocol
 
-from bulletin.core.board.model import File
+
+class NamedFile(Protocol):
+    """An attachment of a post or of a request."""
+
+    @property
+    def id(self) -> str: ...
+
+    @property
+    def name(self) -> str: ...
 
 
-def split_attachment_lines(text: str, files: Sequence[File]) -> tuple[str, dict[str, str]]:
+def split_attachment_lines(text: str, files: Sequence[NamedFile]) -> tuple[str, dict[str, str]]:
     """Split a post into the author's text and its trailing attachment lines, keyed by file id."""
     lines = text.split("\n")
     lines_by_id: dict[str, str] = {}
@@ -19,5 +28,5 @@ def split_attachment_lines(text: str, files: Sequence[File]) -> tuple[str, dict[
     return "\n".join(lines), lines_by_id
 
 
-def _is_line_for(file: File, line: str) -> bool:
+def _is_line_for(file: NamedFile, line: str) -> bool:
     return re.fullmatch(rf"{re.escape(file.name)}( \S*/api/file/{re.escape(file.id)}/\S+)?", line) is not None

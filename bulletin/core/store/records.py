@@ -44,6 +44,7 @@ _UNSTORED_FIELDS: Final = frozenset(
         "reaction_counts",
         "poll",
         "resolved",
+        "accepted",
         "owner",
         "bulk_deleted",
         "parent_author",

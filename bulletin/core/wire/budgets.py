@@ -36,3 +36,5 @@ ERASURE: Final = Budget(40_000, KIB)
 PIECES: Final = Budget(300, 300 * KIB, "result")
 THREAD_SUMMARIES: Final = Budget(100, KIB, "listed thread, and undeleted reply in it")
 UNREAD: Final = Budget(100, KIB, "listed conversation, mention or private message")
+CANDIDATES: Final = Budget(60_000, 600 * KIB)
+"""It selects from a fixed number of candidates."""

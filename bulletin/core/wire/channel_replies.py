@@ -77,6 +77,7 @@ class ConversationState:
     :param roots: for each of ``mentions``, the ``seq`` of the first post of its thread.
     :param alert: the last unread post that may notify, or 0. None without unread posts, or from an older
         server.
+    :param marked: the threads that the user has marked as unread. ``count`` includes them, but not ``ranges``.
     """
 
     name: Annotated[str, Field("name", validation.name)]
@@ -88,6 +89,7 @@ class ConversationState:
     mentions: Annotated[tuple[int, ...], Field("mentions", list_of(_COUNT), ())] = ()
     roots: Annotated[tuple[int, ...], Field("roots", list_of(_COUNT), ())] = ()
     alert: Annotated[int | None, Field("alert", _COUNT, None)] = None
+    marked: Annotated[tuple[int, ...], Field("marked", list_of(_COUNT), ())] = ()
 
 
 @value
@@ -98,6 +100,7 @@ class UnreadChannels(Reply):
     :param latest: for the same request, an excerpt of the last post of recent private and group
         conversations.
     :param has_generations: whether the board's level lets it store the generations of read positions.
+    :param has_questions: whether that level has the operations ``unanswered``, ``accept`` and ``mark_unread``.
     """
 
     channels: Annotated[tuple[Unread, ...], objects_field("canais channels", Unread)]
@@ -107,6 +110,7 @@ class UnreadChannels(Reply):
     ] = None
     latest: Annotated[tuple[Published, ...], Field("latest", POSTS.check, (), pack=POSTS.pack)] = ()
     has_generations: Annotated[bool, Field("generations", FLAG, default=False)] = False
+    has_questions: Annotated[bool, Field("questions", FLAG, default=False)] = False
 
 
 @value

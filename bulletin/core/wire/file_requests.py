@@ -54,7 +54,8 @@ MEDIA_TYPE_BYTES_MAX: Final = 128
 """Maximum length of a media type. Those of office documents have up to 80 bytes."""
 
 
-def _file(raw: object, field: str) -> str:
+def hex_id(raw: object, field: str) -> str:
+    """Validate an id of 32 hexadecimal digits."""
     if not is_file_id(raw):
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
     return str(raw)
@@ -78,14 +79,14 @@ def _files(raw: object, field: str) -> tuple["Attachment", ...]:
 class Attachment:
     """An uploaded file that a request attaches to its post."""
 
-    id: Annotated[str, Field("id", _file)]
+    id: Annotated[str, Field("id", hex_id)]
     name: Annotated[str, Field("nome name", validation.file_name)]
     type: Annotated[str, Field("tipo type", _media_type, UNKNOWN_TYPE)]
     width: Annotated[int, number_field("largura width", 0, PIXELS_MAX, 0)] = 0
     height: Annotated[int, number_field("altura height", 0, PIXELS_MAX, 0)] = 0
 
 
-_FILE: Final = Field("arquivo file", _file)
+_FILE: Final = Field("arquivo file", hex_id)
 FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [to_fields(file) for file in files])
 
 

@@ -168,6 +168,7 @@ class Published:
     :param bot: whether a bot or a webhook posted it.
     :param imported: whether it was imported from another service.
     :param poll: its poll, or None.
+    :param anonymous: whether ``user`` is the pseudonym of the person who asked its thread's question.
     """
 
     kind: StreamKind
@@ -210,6 +211,8 @@ class Published:
     bulk_deleted: Annotated[bool, Field("em_massa", FLAG, default=False)] = False
     corrected_time: Annotated[float | None, Field("hora_corrigida", _TIME, None)] = None
     reply_mention: Annotated[str, Field("mencao_resposta", string, "")] = ""
+    accepted: Annotated[int, Field("aceita accepted", _COUNT, 0)] = 0
+    anonymous: Annotated[bool, Field("anonima anonymous", FLAG, default=False)] = False
 
     @property
     def text(self) -> str:

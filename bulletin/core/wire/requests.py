@@ -394,6 +394,14 @@ class Search(Query):
     time_zone: Annotated[str, Field("fuso_horario time_zone", validation.name, "")] = ""
 
 
+@operation(
+    "buscar parecidas", "close_matches", result=PublishedPage, budget=budgets.CANDIDATES, first_level=21
+)
+@value
+class SearchCloseMatches(Search):
+    """A request for the posts that resemble a text, the best first. Filters and quotations must still match."""
+
+
 _PLACE_OF_POST: Final = (("channel", OPTIONAL_CHANNEL), ("receiver", _OPTIONAL_RECEIVER))
 
 

@@ -31,6 +31,8 @@ class ThreadSummary:
     :param last: the ``seq`` of the last one, or 0.
     :param participants: the first few of their authors.
     :param is_answered: whether an administrator or a moderator is among all their authors.
+    :param waiting_since: the ``seq`` of the asker's post that the staff have yet to reply to, or 0. It
+        disregards whether the thread is resolved.
     """
 
     seq: Annotated[int, Field("seq", _COUNT)]
@@ -38,6 +40,7 @@ class ThreadSummary:
     last: Annotated[int, Field("ultima last", _COUNT)]
     participants: Annotated[tuple[str, ...], Field("participantes participants", list_of(validation.name))]
     is_answered: Annotated[bool, Field("respondido answered", FLAG)]
+    waiting_since: Annotated[int, Field("espera_desde waiting_since", _COUNT, 0, always=True)] = 0
 
 
 @value
@@ -70,6 +73,15 @@ class ListThreads(ChannelQuery):
     by_last_reply: Annotated[bool, Field("por_resposta by_last_reply", is_true, default=False)] = False
 
 
+@operation("listar sem resposta", "unanswered", result=ThreadList, budget=budgets.CANDIDATES, first_level=21)
+@value
+class ListUnanswered(ChannelQuery):
+    """A request for the open threads that wait for the staff, the longest wait first. With ``more``, it is cut."""
+
+    voter: Annotated[str, VOTER] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
+
+
 @operation("resolver", "resolve", result=Amended, budget=budgets.WRITE)
 @value
 class ResolveThread(PostMark):
@@ -80,6 +92,24 @@ class ResolveThread(PostMark):
 
     def changed_posts(self, outcome: Outcome, _board: BoardState) -> Sequence[tuple[str, int]]:
         return [(self.stream, AtPost.of(outcome.answer).seq)]
+
+
+@operation("aceitar", "accept", result=Amended, budget=budgets.WRITE, first_level=21)
+@value
+class AcceptAnswer(ResolveThread):
+    """A request to resolve a thread with this reply as its answer, or to take that back and reopen it."""
+
+    def draft(self) -> Draft:
+        return threads.ACCEPT.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
+
+
+@operation("marcar nao lido", "mark_unread", result=Amended, budget=budgets.WRITE, first_level=21)
+@value
+class MarkThreadUnread(PostMark):
+    """A request to count the thread of a post as one unread post, until the mark is removed."""
+
+    def draft(self) -> Draft:
+        return threads.MARK_THREAD_UNREAD.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
 @operation("seguir", "follow", result=Amended, budget=budgets.WRITE)

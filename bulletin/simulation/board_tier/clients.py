@@ -16,6 +16,7 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import (
     ACCOUNTS,
     ADMINISTRATOR,
+    ANONYMOUS_QUESTIONS,
     ARCHIVED,
     CHANNEL_LIMIT,
     FILE_LIMIT,
@@ -33,6 +34,7 @@ from bulletin.core.board.settings import (
     REMOVED,
     ROLE,
     SHARED_QUOTA,
+    THREADED,
     TITLE,
     TOKEN,
     TOPIC,
@@ -41,9 +43,10 @@ from bulletin.core.client.caller import TICK_SECONDS, Caller, CallOutcome, Finis
 from bulletin.core.client.reader import Delivered, Event, Reader, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire import replies, request_codec
+from bulletin.core.wire.anonymous_requests import AskAnonymously
 from bulletin.core.wire.file_requests import Attachment, CancelUpload, Download, Upload
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.people_replies import GroupOpened
@@ -337,9 +340,20 @@ class SimulatedClient(Machine):
 
     def _note_conversation(self, call: Call) -> None:
         match call.request, call.outcome:
-            case ((Publish(user, channel) | CreatePoll(user, channel)), Posted(seq=seq)):
+            case (
+                (Publish(user, channel) | CreatePoll(user, channel) | AskAnonymously(user, channel)),
+                Posted(seq=seq),
+            ):
                 post = KnownPost(channel, seq, user, isinstance(call.request, CreatePoll))
                 self._posts = [*self._posts[-9:], post]
+                if isinstance(call.request, AskAnonymously):
+                    self._cluster.count_event("asked_anonymously")
+            case AskAnonymously(channel=channel), Refusal(reason=Reason.ANONYMITY_OFF):
+                for setting in THREADED, ANONYMOUS_QUESTIONS:  # Chance would rarely set both.
+                    self.administer(
+                        self.rng.choice(self._cluster.servers),
+                        SetSetting("", setting, channel, "", value=True),
+                    )
             case _, GroupOpened(channel) if channel not in self._cluster.groups:
                 self._cluster.groups.append(channel)
                 self._cluster.count_event("group_opened")
@@ -520,12 +534,12 @@ class SimulatedClient(Machine):
             )
         call = rng.choice(posts)
         request, outcome = call.request, call.outcome
-        assert isinstance(request, Publish | Send | PublishByWebhook | CreatePoll)
+        assert isinstance(request, Publish | Send | PublishByWebhook | CreatePoll | AskAnonymously)
         assert isinstance(outcome, Posted)
         inbox = isinstance(request, Send)
         stream = request.receiver if isinstance(request, Send) else request.channel
         text = rng.choice(("", self._text()))
-        own = "" if isinstance(request, PublishByWebhook) else request.secret
+        own = "" if isinstance(request, PublishByWebhook | AskAnonymously) else request.secret
         secret = rng.choice((own, own, *SECRETS))
         return EditPost(request.user, inbox, stream, outcome.seq, text, secret)
 

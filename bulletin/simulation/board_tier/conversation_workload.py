@@ -6,13 +6,26 @@ from typing import Final, NamedTuple
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
-from bulletin.core.board.settings import ALL_MAY_MENTION_ALL, ANNOUNCEMENTS, ROLE, THREADED
+from bulletin.core.board.settings import (
+    ALL_MAY_MENTION_ALL,
+    ANNOUNCEMENTS,
+    ANONYMOUS_QUESTIONS,
+    ROLE,
+    THREADED,
+)
+from bulletin.core.wire.anonymous_requests import AskAnonymously, RevealAsker
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import CreateChannel, History, Publish
 from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
-from bulletin.core.wire.thread_requests import FollowThread, ListThreads, MarkThread, ResolveThread
+from bulletin.core.wire.thread_requests import (
+    AcceptAnswer,
+    FollowThread,
+    ListThreads,
+    MarkThread,
+    ResolveThread,
+)
 
 
 class KnownPost(NamedTuple):
@@ -56,6 +69,7 @@ def conversation_request(rng: Random, level: ReadLevel, scene: Scene, text: str)
     user = rng.choice((post.user, rng.choice(scene.accounts), rng.choice((*scene.accounts, *scene.others))))
     channel, removes = rng.choice((*scene.channels, *scene.groups)), rng.random() < 0.3
     reply = Publish(user, post.channel, text, reply=post.seq + (rng.random() < 0.1))
+    public_id = rng.randbytes(16).hex()
     vote = CastVote(rng.choice((user, poll.user)), poll.channel, poll.seq, rng.choice(_VOTES))
     return rng.choice(
         (
@@ -63,6 +77,15 @@ def conversation_request(rng: Random, level: ReadLevel, scene: Scene, text: str)
             CreatePoll(user, channel, "Quando?", ("hoje", "amanhã", "nunca"), rng.random() < 0.5),
             *[reply, vote] * 3,
             ResolveThread(user, post.channel, post.seq, removes),
+            AcceptAnswer(user, post.channel, post.seq, removes),
+            *[
+                AskAnonymously(
+                    rng.choice(scene.accounts), rng.choice(scene.channels), text, public_id=public_id
+                )
+            ]
+            * 2,
+            AskAnonymously(user, post.channel, text, post.seq, public_id=public_id),
+            RevealAsker(rng.choice(scene.accounts), post.channel, post.seq),
             FollowThread(user, post.channel, post.seq, removes),
             MarkThread(user, post.channel, rng.choice((0, post.seq)), rng.randrange(20), rng.random() < 0.5),
         )
@@ -75,7 +98,7 @@ def _membership(rng: Random, scene: Scene) -> Write:
     if scene.groups and rng.random() < 0.4:
         return SetSetting(user, ROLE, rng.choice(scene.groups), user, None)
     members = rng.sample((*scene.accounts, *scene.others[: rng.random() < 0.1]), 3)
-    kind = rng.choice((THREADED, THREADED, ANNOUNCEMENTS, ALL_MAY_MENTION_ALL))
+    kind = rng.choice((THREADED, THREADED, ANNOUNCEMENTS, ALL_MAY_MENTION_ALL, ANONYMOUS_QUESTIONS))
     return rng.choice(
         (
             *[OpenGroup(user, tuple(members))] * 3,

@@ -62,6 +62,7 @@ REQUIRED_EVENTS: Final = (
     "group_opened",
     "group_attacked",
     "voted",
+    "asked_anonymously",
     "space_joined",
     "reported",
     "report_closed",

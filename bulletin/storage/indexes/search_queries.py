@@ -4,10 +4,12 @@ The index only yields candidates. Each is read from the tables and checked again
 or deleted post is never found. Only counts come from the index alone.
 """
 
+import heapq
 import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing
 from itertools import chain, islice
+from operator import attrgetter
 from typing import Final, assert_never
 
 import apsw
@@ -15,6 +17,7 @@ import attrs
 
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.reading import close_matches
 from bulletin.core.board.reading.file_kinds import FileKind, file_kind
 from bulletin.core.board.reading.history import (
     QUOTES_MAX,
@@ -25,6 +28,7 @@ from bulletin.core.board.reading.history import (
     build_search_page,
 )
 from bulletin.core.board.reading.search import (
+    Phrase,
     SearchQuery,
     fts_queries,
     index_terms,
@@ -44,6 +48,7 @@ from bulletin.core.board.reading.selections import (
     Thread,
     ThreadRoots,
     ThreadSizes,
+    Unanswered,
     UnreadMessages,
     UnreadState,
     WithFiles,
@@ -69,6 +74,7 @@ from bulletin.storage.sql.tables import (
 )
 from bulletin.storage.sql.uncounted import own_or_deleted
 
+_CLOCK: Final = attrgetter("clock")
 _LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
 
 
@@ -134,6 +140,8 @@ def run_query(
             found = list(islice(_threads(index, tables, selection, query.limit + 1), query.limit + 1))
             page = build_search_page((post for post, _ in found), query)
             return ThreadPage(page.posts, page.more, replies=tuple(replies for _, replies in found))
+        case Unanswered():
+            return _unanswered(index, tables, selection, query)
         case ForUser(positions=None):
             candidates = _candidates(
                 lambda *batch: index.query(recipient_index.newest, selection, readable, *batch), query
@@ -161,7 +169,7 @@ def run_query(
         ):
             return run_without_index(tables, query)
         case WithFiles() | None:
-            return build_search_page(_matching_posts(index, tables, query, readable), query)
+            return (_close_matches if query.is_close else _search)(index, tables, query, readable)
     assert_never(selection)
 
 
@@ -191,7 +199,7 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
             return unread_state(None, tables, query.selection, query.limit)
         case ThreadSizes() | ForUser(positions=frozenset()):
             return PostCounts((), more=False)
-        case ThreadRoots():
+        case ThreadRoots() | Unanswered():
             return ThreadPage((), more=False)
     return HistoryPage((), more=False)
 
@@ -201,10 +209,41 @@ def _bound(stream: int, seq: int | None) -> int:
     return post_key(stream, SEQ_MAX if seq is None else min(seq, SEQ_MAX))
 
 
-def _matching_posts(
+def _search(
     index: SearchIndex, tables: apsw.Connection, query: SearchQuery, readable: frozenset[int]
+) -> HistoryPage:
+    matches = _matching_posts(index, tables, query, readable, parse_phrases(query.text))
+    if query.extra_posts:
+        stored = read_posts(tables, [post_key(*each) for each in query.extra_posts])
+        extra = [post for _, post in stored if not post.deleted and post.clock < (query.before or CLOCK_MAX)]
+        matches = heapq.merge(matches, sorted(extra, key=_CLOCK, reverse=True), key=_CLOCK, reverse=True)
+    return build_search_page(matches, query)
+
+
+def _close_matches(
+    index: SearchIndex, tables: apsw.Connection, query: SearchQuery, readable: frozenset[int]
+) -> HistoryPage:
+    required, candidates = close_matches.quotations(query.text), dict[int, Post]()
+    lookup = attrs.evolve(query, limit=close_matches.CANDIDATES_PER_WORD)
+    for spellings in close_matches.sought_words(query.text):
+        matches = [
+            _matching_posts(index, tables, lookup, readable, (*required, Phrase((word,), is_prefix=False)))
+            for word in spellings
+        ]
+        newest = islice(heapq.merge(*matches, key=_CLOCK, reverse=True), lookup.limit)
+        candidates |= {post.clock: post for post in newest}
+    posts = sorted(candidates.values(), key=_CLOCK, reverse=True)
+    ranked = close_matches.rank(query.text, [read_searchable_text(tables, post) for post in posts])
+    return HistoryPage(build_search_page((posts[each] for each in ranked), query).posts, more=False)
+
+
+def _matching_posts(
+    index: SearchIndex,
+    tables: apsw.Connection,
+    query: SearchQuery,
+    readable: frozenset[int],
+    phrases: tuple[Phrase, ...],
 ) -> Iterator[Post]:
-    phrases = parse_phrases(query.text)
     fts, filters = fts_queries(query, phrases, index.words_beginning), query.filters
 
     def is_searched(stream: int) -> bool:
@@ -263,6 +302,22 @@ def _threads(
             replies = index.query(thread_index.summarize, root)
             if not post.deleted or (replies.count and keeps_deleted):
                 yield post, replies
+
+
+def _unanswered(
+    index: SearchIndex, tables: apsw.Connection, selection: Unanswered, query: SearchQuery
+) -> ThreadPage:
+    """Examine as many open threads as the query's limit allows. If there are more, the page says so."""
+    threads = _threads(index, tables, selection.open_threads, query.limit + 1)
+    by_wait = {
+        since: (post, replies)
+        for post, replies in islice(threads, query.limit)
+        if (since := replies.waiting_since(post, selection.staff))
+    }
+    queue = [by_wait[since] for since in sorted(by_wait)]
+    page = build_search_page((post for post, _ in queue), query)
+    is_cut = page.more or next(threads, None) is not None
+    return ThreadPage(page.posts, is_cut, replies=tuple(replies for _, replies in queue))
 
 
 def _all_roots(index: SearchIndex, after: int, before: int, batch: int) -> Iterator[int]:

@@ -125,7 +125,8 @@ def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
         return ThreadReplies()
     authors, counts, lasts, authenticated, badges = zip(*rows, strict=True)
     proven = tuple(author for author, is_proven in zip(authors, authenticated, strict=True) if is_proven)
-    return ThreadReplies(sum(counts), max(lasts) & SEQ_MAX, authors, proven, any(badges))
+    last_seqs = tuple(key & SEQ_MAX for key in lasts)
+    return ThreadReplies(sum(counts), max(last_seqs), authors, proven, any(badges), last_seqs)
 
 
 def replies_of_others(

@@ -14,6 +14,7 @@ from bulletin.core.board.reading.history import ScanPage, build_search_page
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ByAuthors, ReceivedSince
 from bulletin.core.board.reading.seq_ranges import RANGES_MAX, gaps
+from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.store.records import SEQ_BITS, decode_posts, post_key
 from bulletin.storage.sql.tables import read_posts, read_stream
 
@@ -23,8 +24,15 @@ SCAN_ROWS: Final = 2000
 _KEY_MAX: Final = 2**63 - 1
 
 
-def _candidates(tables: apsw.Connection, authors: frozenset[str], first: int, last: int, order: str) -> Any:
+def _is_by_authors(post: Post, selection: ByAuthors | ReceivedSince) -> bool:
+    return post.user in selection.authors or (post.stream, post.seq) in selection.anonymous_posts
+
+
+def _candidates(
+    tables: apsw.Connection, selection: ByAuthors | ReceivedSince, first: int, last: int, order: str
+) -> Any:
     """Return a cursor over rows that contain an author's encoded name. That saves decoding most others."""
+    authors = selection.authors | {ANONYMOUS_NAME} if selection.anonymous_posts else selection.authors
     statement = f"""
         SELECT key, body FROM posts WHERE key BETWEEN ? AND ?
         AND ({" OR ".join(["instr(body, ?)"] * len(authors))}) ORDER BY key {order}"""
@@ -35,13 +43,13 @@ def scan_posts(tables: apsw.Connection, selection: ByAuthors, query: SearchQuery
     statement = "SELECT key FROM posts WHERE key > ? ORDER BY key LIMIT 1 OFFSET ?"
     last: Any = tables.execute(statement, (selection.after, SCAN_ROWS - 1)).get
     first = min(selection.after + 1, _KEY_MAX)
-    with closing(_candidates(tables, selection.authors, first, last or _KEY_MAX, "ASC")) as rows:
+    with closing(_candidates(tables, selection, first, last or _KEY_MAX, "ASC")) as rows:
         posts = (
             post
             for number, of_stream in groupby(rows, lambda row: row[0] >> SEQ_BITS)
             if (stream := read_stream(tables, number)) and stream.kind is not StreamKind.FILE
             for post in decode_posts(stream.kind, stream.name, of_stream)
-            if post.user in selection.authors and not (post.deleted or post.by_webhook)
+            if _is_by_authors(post, selection) and not (post.deleted or post.by_webhook)
         )
         page = build_search_page(posts, query)
     return ScanPage(page.posts, page.more, scanned=last or 0)
@@ -57,11 +65,11 @@ def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator
         with_deleted = selection.with_deleted and len(skipped) < RANGES_MAX
         for run in reversed(gaps(skipped, first, stream.seq)):
             keys = post_key(number, run[0]), post_key(number, run[-1])
-            rows: Any = _candidates(tables, selection.authors, *keys, "DESC")
+            rows: Any = _candidates(tables, selection, *keys, "DESC")
             with closing(rows):
                 for post in decode_posts(stream.kind, stream.name, rows):
                     is_left = (with_deleted or not post.deleted) and post.time >= selection.time
-                    if is_left and post.user in selection.authors and not post.imported:
+                    if is_left and _is_by_authors(post, selection) and not post.imported:
                         yield post
 
 

@@ -18,6 +18,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, request_codec, requests
+from bulletin.core.wire.anonymous_requests import AskerRevealed
 from bulletin.core.wire.bot_requests import Bot, BotList, Updates
 from bulletin.core.wire.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
 from bulletin.core.wire.directory_requests import (
@@ -133,6 +134,7 @@ EXAMPLES = {
         threads=(ThreadSummary(5, 2, 9, ("bia",), is_answered=True),),
     ),
     Updates: Updates((), "ab-12", more=True, was_reset=True),
+    AskerRevealed: AskerRevealed("ana"),
     Reported: Reported(to_moderators=False),
     ReportAudience: ReportAudience(True, ("ana",), more=True),
     ReportList: ReportList(

@@ -5,9 +5,10 @@ from collections.abc import Iterable
 from typing import Any, Final
 
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.settings import ADMINISTRATOR, MODERATOR, OWNER
+from bulletin.core.board.settings import ADMINISTRATOR, ASKER, MODERATOR, OWNER
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.subjects.reports import OpenReport
+from bulletin.core.board.text.validation import ANONYMOUS_NAME
 
 OVERDUE_DAYS: Final = 7
 
@@ -22,7 +23,7 @@ class Reviewers:
         self._staff_by_queue: Final[dict[str, frozenset[str]]] = {}
 
     def current_queue(self, queue: str, accused: str) -> str:
-        """Return ``queue``, or the administrators' if it has no moderators or the accused is staff.
+        """Return ``queue``, or the administrators' if it has no other moderators or the accused is staff.
 
         A bot's role counts for its owner, who could otherwise appoint their own reviewers through it.
         """
@@ -32,7 +33,7 @@ class Reviewers:
         is_staff = settings.users.is_administrator(accused) or any(
             settings.roles.role_in(queue, name) in _STAFF_ROLES for name in settings.bots.with_bots(accused)
         )
-        return queue if moderators and not is_staff else ""
+        return queue if moderators.difference(accused.split("\n")) and not is_staff else ""
 
     def of(self, queue: str, accused: str) -> frozenset[str]:
         """Return who reviews a queue's reports with this `OpenReport.accused`."""
@@ -46,14 +47,10 @@ class Reviewers:
 
     def _staff(self, queue: str) -> frozenset[str]:
         if queue not in self._staff_by_queue:
-            settings = self._settings
-            users = (
-                [user for user, role in settings.roles.roles_in(queue).items() if role in _STAFF_ROLES]
+            self._staff_by_queue[queue] = (
+                self._settings.roles.staff_of(queue)
                 if queue
-                else settings.get_all(ADMINISTRATOR)
-            )
-            self._staff_by_queue[queue] = frozenset(
-                user for user in users if not settings.bots.owner_of(user)
+                else frozenset(self._settings.get_all(ADMINISTRATOR))
             )
         return self._staff_by_queue[queue]
 
@@ -63,7 +60,9 @@ def route_report(
 ) -> tuple[str, str]:
     """Return the queue and the `OpenReport.accused` for a new report of this author's post."""
     settings = board.settings
-    if by_webhook or not board.has_user(author):  # A webhook speaks for the channel's owners.
+    is_anonymous = author == ANONYMOUS_NAME and stream in settings.by_subject(ASKER)
+    # A webhook speaks for the channel's owners.
+    if by_webhook or not (is_anonymous or board.has_user(author)):
         creators = {
             settings.bots.account_of(creator)
             for creator in settings.webhooks.creators[author]

@@ -17,7 +17,12 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Access, CommandRule, Target, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers.bulk_deletion import BATCH_SETTINGS, delete_posts, remove_reactions
+from bulletin.core.board.handlers.bulk_deletion import (
+    BATCH_POSTS,
+    BATCH_SETTINGS,
+    delete_posts,
+    remove_reactions,
+)
 from bulletin.core.board.handlers.setting_changes import end_membership
 from bulletin.core.board.handlers.uploads import drop_file, release_held_files
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
@@ -26,6 +31,7 @@ from bulletin.core.board.personal_data import Address, values_naming
 from bulletin.core.board.results import Batch
 from bulletin.core.board.setting_rules import Erasure, Place
 from bulletin.core.board.settings import (
+    ASKER,
     BANNED,
     CHANNEL_SHARE,
     DECLARED,
@@ -67,12 +73,17 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
         stream = board.streams.by_name.get(name)
         if stream is None or stream.kind is StreamKind.FILE or seq > stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "posts")
-    if not settings.users.is_erased(command.target):
+    is_first_step = not settings.users.is_erased(command.target)
+    if is_first_step:
         _lock_out(board, names)
         audit(settings, actor, ERASED, "", ERASED_NAME, True)
     if batch.posts:
         delete_posts(board, actor, batch.posts)
         return Batch(len(batch.posts), has_more=True)
+    if anonymous := settings.anonymous.posts_of(names):
+        if not is_first_step:  # The scan that follows the first step needs the records, to count the posts.
+            _erase_anonymous_posts(board, actor, nsmallest(BATCH_POSTS, anonymous))
+        return Batch(0, has_more=True)
     anonymize_entries(settings, names)
     is_declared = actor.revision >= Gate.DECLARED_ERASURE
     reported_posts = set(settings.reports.by_post.keys())
@@ -85,6 +96,13 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
     if is_declared:
         board.note_erasure(actor)
     return Batch(0, has_more=is_unfinished or _remove_accounts(settings, names))
+
+
+def _erase_anonymous_posts(board: BoardState, actor: Actor, posts: list[tuple[str, int]]) -> None:
+    """Remove the records of who wrote these posts. Delete the posts too, since no later scan could find them."""
+    delete_posts(board, actor, posts)
+    for channel, seq in posts:
+        board.settings.set(ASKER, channel, str(seq), None)
 
 
 def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:

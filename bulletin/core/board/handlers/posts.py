@@ -4,6 +4,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.access.anonymity import check_named_reply, forget_expired_askers, keep_asker_until
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.permissions import may_edit, may_mention_all
@@ -11,7 +12,7 @@ from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import POST, Access, CommandRule, Target, anybody
-from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.commands import AuthMethod, Command, Findings, Payload
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.threads import follow_on_reply
@@ -21,7 +22,7 @@ from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.setting_ends import remove_with_posts
 from bulletin.core.board.setting_values import StoredPoll
-from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, REPORT, USER_SHARE
+from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, REPORT, RESOLVED, USER_SHARE
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.names import has_everyone_word
 from bulletin.core.errors import Code, Reason, Refusal
@@ -87,6 +88,8 @@ def _check_post(board: BoardState, actor: Actor, command: Command, extras: PostE
         check_reachable(board.settings, actor.user, stream.name, "receptor")
     if extras is not None and actor.auth is not _WEBHOOK:
         check_extras(board, actor, stream, extras)
+        if extras.reply:
+            check_named_reply(board.settings, actor, stream.name, extras.reply)
         if extras.poll_options:
             check_room(board.settings, actor, "opcoes")
 
@@ -121,12 +124,13 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     post = board.append(
         actor, command, stream, extras.reply, extras.secret, to_all, has_badge, mentions, thread
     )
+    if thread:
+        keep_asker_until(settings, post)
     attach_files(settings, stream.name, post.seq, extras)
     if extras.poll_options:
         poll = StoredPoll(extras.poll_options, extras.poll_multiple)
         settings.set(POLL, post_key(stream.name, post.seq), "", poll)
-    if actor.findings.thread_authors and post.message.startswith("@"):
-        post = attrs.evolve(post, parent_author=actor.findings.thread_authors[0])
+    post = with_parent_author(post, actor.findings)
     is_incomplete = extras.files or extras.poll_options or is_bot or post.parent_author
     return complete_post(settings, post) if is_incomplete else post
 
@@ -152,6 +156,13 @@ def _mentions(
     if actor.revision < Gate.MENTIONS_STORED:
         return is_allowed and has_everyone_word(text), None
     return is_allowed and actor.findings.mentions_all, tuple(actor.findings.mentions)
+
+
+def with_parent_author(post: Post, findings: Findings) -> Post:
+    """Fill in `Post.parent_author` for a new post."""
+    if findings.thread_authors and post.message.startswith("@"):
+        return attrs.evolve(post, parent_author=findings.thread_authors[0])
+    return post
 
 
 def check_extras(board: BoardState, actor: Actor, stream: StreamHead, extras: PostExtras) -> None:
@@ -222,6 +233,8 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
         if actor.revision >= Gate.MENTIONS_STORED
         else (None, None)
     )
+    if board.settings.anonymous.author_of(stream.name, seq):
+        to_all = False  # The permission would tell the asker's role.
     board.rows.append(EditRow(stream.number, seq, message, actor.user, actor.time, mentions, to_all))
     if not message:
         remove_dependents(board, stream.name, seq - 1, seq)
@@ -253,6 +266,7 @@ def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
     purged_seq = board.settings.posts.purged_seq(stream.name)
     board.mark_purged(stream, last)
     remove_dependents(board, stream.name, purged_seq, last)
+    forget_expired_askers(board.settings, stream.name, last)
 
 
 def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> None:
@@ -260,6 +274,8 @@ def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> 
     for id_ in board.settings.files.between(stream, after, last):
         drop_attachment(board, id_)
     remove_with_posts(board.settings, stream, range(after + 1, last + 1))
+    if root := board.settings.posts.accepted_in.get((stream, last)):
+        board.settings.set(RESOLVED, stream, str(root), None)  # The question needs an answer again.
     # Only a purge removes several posts, and `purged_seq` records that.
     for report in board.settings.reports.of_post(stream, last):
         board.settings.set(REPORT, report.queue, report.key, report.stored._replace(is_deleted=True))

@@ -61,7 +61,8 @@ def _check_report(board: BoardState, actor: Actor, command: Command, post: Repor
         raise Refusal(Code.NO_SUCH_USER, "user")
     if settings.users.is_erased(report.stored.author):  # the erasure has overtaken this command
         raise Refusal(Code.NO_SUCH_POST, "seq")
-    if report.accused == settings.bots.account_of(report.stored.reporter):
+    author = settings.anonymous.author_of(*report.post) or report.accused
+    if author == settings.bots.account_of(report.stored.reporter):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST)
     if not Reviewers(settings).of(report.queue, report.accused):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.NO_REVIEWER)
@@ -78,6 +79,9 @@ def _content(report: OpenReport) -> tuple[str, ...]:
 
 def _report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> Routed:
     report = _new_report(board, actor, command, post)
+    if asker := board.settings.anonymous.author_of(*report.post):
+        # This keeps the asker from reviewing it. The reporter's answer depends only on the pseudonym.
+        report = report._replace(accused=f"{report.accused}\n{asker}")
     # A repetition succeeds silently. A refusal would tell anybody who claims a name what it has reported.
     if _content(report) not in map(_content, board.settings.reports.of_post(*report.post)):
         board.settings.set(REPORT, report.queue, report.key, report.stored)

@@ -5,6 +5,7 @@ from typing import Any, Final, Self
 
 import attrs
 
+from bulletin.core.board.access.anonymity import check_pseudonym_is_free, hide_mutes
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_promotion
 from bulletin.core.board.access.identities import check_access_policy
@@ -51,6 +52,7 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
     ANNOUNCING,
+    ANONYMOUS_QUESTIONS,
     ARCHIVED,
     BANNED,
     BLOCKED,
@@ -340,6 +342,8 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     previous = board.settings.get(change.setting, change.subject, change.which)
     if change.setting == POLICY:
         check_access_policy(board.settings.logins.provider, change.value)
+    if change.setting == ANONYMOUS_QUESTIONS and change.value:
+        check_pseudonym_is_free(board, "ajuste")
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
     if change.setting == ROLE:
@@ -376,6 +380,8 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
     elif change.setting in _REPLACED_KIND:
         if change.value and settings.get(_REPLACED_KIND[change.setting], change.subject):
             settings.set(_REPLACED_KIND[change.setting], change.subject, "", None)
+    elif change.setting == ANONYMOUS_QUESTIONS and change.value:
+        hide_mutes(settings, change.subject)
     elif change.setting == BANNED and change.value:
         end_membership(board, change.which)
     elif change.setting == ADMINISTRATOR and change.value:

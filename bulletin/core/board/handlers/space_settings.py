@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Final
 
+from bulletin.core.board.access.anonymity import hide_mutes
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import may_enrol
 from bulletin.core.board.access.permissions import has_admin_rights, is_private, role_of
@@ -158,6 +159,12 @@ def _drop_blockers(settings: BoardSettings, actor: Actor, channel: str) -> None:
         audit(settings, actor, ROSTER_CHANGED, channel, "", len(dropped), section=ENROLMENT)
 
 
+def _copy_roster(settings: BoardSettings, space: str, channel: str) -> None:
+    for setting in _ROSTER_SETTINGS:
+        for user, stored in sorted(settings.get_all(setting, space).items()):
+            settings.set(setting, channel, user, stored)
+
+
 def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> None:
     """Move a channel into a space, or out if ``space`` is empty. Its own name makes it a new space."""
     settings, current = board.settings, board.settings.spaces.space_of(channel)
@@ -168,9 +175,7 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
         _clear(settings, channel, SPACE_TITLE, SPACE_CREATOR, JOIN_LINK, BARRED)
     elif current:
         # A move between spaces removes the copy again. Its rows tell the former members' clients.
-        for setting in _ROSTER_SETTINGS:
-            for user, stored in sorted(settings.get_all(setting, current).items()):
-                settings.set(setting, channel, user, stored)
+        _copy_roster(settings, current, channel)
         if space in ("", channel):
             _drop_blockers(settings, actor, channel)
     if space == channel:
@@ -180,7 +185,10 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
         for name, until in carried_mutes(settings, channel, space, actor.time).items():
             settings.set(MUTED, space, name, until)
         _clear(settings, channel, *_ROSTER_SETTINGS)
+    hid_mutes = settings.roles.hides_mutes(channel)
     settings.set(SPACE, channel, "", space or None)
+    if hid_mutes:
+        hide_mutes(settings, channel)  # They have moved with it.
     audit(settings, actor, SPACE, channel, "", space or None)
 
 

@@ -17,9 +17,17 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.setting_values import ThreadMark
-from bulletin.core.board.settings import FOLLOWING, READ_POSITION, RESOLVED, THREAD_READ, THREADED, Setting
+from bulletin.core.board.settings import (
+    FOLLOWING,
+    MARKED_UNREAD,
+    READ_POSITION,
+    RESOLVED,
+    THREAD_READ,
+    THREADED,
+    Setting,
+)
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 THREADS_PER_USER_MAX: Final = 500
@@ -91,9 +99,20 @@ def follow_on_reply(board: BoardState, actor: Actor, channel: StreamHead) -> Non
             _store(settings, FOLLOWING, user, key, ThreadMark(after or channel.seq, actor.clock))
 
 
+def follow_as_asker(board: BoardState, actor: Actor, channel: StreamHead) -> None:
+    """Make the anonymous author of the channel's next post follow its thread, and have read that post."""
+    seq = channel.seq + 1
+    key, mark = post_key(channel.name, seq), ThreadMark(seq, actor.clock)
+    if actor.findings.thread:
+        follow_on_reply(board, actor, channel)
+    else:
+        _store(board.settings, FOLLOWING, actor.user, key, mark)
+    _store_position(board, actor.user, key, mark)  # The index can't tell that the post is their own.
+
+
 @value
 class ThreadFlag(Payload):
-    """The payload of a command that follows or resolves the thread of a post, or takes that back."""
+    """The payload of a command that follows, resolves or marks the thread of a post, or takes that back."""
 
     seq: int
     removes: bool = False
@@ -123,10 +142,14 @@ def _may_resolve(settings: BoardSettings, actor: Actor, command: Command, _mark:
     return is_author or is_moderator(settings, actor.user, actor.auth, command.target)
 
 
+def _check_unexpired(settings: BoardSettings, channel: str, root: int) -> None:
+    if root <= settings.posts.purged_seq(channel):
+        raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the thread's value
+
+
 def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> AtPost:
     settings, root = board.settings, actor.findings.thread
-    if root <= settings.posts.purged_seq(command.target):
-        raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the value
+    _check_unexpired(settings, command.target, root)
     if mark.removes == settings.posts.is_resolved(command.target, root):
         if not mark.removes:
             check_room(settings, actor, "seq")
@@ -137,6 +160,47 @@ def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag
 RESOLVE: Final = CommandRule(
     kind=17, payload=ThreadFlag, handler=_resolve,
     applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
+)  # fmt: skip
+
+
+def _accept(board: BoardState, actor: Actor, command: Command, answer: ThreadFlag) -> AtPost:
+    """Resolve a thread with this reply as its answer, in place of any other. Taking that back reopens it."""
+    settings, channel, root = board.settings, command.target, actor.findings.thread
+    _check_unexpired(settings, channel, root)
+    if answer.seq == root:
+        raise Refusal(Code.INVALID_FIELD, "seq", Reason.NOT_A_REPLY)
+    if not answer.removes:
+        if not settings.posts.is_resolved(channel, root):
+            check_room(settings, actor, "seq")
+        settings.set(RESOLVED, channel, str(root), answer.seq)
+    elif settings.posts.accepted_answer(channel, root) == answer.seq:
+        settings.set(RESOLVED, channel, str(root), None)
+    return AtPost(root)
+
+
+ACCEPT: Final = CommandRule(
+    kind=66, payload=ThreadFlag, handler=_accept,
+    applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
+)  # fmt: skip
+
+
+def _mark_unread(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> AtPost:
+    settings, root = board.settings, actor.findings.thread
+    if not board.has_user(actor.user):
+        raise Refusal(Code.NO_SUCH_USER, "user")
+    key = post_key(command.target, root)
+    if mark.removes:
+        settings.discard(MARKED_UNREAD, actor.user, key)
+    else:
+        _check_unexpired(settings, command.target, root)
+        check_room(settings, actor, "seq")
+        _store(settings, MARKED_UNREAD, actor.user, key, ThreadMark(root, actor.clock))
+    return AtPost(root)
+
+
+MARK_THREAD_UNREAD: Final = CommandRule(
+    kind=67, payload=ThreadFlag, handler=_mark_unread,
+    applies_to=POST, needs=Access.READ, who=anybody, when_muted=True,
 )  # fmt: skip
 
 
@@ -161,11 +225,16 @@ def _mark_read(board: BoardState, actor: Actor, command: Command, position: Thre
     if stored is None:
         check_room(settings, actor, "fio")
     seq = max(min(position.seq, last), (stored or 0) if position.only_higher else 0)
-    if evicted := _store(settings, THREAD_READ, actor.user, key, ThreadMark(seq, actor.clock)):
+    _store_position(board, actor.user, key, ThreadMark(seq, actor.clock))
+
+
+def _store_position(board: BoardState, user: str, key: str, mark: ThreadMark) -> None:
+    settings = board.settings
+    if evicted := _store(settings, THREAD_READ, user, key, mark):
         # The channel's position takes over, or replies that were read would become unread again.
         channel, read = split_post_key(evicted[0])[0], evicted[1]
-        if board.has_channel(channel) and read > (settings.get(READ_POSITION, actor.user, channel) or 0):
-            settings.set(READ_POSITION, actor.user, channel, read)
+        if board.has_channel(channel) and read > (settings.get(READ_POSITION, user, channel) or 0):
+            settings.set(READ_POSITION, user, channel, read)
 
 
 MARK_THREAD_READ: Final = CommandRule(

@@ -13,7 +13,7 @@ A private conversation is spread over two inboxes, so its cursors are ``clock`` 
 merged.
 """
 
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Set as AbstractSet
 from heapq import merge
 from itertools import islice
 from operator import attrgetter
@@ -152,6 +152,7 @@ class ThreadReplies:
     :param authors: in the order of their first reply.
     :param authenticated: those of them who have replied with a login.
     :param has_badge: whether a reply has an administrator's badge.
+    :param last_seqs: the last reply of each of the ``authors``.
     """
 
     count: int = 0
@@ -159,6 +160,21 @@ class ThreadReplies:
     authors: tuple[str, ...] = ()
     authenticated: tuple[str, ...] = ()
     has_badge: bool = False
+    last_seqs: tuple[int, ...] = ()
+
+    def waiting_since(self, question: Post, staff: AbstractSet[str]) -> int:
+        """Return the ``seq`` of the post since which a question has waited for the staff, or 0.
+
+        That is the question itself until the staff reply. Later it is the asker's last post, if that follows theirs.
+        """
+        if question.user in staff or question.bot or question.imported:
+            return 0
+        last_of = dict(zip(self.authors, self.last_seqs, strict=True))
+        answered = max((last_of[user] for user in self.authenticated if user in staff), default=0)
+        if not answered:
+            return question.seq
+        asked = last_of.get(question.user, 0)
+        return asked if asked > answered else 0
 
 
 @value

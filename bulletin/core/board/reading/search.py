@@ -107,6 +107,8 @@ class SearchQuery:
     :param before: select only posts with a Lamport clock below this; or None.
     :param filters: unlike ``channel``, they select posts even if the text has no words.
     :param selection: selects the posts in another way than by their words; or None.
+    :param extra_posts: the stream's number and the ``seq`` of posts that are found although they don't match.
+    :param is_close: whether to rank close matches instead (:mod:`bulletin.core.board.reading.close_matches`).
     """
 
     text: str
@@ -117,6 +119,8 @@ class SearchQuery:
     limit: int
     filters: Filters = _NO_FILTERS
     selection: Selection | None = None
+    extra_posts: frozenset[tuple[int, int]] = frozenset()
+    is_close: bool = False
 
     @property
     def channels(self) -> frozenset[str]:
@@ -180,7 +184,7 @@ def parse_phrases(text: str) -> tuple[Phrase, ...]:
     """Parse the text of a query into phrases. The result is empty if the text has no words."""
     phrases: dict[Phrase, None] = {}
     words_left = QUERY_WORDS_MAX
-    for part, closed in _split_query(text):
+    for part, closed in split_query(text):
         words = tuple(split_words(part)[:words_left])
         phrase = Phrase(words, not closed and len("".join(words[-1:])) > 1)
         if words and phrase not in phrases:
@@ -189,7 +193,7 @@ def parse_phrases(text: str) -> tuple[Phrase, ...]:
     return tuple(phrases)
 
 
-def _split_query(text: str) -> Iterator[tuple[str, bool]]:
+def split_query(text: str) -> Iterator[tuple[str, bool]]:
     """Yield the raw text of each phrase, and whether it ends at a closing quotation mark."""
     parts = _QUOTES.split(text)
     for number, part in enumerate(parts):

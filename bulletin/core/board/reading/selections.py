@@ -81,18 +81,28 @@ class ThreadRoots:
 
 
 @value
+class Unanswered:
+    """Selects those of the newest open threads that wait for a reply by the ``staff``, the longest wait first."""
+
+    open_threads: ThreadRoots
+    staff: frozenset[str]
+
+
+@value
 class ReceivedSince:
     """Selects the posts by some authors that the board has received since a time, except imported ones.
 
     :param streams: each stream's number, its last purged ``seq``, and its bulk-deleted ranges, which are
         skipped.
     :param with_deleted: whether posts that were deleted singly are included.
+    :param anonymous_posts: the channel and ``seq`` of the authors' anonymous posts.
     """
 
     time: float
     authors: frozenset[str]
     streams: tuple[tuple[int, int, Ranges], ...]
     with_deleted: bool = False
+    anonymous_posts: frozenset[tuple[str, int]] = frozenset()
 
 
 @value
@@ -101,6 +111,7 @@ class ByAuthors:
 
     authors: frozenset[str]
     after: int
+    anonymous_posts: frozenset[tuple[str, int]] = frozenset()
 
 
 ThreadValues = frozenset[tuple[int, int, int]]
@@ -228,6 +239,7 @@ Selection = (
     | Thread
     | ThreadSizes
     | ThreadRoots
+    | Unanswered
     | ReceivedSince
     | ByAuthors
     | PartnersOf

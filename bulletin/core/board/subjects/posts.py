@@ -15,6 +15,9 @@ class Posts:
         self.last_reopening = object()
         """Replaced whenever a thread stops being resolved. Caches of open threads compare it."""
         store.watch(RESOLVED, self._note_reopening, replays=False)
+        self.accepted_in: Final[dict[tuple[str, int], int]] = {}
+        """The thread of each accepted answer, by the answer's channel and ``seq``."""
+        store.watch(RESOLVED, self._index_answer)
 
     def purged_seq(self, channel: str) -> int:
         """Return the ``seq`` of the last post that was purged from a channel, or 0."""
@@ -32,6 +35,19 @@ class Posts:
     def is_resolved(self, channel: str, root: int) -> bool:
         return str(root) in self._store.get_all(RESOLVED, channel)
 
+    def accepted_answer(self, channel: str, root: int) -> int:
+        """Return the ``seq`` of a thread's accepted answer, or 0."""
+        return _answer_in(self._store.get(RESOLVED, channel, str(root)))
+
+    def _index_answer(self, channel: str, root: str, old: int | None, new: int | None) -> None:
+        self.accepted_in.pop((channel, _answer_in(old)), None)
+        if answer := _answer_in(new):
+            self.accepted_in[channel, answer] = int(root)
+
     def _note_reopening(self, _channel: str, _root: str, _old: object, new: object) -> None:
         if new is None:
             self.last_reopening = object()
+
+
+def _answer_in(resolved: int | None) -> int:
+    return 0 if resolved is None or resolved is True else resolved

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Set as AbstractSet
 from typing import Final
 
-from bulletin.core.board.settings import MUTED, ROLE
+from bulletin.core.board.settings import HIDDEN_MUTES, MEMBER, MUTED, ROLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.bots import Bots
 from bulletin.core.board.subjects.multimap import Multimap
@@ -34,6 +34,14 @@ class Roles:
         """Return the channels in which a user has a role, directly or through a space."""
         shared = self._spaces.channels
         return {each for name in self.rosters[user] for each in shared[name] or (name,)}
+
+    def staff_of(self, channel: str) -> frozenset[str]:
+        """Return a channel's owners and moderators, except bots."""
+        roles = self.roles_in(channel).items()
+        return frozenset(user for user, role in roles if role != MEMBER and not self._bots.owner_of(user))
+
+    def hides_mutes(self, channel: str) -> bool:
+        return self._store.get(HIDDEN_MUTES, self._spaces.roster_of(channel)) is not None
 
     def is_muted(self, user: str, channel: str, time: float) -> bool:
         """Return whether a user, or a bot's owner, is muted on the whole board or in ``channel``."""

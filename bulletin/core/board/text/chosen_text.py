@@ -9,7 +9,7 @@ from typing import Final
 from unicodedata import category
 
 from bulletin.core.board.text.lookalikes import imitates, search_form
-from bulletin.core.board.text.validation import ERASED_NAME, is_blank
+from bulletin.core.board.text.validation import ANONYMOUS_NAME, ERASED_NAME, is_blank
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 
 SHIELD: Final = "\U0001f6e1"
@@ -80,7 +80,7 @@ def _tallest_stack(name: str) -> int:
 
 def is_board_voice(name: str) -> bool:
     """Return whether the board itself speaks under this name."""
-    return name == ERASED_NAME or search_form(name) in _BOARD_VOICES
+    return name in (ERASED_NAME, ANONYMOUS_NAME) or search_form(name) in _BOARD_VOICES
 
 
 def claims_authority(display_name: str, board_name: str) -> bool:

@@ -61,6 +61,9 @@ RESERVED_NAMES: Final = frozenset({"servers", "replication", "replicate", "repli
 ERASED_NAME: Final = "(erased)"
 """Stands for an erased user in deleted posts and in the audit log."""
 
+ANONYMOUS_NAME: Final = "(anonymous)"
+"""The pseudonym under which anonymous questions and their askers' follow-ups are stored."""
+
 CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 """Matches control characters and surrogates. Unlike :meth:`str.isprintable`, it is the same in every Python version."""
 

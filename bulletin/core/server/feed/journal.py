@@ -2,6 +2,7 @@
 
 from bisect import bisect_right
 from collections import OrderedDict, deque
+from collections.abc import Sequence
 from enum import IntEnum, auto
 from itertools import takewhile
 from typing import Final, NamedTuple
@@ -10,15 +11,17 @@ from bulletin.core.board.access.permissions import is_private
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import StreamKind, split_post_key
 from bulletin.core.board.outcome import Outcome
-from bulletin.core.board.rows import EditRow, PurgeRow, SettingRow, StreamRow
+from bulletin.core.board.rows import EditRow, PurgeRow, Row, SettingRow, StreamRow
 from bulletin.core.board.setting_rules import Key, Reader, Scope
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
+    ASKER,
     BULK_DELETED,
     DISPLAY_NAME,
     FOLLOWING,
     IMPORTING,
     LINKED_IDENTITY,
+    MARKED_UNREAD,
     MAY_INVITE,
     PASSWORD,
     PINNED,
@@ -143,26 +146,33 @@ class Journal:
                 self._put(Change(Kind.CREATED if row.kind is _CHANNEL else Kind.JOINED, row.name), index)
             elif isinstance(row, EditRow):
                 self._put(Change(Kind.EDIT, self._streams.by_number(row.number).name, row.seq, row.by), index)
-            elif isinstance(row, SettingRow) and not (
-                removes_posts and (RULES[row.setting].scope is Scope.POST or row.setting == RESOLVED)
-            ):
+            elif isinstance(row, SettingRow) and not (removes_posts and self._went_with_post(row, rows)):
                 for change in self._changes_of(row):
                     if change not in initial:
                         self._put(change, index)
+
+    def _went_with_post(self, row: SettingRow, rows: Sequence[Row]) -> bool:
+        """Return whether a setting belongs to one of the posts that these rows remove."""
+        if row.setting != RESOLVED:
+            return RULES[row.setting].scope is Scope.POST
+        # Deleting an accepted answer reopens a question that stays.
+        number, root = self._streams.by_name[row.subject].number, int(row.which)
+        return root <= self._settings.posts.purged_seq(row.subject) or any(
+            isinstance(each, EditRow) and (each.number, each.seq) == (number, root) for each in rows
+        )
 
     def _changes_of(self, row: SettingRow) -> list[Change]:
         rule, setting, subject, which = RULES[row.setting], row.setting, row.subject, row.which
         is_shown = rule.reader is not Reader.NOBODY
         if rule.scope is Scope.POST:
-            stream, seq = split_post_key(subject)
-            if setting == REACTION and self._streams.by_name[stream].kind is _CHANNEL:
-                return [Change(Kind.REACTION, stream, seq, which)]
-            if setting == VOTE:
-                return [Change(Kind.VOTE, stream, seq, which)]
-            return [] if setting == POLL else [Change(Kind.EDIT, stream, seq)]
+            return self._changes_of_post(row)
         if setting == RESOLVED:
             return [Change(Kind.EDIT, subject, int(which))]
-        if setting in (FOLLOWING, THREAD_READ):
+        if setting == ASKER:
+            asker = ASKER.decode(row.value)
+            # Each reply extends the record, but only a new one is news to the asker.
+            return [Change(Kind.ACCOUNT, asker.user)] if asker and asker.kept_until == int(which) else []
+        if setting in (FOLLOWING, THREAD_READ, MARKED_UNREAD):
             return [Change(Kind.THREAD, subject, detail=which)]
         if setting in (READ_POSITION, READ_GENERATION):
             return [Change(Kind.READ, subject, detail=which)]
@@ -192,6 +202,14 @@ class Journal:
                 Change(Kind.BOARD): is_shown and rule.key is not Key.USER,
             }
         return [change for change, applies in candidates.items() if applies]
+
+    def _changes_of_post(self, row: SettingRow) -> list[Change]:
+        stream, seq = split_post_key(row.subject)
+        if row.setting == REACTION and self._streams.by_name[stream].kind is _CHANNEL:
+            return [Change(Kind.REACTION, stream, seq, row.which)]
+        if row.setting == VOTE:
+            return [Change(Kind.VOTE, stream, seq, row.which)]
+        return [] if row.setting == POLL else [Change(Kind.EDIT, stream, seq)]
 
     def _changes_in_space(self, row: SettingRow) -> list[Change]:
         """Return what a channel's setting changes for the other channels and the members of its space."""

@@ -12,9 +12,11 @@ from math import inf
 from operator import itemgetter
 from typing import Any, Final
 
+from bulletin.core.board.access.anonymity import visible_mutes
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
 from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.attention import parent_author
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.polls import count_votes
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import stored_position
@@ -24,6 +26,8 @@ from bulletin.core.board.reading.history import HistoryPage, PageQuery, as_quote
 from bulletin.core.board.setting_rules import Reader, Scope
 from bulletin.core.board.settings import (
     FOLLOWING,
+    MARKED_UNREAD,
+    MUTED,
     OPEN,
     POLL,
     REACTION,
@@ -421,6 +425,7 @@ def _thread_events(
                     "seq": root,
                     "following": following,
                     "read": read,
+                    **({"marked": True} if board.settings.get(MARKED_UNREAD, user, key) else {}),
                 },
             )
 
@@ -453,15 +458,25 @@ def _channel_events(
         heads["em_massa"] = [seq for pair in deleted for seq in pair]
     if imported := last_imported_seq(board.settings, channel):
         heads["importado_ate"] = imported
-    yield (
-        readers,
-        {
-            "event": "channel",
-            "channel": channel,
-            **heads,
-            "settings": shared_channel_settings(board, channel, is_brief=is_brief),
-        },
-    )
+    shared = shared_channel_settings(board, channel, is_brief=is_brief)
+    for audience, mutes in _mutes_by_audience(board, channel, listeners):
+        yield audience, {"event": "channel", "channel": channel, **heads, "settings": shared | {MUTED: mutes}}
+
+
+def _mutes_by_audience(
+    board: StateMachine, channel: str, listeners: Listeners
+) -> Iterator[tuple[Audience, dict[str, float]]]:
+    """Divide a channel's readers by which of its mutes they may see."""
+    settings = board.settings
+    mutes = settings.get_all(MUTED, settings.spaces.roster_of(channel))
+    if not (mutes and settings.roles.hides_mutes(channel)):
+        yield listeners.of_channel(channel), dict(mutes)
+        return
+    readers: dict[tuple[str, ...], list[str]] = {}
+    for user in sorted(listeners.readers_of(channel)):
+        readers.setdefault(tuple(visible_mutes(settings, channel, user, AuthMethod.TOKEN)), []).append(user)
+    for names, users in readers.items():
+        yield listeners.of_users(users), {name: mutes[name] for name in names}
 
 
 def _group(events: Iterable[tuple[Audience, Event]]) -> tuple[Delivery, ...] | None:

@@ -41,7 +41,8 @@ def _list_user_data(board: StateMachine, _request: Request, query: ListUserData)
 def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPosts) -> SearchQuery:
     if not board.has_inbox(query.author):
         raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
-    selection = ByAuthors(board.settings.bots.with_bots(query.author), query.cursor)
+    authors = board.settings.bots.with_bots(query.author)
+    selection = ByAuthors(authors, query.cursor, board.settings.anonymous.posts_of(authors))
     return SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=selection)
 
 
@@ -51,7 +52,12 @@ def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts
         raise forbidden(request)
     readable = board.settings.channels.readable_by(request.user)
     filters = Filters(authors=frozenset({request.user}), without_webhooks=True, only_unreadable=True)
-    return SearchQuery("", None, readable, "", query.before, query.limit, filters)
+    anonymous = frozenset(
+        (board.streams.by_name[channel].number, seq)
+        for channel, seq in board.settings.anonymous.posts_of([request.user])
+        if channel not in readable
+    )
+    return SearchQuery("", None, readable, "", query.before, query.limit, filters, extra_posts=anonymous)
 
 
 def authors_page(

@@ -5,6 +5,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.access.anonymity import visible_mutes
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks
 from bulletin.core.board.access.permissions import (
     check_permission,
@@ -26,10 +27,10 @@ from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.handlers.threads import thread_values
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK
 from bulletin.core.board.imitations import unknown_name_refusal
-from bulletin.core.board.model import StreamHead, StreamKind
+from bulletin.core.board.model import StreamHead, StreamKind, post_key
 from bulletin.core.board.notifications import is_quiet, watches_new_threads
 from bulletin.core.board.reading.history import PageQuery, conversation_sides, take_within_size
-from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.search import CHANNEL_TERMS_MAX, SearchQuery
 from bulletin.core.board.setting_rules import Key, Reader, Scope
 from bulletin.core.board.setting_values import AuditEntry
 from bulletin.core.board.settings import (
@@ -41,6 +42,7 @@ from bulletin.core.board.settings import (
     DECLARED,
     FILE,
     FOLLOWING,
+    HIDDEN_MUTES,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
     LEGACY_WEBHOOK_DEVICE,
@@ -63,7 +65,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.streams import NAME_OVERHEAD_BYTES
 from bulletin.core.board.text.validation import ERASED_NAME
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB, LIST_BYTES_MAX
 from bulletin.core.server.reading.erased_conversation import (
     erased_receivers,
@@ -94,7 +96,7 @@ from bulletin.core.wire.replies import (
     Webhook,
     WebhookList,
 )
-from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search
+from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search, SearchCloseMatches
 from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.core.wire.webhook_requests import CheckWebhook, ListWebhooks
 
@@ -170,6 +172,7 @@ def _history(board: StateMachine, request: Request, history: History) -> PageQue
     return attrs.evolve(query, hidden_inbox=hidden[0]) if hidden else query
 
 
+@resolves(SearchCloseMatches, Askers.MEMBERS)
 @resolves(Search, Askers.MEMBERS)
 def _search_query(board: StateMachine, request: Request, search: Search) -> SearchQuery:
     """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
@@ -178,7 +181,13 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
     readable = board.settings.channels.readable_by(request.user)
     words, filters = extract_filters(board, request, search, readable)
     inbox = "" if (search.channel or filters.channels) and not filters.partners else request.user
-    return SearchQuery(words, search.channel, readable, inbox, search.before, search.limit, filters)
+    is_close = isinstance(search, SearchCloseMatches)
+    query = SearchQuery(
+        words, search.channel, readable, inbox, search.before, search.limit, filters, is_close=is_close
+    )
+    if is_close and len(readable) > CHANNEL_TERMS_MAX and not (query.channels or filters.partners):
+        raise Refusal(Code.INVALID_FIELD, "canal", Reason.MISSING)  # Each word would scan the whole board.
+    return query
 
 
 @resolves(Download, Askers.MEMBERS)
@@ -339,8 +348,9 @@ def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool
     """Return the settings of a channel that are the same for all its readers."""
     subjects = {Scope.CHANNEL: channel, Scope.CHANNEL_OR_BOARD: channel}
     shown = declared_settings(board, Reader.MEMBERS, subjects)
+    shown[MUTED] = dict(visible_mutes(board.settings, channel, "", AuthMethod.UNAUTHENTICATED))
     if space := board.settings.spaces.space_of(channel):
-        shown[MUTED] = dict(board.settings.get_all(MUTED, space))
+        shown[HIDDEN_MUTES] = board.settings.roles.hides_mutes(channel)
         shown[ARCHIVED] = board.settings.spaces.is_archived(channel)
         shown[SPACE_TITLE] = board.settings.get_or_default(SPACE_TITLE, space)
     roles = board.settings.roles.roles_in(channel)
@@ -364,6 +374,7 @@ def _channel_settings(board: StateMachine, request: Request, query: ShowSettings
     return SettingsShown(
         {
             **shared,
+            MUTED: dict(visible_mutes(settings, channel, user, auth)),
             "modera": is_moderator(settings, user, auth, channel),
             "pode_publicar": permits(PUBLISH),
             "pode_fixar": permits(PIN) and may_pin(settings, user, auth, channel),
@@ -419,16 +430,26 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
             for id_, token in settings.logins.tokens(user).items()
         }
     if request.user == user != "":
-        shown |= own_sso_settings(settings, user)
-        # Posts in restricted channels are not published, so the client needs their heads.
-        is_closed = settings.policy == INVITE_ONLY
-        restricted = _fitting_names(readable, LIST_BYTES_MAX)[0] if is_closed else readable_with(PRIVATE)
-        shown["canais"] = {name: board.last_seq(name) for name in restricted}
-        if moderated := [name for name in shown[THREADED] if watches_new_threads(settings, user, name)]:
-            shown["fios_moderados"] = moderated
-        shown["denuncias"] = len(reports_for(settings, user))
-        shown["novos"] = _unopened_channels(board, user, readable)
+        shown |= _settings_for_login(board, user, readable)
     return SettingsShown(shown)
+
+
+def _settings_for_login(board: StateMachine, user: str, readable: list[StreamHead]) -> dict[str, Any]:
+    """Return those of a user's settings that only their own token gets."""
+    settings, names = board.settings, [head.name for head in readable]
+    shown = own_sso_settings(settings, user)
+    # Posts in restricted channels are not published, so the client needs their heads.
+    is_closed = settings.policy == INVITE_ONLY
+    private = [name for name in names if is_private(settings, name)]
+    restricted = _fitting_names(readable, LIST_BYTES_MAX)[0] if is_closed else private
+    shown["canais"] = {name: board.last_seq(name) for name in restricted}
+    if moderated := [name for name in sorted(names) if watches_new_threads(settings, user, name)]:
+        shown["fios_moderados"] = moderated
+    if anonymous := settings.anonymous.posts_of([user]):
+        shown["minhas_anonimas"] = sorted(post_key(*post) for post in anonymous)
+    shown["denuncias"] = len(reports_for(settings, user))
+    shown["novos"] = _unopened_channels(board, user, readable)
+    return shown
 
 
 def _all_private_channels(board: StateMachine, user: str) -> list[str]:

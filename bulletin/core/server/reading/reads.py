@@ -77,9 +77,18 @@ from bulletin.core.wire.replies import (
     Result,
 )
 from bulletin.core.wire.requests import History, Search
-from bulletin.core.wire.thread_requests import ListThreads
+from bulletin.core.wire.thread_requests import ListThreads, ListUnanswered
 
-_QUERIES_WITH_SUMMARIES: Final = (History, ListFiles, ListMentions, ListPins, ListThreads, Search, ShowThread)
+_QUERIES_WITH_SUMMARIES: Final = (
+    History,
+    ListFiles,
+    ListMentions,
+    ListPins,
+    ListThreads,
+    ListUnanswered,
+    Search,
+    ShowThread,
+)
 
 Page = TypeVar("Page", bound=HistoryPage)
 

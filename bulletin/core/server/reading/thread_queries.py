@@ -5,15 +5,18 @@ from typing import Final
 from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.model import Post
 from bulletin.core.board.reading.history import HistoryPage, ThreadPage, ThreadReplies
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.reading.selections import ThreadRoots
-from bulletin.core.board.settings import MEMBER, RESOLVED
+from bulletin.core.board.reading.selections import ThreadRoots, Unanswered
+from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, RESOLVED
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.reading.read_access import Askers, resolves
 from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.channel_requests import ChannelQuery
 from bulletin.core.wire.operations import Query
-from bulletin.core.wire.thread_requests import ListThreads, ThreadList, ThreadSummary
+from bulletin.core.wire.thread_requests import ListThreads, ListUnanswered, ThreadList, ThreadSummary
 
 PARTICIPANTS_LISTED_MAX: Final = 5
 
@@ -33,6 +36,25 @@ def _list_threads(board: StateMachine, _request: Request, query: ListThreads) ->
     return SearchQuery("", channel, frozenset(), "", None, query.limit, selection=selection)
 
 
+@resolves(ListUnanswered, Askers.CHANNEL_READERS)
+def _list_unanswered(board: StateMachine, _request: Request, query: ListUnanswered) -> SearchQuery:
+    settings, channel = board.settings, query.channel
+    open_threads = ThreadRoots(
+        board.streams.by_name[channel].number,
+        since=settings.posts.purged_seq(channel),
+        before=None,
+        resolved=settings.get_all(RESOLVED, channel),
+        last_reopening=settings.posts.last_reopening,
+    )
+    selection = Unanswered(open_threads, _answerers(settings, channel))
+    return SearchQuery("", channel, frozenset(), "", None, PAGE_POSTS_MAX, selection=selection)
+
+
+def _answerers(settings: BoardSettings, channel: str) -> frozenset[str]:
+    """Return whose reply ends a question's wait. A channel may have administrators, but no staff."""
+    return settings.roles.staff_of(channel).union(settings.get_all(ADMINISTRATOR))
+
+
 def one_thread(board: StateMachine, channel: str, root: int) -> SearchQuery:
     """Return the query for a list that has only this thread."""
     selection = ThreadRoots(board.streams.by_name[channel].number, root - 1, root + 1, None)
@@ -40,29 +62,38 @@ def one_thread(board: StateMachine, channel: str, root: int) -> SearchQuery:
 
 
 def thread_list(settings: BoardSettings, query: Query, found: ThreadPage, page: HistoryPage) -> ThreadList:
-    """Return the reply to `ListThreads`.
+    """Return the reply to `ListThreads` or `ListUnanswered`.
 
     :param page: the posts of ``found`` that fit into the reply, with their attachments and reactions.
     """
-    summaries = tuple(
-        _summarize(settings, post.stream, post.seq, replies)
+    staff = _answerers(settings, page.posts[0].stream) if page.posts else frozenset()
+    threads = [
+        (post, _summarize(settings, post, replies, staff))
         for post, replies in zip(page.posts, found.replies, strict=False)
-    )
-    roles = (
-        settings.roles.roles_in(query.channel) if isinstance(query, ListThreads) else {}
-    )  # The feed needs none.
+    ]
+    if isinstance(query, ListUnanswered):  # The index doesn't know which authors are bots.
+        threads = [(post, summary) for post, summary in threads if summary.waiting_since]
+    # The feed needs no moderators.
+    roles = settings.roles.roles_in(query.channel) if isinstance(query, ChannelQuery) else {}
     return ThreadList(
-        page.posts,  # type: ignore[arg-type]  # a Post is encoded alike
+        tuple(post for post, _ in threads),  # type: ignore[misc]  # a Post is encoded alike
         page.more,
-        threads=summaries,
+        threads=tuple(summary for _, summary in threads),
         moderators=tuple(sorted(user for user, role in roles.items() if role != MEMBER)),
     )
 
 
-def _summarize(settings: BoardSettings, channel: str, root: int, replies: ThreadReplies) -> ThreadSummary:
+def _summarize(
+    settings: BoardSettings, root: Post, replies: ThreadReplies, staff: frozenset[str]
+) -> ThreadSummary:
     is_answered = replies.has_badge or any(
-        is_moderator(settings, user, AuthMethod.TOKEN, channel) for user in replies.authenticated
+        is_moderator(settings, user, AuthMethod.TOKEN, root.stream) for user in replies.authenticated
     )
     return ThreadSummary(
-        root, replies.count, replies.last, replies.authors[:PARTICIPANTS_LISTED_MAX], is_answered
+        root.seq,
+        replies.count,
+        replies.last,
+        replies.authors[:PARTICIPANTS_LISTED_MAX],
+        is_answered,
+        replies.waiting_since(root, staff),
     )

@@ -29,6 +29,7 @@ from bulletin.core.board.reading.seq_ranges import count_above, range_of
 from bulletin.core.board.setting_values import ThreadMark
 from bulletin.core.board.settings import (
     FOLLOWING,
+    MARKED_UNREAD,
     NOTIFY,
     NOTIFY_NONE,
     READ_GENERATION,
@@ -202,6 +203,7 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
     readable, room, states = board.settings.channels.readable_by(request.user), RANGES_MAX, []
     assert isinstance(request.operation, CountUnread)
     viewer = viewer_of(board, request.operation.user or request.user)
+    marked_threads = _marked_threads(board, viewer.name)
     for found in page.conversations:
         is_private = board.has_user(found.name)
         if not (is_private or found.name in readable):
@@ -210,9 +212,11 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         room -= len(found.ranges)
         mentions = tuple(found.mentions), tuple(found.mentions.values())
         alert = _last_alert(board, viewer, found, request.time) if count else None
+        marked = tuple(marked_threads[found.name])
+        count += sum(not range_of(found.ranges, root) for root in marked)
         states.append(
             ConversationState(
-                found.name, found.read, found.generation, is_private, count, bounds, *mentions, alert
+                found.name, found.read, found.generation, is_private, count, bounds, *mentions, alert, marked
             )
         )
     latest: Any = tuple(
@@ -220,7 +224,22 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         for post in page.posts
         if not any(map(board.settings.users.is_erased, (post.user, mask_receiver(board, post).stream)))
     )
-    return UnreadChannels((), tuple(states), latest, board.level >= RULES[READ_GENERATION].first_level)
+    return UnreadChannels(
+        (),
+        tuple(states),
+        latest,
+        has_generations=board.level >= RULES[READ_GENERATION].first_level,
+        has_questions=board.level >= RULES[MARKED_UNREAD].first_level,
+    )
+
+
+def _marked_threads(board: StateMachine, user: str) -> defaultdict[str, list[int]]:
+    """Return the first posts of the threads that a user has marked as unread, for each threaded channel."""
+    marked: defaultdict[str, list[int]] = defaultdict(list)
+    for channel, root in sorted(map(split_post_key, board.settings.get_all(MARKED_UNREAD, user))):
+        if board.settings.get(THREADED, channel):
+            marked[channel].append(root)
+    return marked
 
 
 def _last_alert(board: StateMachine, viewer: Viewer, found: UnreadPosts, now: float) -> int:
@@ -254,7 +273,7 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
             uncounted[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
-    channels, positions = [], _read_seqs(board, user)
+    channels, positions, marked = [], _read_seqs(board, user), _marked_threads(board, user)
     for head in board.readable_channels(request.user):
         name = head.name
         if notification_level(board, user, name) == NOTIFY_NONE:
@@ -269,6 +288,7 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
             tuple(seq for pair in deleted if pair[1] > position for seq in pair) if query.uncounted else ()
         )
         count = max(head.seq - read - count_above(deleted, read), len(seqs))
+        count += sum(root <= read and root not in seqs for root in marked[name])
         purged = gone if query.uncounted and gone > position else 0
         roots = tuple(mentions[name][seq] for seq in seqs) if query.uncounted else ()
         if count or purged or bounds:

@@ -13,6 +13,7 @@ from bulletin.core.board.commands import (
 )
 from bulletin.core.board.dedup import content_hash, hash_request
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.uploads import UPLOAD
 from bulletin.core.board.model import StreamKind
@@ -59,7 +60,11 @@ def _with_mentions(board: StateMachine, request: Request, draft: Draft, findings
     is_stranger = auth is AuthMethod.INVALID_TOKEN or (
         auth is AuthMethod.UNAUTHENTICATED and board.settings.policy != OPEN
     )
-    if is_stranger or draft.rule not in (PUBLISH, EDIT) or stream_kind_of(draft.payload) is StreamKind.INBOX:
+    if (
+        is_stranger
+        or draft.rule not in (PUBLISH, POST_ANONYMOUSLY, EDIT)
+        or stream_kind_of(draft.payload) is StreamKind.INBOX
+    ):
         return findings
     found = find_mentions(draft.message, board.names)
     return attrs.evolve(findings, mentions=found.stored, mentions_all=found.everyone)

@@ -5,11 +5,12 @@ from typing import Any, Final
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.command_rules import POST, Draft, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
+from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
 from bulletin.core.board.handlers.marks import REACT, Pin
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.reports import REPORT_POST
-from bulletin.core.board.handlers.threads import FOLLOW, RESOLVE
+from bulletin.core.board.handlers.threads import ACCEPT, FOLLOW, MARK_THREAD_UNREAD, RESOLVE
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
@@ -103,8 +104,8 @@ async def _copy_reported_post(context: RequestContext, draft: Draft) -> Findings
 
 
 async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
-    """Find the thread of a post. Resolving also needs its first post undeleted, and that post's author."""
-    request, needs_first_post = context.request, draft.rule is RESOLVE
+    """Find the thread of a post. Unless the command only follows it, require its first post, and add the author."""
+    request, needs_first_post = context.request, draft.rule is not FOLLOW
     post = await _read_target(request, draft)
     root = 0 if post is None else (await _find_thread(request, post)).thread
     if root and not needs_first_post:
@@ -114,7 +115,18 @@ async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
     if post is None or not root or post.deleted:
         request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
         return NO_FINDINGS
-    return Findings(author="" if post.by_webhook else post.user, thread=root)
+    return Findings(author="" if post.by_webhook else _known_author(context, post), thread=root)
+
+
+async def _inspect_answer(context: RequestContext, draft: Draft) -> Findings:
+    await require_post(context.request, draft)
+    return await _inspect_thread(context, draft)
+
+
+def _known_author(context: RequestContext, post: Post) -> str:
+    """Return a post's author. Of an anonymous post, that is the pseudonym for everybody but its asker."""
+    user = context.request.user
+    return user if context.board.settings.anonymous.author_of(post.stream, post.seq) == user else post.user
 
 
 def _replied_seq(draft: Draft) -> int:
@@ -160,7 +172,13 @@ async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings
         if head.received >= since and is_included(head.kind, name)
     )
     authors = settings.bots.with_bots(operation.author)
-    recent = ReceivedSince(since, authors, streams, with_deleted=operation.everything)
+    recent = ReceivedSince(
+        since,
+        authors,
+        streams,
+        with_deleted=operation.everything,
+        anonymous_posts=settings.anonymous.posts_of(authors),
+    )
     query = SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=recent)
     page = await read_for_write(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
     # A deleted channel's name may have gone to a group conversation during the read.
@@ -207,7 +225,11 @@ class EditInspector:
         if post is None:
             return NO_FINDINGS
         # A user who registers the name of a revoked webhook is not the author of its posts.
-        author = "" if post.auth == AuthMethod.WEBHOOK and post.user == operation.user else post.user
+        author = (
+            ""
+            if post.auth == AuthMethod.WEBHOOK and post.user == operation.user
+            else _known_author(context, post)
+        )
         has_secret = self._has_secret(context, operation, post)
         return Findings(author=author, has_secret=has_secret, by_administrator=post.by_administrator)
 
@@ -233,6 +255,9 @@ def register(features: Features) -> None:
     features.inspect(REPORT_POST, _copy_reported_post)
     features.inspect(FOLLOW, _inspect_thread)
     features.inspect(RESOLVE, _inspect_thread)
+    features.inspect(MARK_THREAD_UNREAD, _inspect_thread)
+    features.inspect(ACCEPT, _inspect_answer)
+    features.inspect(POST_ANONYMOUSLY, _inspect_reply, when=lambda draft: _replied_seq(draft) > 0)
     features.inspect(
         PUBLISH, _inspect_reply, when=lambda draft: draft.payload is not None and _replied_seq(draft) > 0
     )

@@ -46,6 +46,7 @@ NOT_COVERED = {
     "corrected_time",
     "poll",
     "resolved",
+    "accepted",
 }
 """The fields outside a post's hash. ``kind`` and ``stream`` are in the initial hash; receipts don't cover the rest."""
 

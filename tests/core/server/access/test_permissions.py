@@ -157,6 +157,8 @@ TABLE = (
     Row("reply_counts", HERE, READ),
     Row("seen_by", {"seq": 1} | HERE, allow(NOBODY)),  # test_arrivals.py has a post with read receipts
     Row("threads", HERE, READ, TEXT),
+    Row("unanswered", HERE, READ, TEXT),
+    Row("close_matches", {"text": "cofres"}, READ, TEXT),
     Row("check_mentions", {"text": "@owner"} | HERE, READ),
     Row("mentions", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
     Row("unread", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, CHANNEL),
@@ -222,11 +224,24 @@ TABLE = (
     Row("pin", {"seq": 1, "remove": True} | HERE, PIN),
     Row("resolve", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
     Row("resolve", {"seq": ...} | HERE, WRITE),
-    Row(
-        "follow",
-        {"seq": 1} | HERE,
-        {state: callers & named(PEOPLE)[state] for state, callers in READ.items()},
+    Row("accept", {"seq": 4} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
+    *(
+        Row(name, {"seq": 1} | HERE, {state: READ[state] & named(PEOPLE)[state] for state in STATES})
+        for name in ("follow", "mark_unread")
     ),
+    Row(
+        "ask_anonymously",
+        {"message": "oi"} | HERE,
+        {state: POST[state] - STRANGER - MODERATE[state] for state in STATES},
+    ),
+    Row("ask_anonymously", {"message": "oi", "reply": 3} | HERE, allow(NOBODY)),
+    Row(
+        "reveal_asker",
+        {"seq": 3} | HERE,
+        {state: READ[state] & MODERATE[state] for state in STATES},
+        "bystander",
+    ),
+    Row("edit", {"seq": 3, "message": "oi"} | HERE, allow(NOBODY)),
     Row(
         "mark_thread",
         {"thread": 1, "seq": 1} | HERE,
@@ -272,6 +287,7 @@ TABLE = (
     setting("silenciado", 1, MODERATE, which="bystander", **HERE),
     setting("papel", "membro", OWN, which="bystander", **HERE),
     setting("titulo", "Outro", OWN, **HERE),
+    setting("anonimas", None, OWN, **HERE),
     setting("mencao_todos", True, OWN, **HERE),
     setting("guardar_dias", 30, OWN, **HERE),
     setting("guardar_posts", 1000, OWN, **HERE),
@@ -404,13 +420,16 @@ class PermissionTests(AccountsTestCase):
         self.cursor = self.done("updates", **owner)["cursor"]
         self.done("add_bot", name="ajudante", key="bib_" + "a" * 32, **owner)
         self.done("channel", channel="geral")
-        self.done("channel", **HERE, **owner)
+        self.done("channel", threads=True, **HERE, **owner)
+        self.done("set", setting="anonimas", value=True, **HERE, **owner)
         self.done("upload", file=FILE, size=0, part=1, **bystander)
         attached = [{"id": FILE, "name": FILE_NAME}]
         if caller in STRANGER:
             self.done("login", user=caller)  # only a registered name can be mentioned
         self.done("publish", message=f"{TEXT} @{caller}", files=attached, **HERE, **bystander)
         self.done("poll", question="Quando?", options=["hoje", "nunca"], **HERE, **bystander)
+        for reply in 0, 3:
+            self.done("ask_anonymously", message="Quem sou?", reply=reply, **HERE, **bystander)
         self.done("report", seq=2, reason=REASON, **HERE, **owner)
         self.report_id = self.done("reports", **owner)["reports"][0]["id"]
         self.token("principal")

@@ -50,6 +50,8 @@ REQUESTS = (
     ),
     *(("thread", FIRST | PAGE | extra) for extra in ({}, SKIP | {"before": 10**9})),
     *(("threads", PAGE | extra) for extra in ({}, {"open": True}, {"by_last_reply": True}, {"before": 2})),
+    ("unanswered", HERE),
+    ("close_matches", {"text": "perguntas alheias", "limit": 10}),
     ("reply_counts", HERE),
     ("mentions", {"limit": 10}),
     *(("unread", extra) for extra in ({}, {"uncounted": True}, {"private": True}, {"final": True})),
@@ -66,7 +68,8 @@ REQUESTS = (
     ("download", {"file": PHOTO}),
     ("files", PAGE),
     ("message", {"dst": "bia", "message": "oi"}),
-    *((name, FIRST) for name in ("pin", "resolve", "follow")),
+    *((name, FIRST) for name in ("pin", "resolve", "follow", "mark_unread")),
+    ("accept", HERE | {"seq": 4}),
     ("pins", HERE | {"summary_for": "ana"}),
     ("mark_thread", FIRST | {"thread": 1}),
     ("react", FIRST | {"emoji": "🎉"}),
@@ -79,6 +82,9 @@ REQUESTS = (
     ("channel", {"channel": "novo"}),
     ("poll", {"channel": "novo", "question": "?", "options": ["a", "b"]}),
     ("vote", {"channel": "novo", "seq": 1, "options": [1]}),
+    *(("set", {"channel": "novo", "setting": name, "value": True}) for name in ("fios", "anonimas")),
+    ("ask_anonymously", {"channel": "novo", "message": "oi"}),
+    ("reveal_asker", {"channel": "novo", "seq": 2}),
     ("channel", {"channel": "mural", "private": True, "announcements": True}),
     ("publish", {"channel": "mural", "message": "prova"}),
     ("seen_by", {"channel": "mural", "seq": 1}),
@@ -220,6 +226,7 @@ class BudgetTests(SetUpBoardTestCase):
         for name, given in REQUESTS:
             fields = {key: self.cursors[name] if value is ... else value for key, value in given.items()}
             fields |= self.provider.proof("1") if name == "sso_login" else {}
+            fields |= self.bia if name == "ask_anonymously" else {}
             with self.meter.measure(self.cluster.leader.disk.database) as cost:
                 if name in BY_OPERATOR:
                     reply = self.administer(name, **fields)

@@ -1,0 +1,109 @@
+"""The queue of unanswered questions, accepted answers, threads marked as unread, and close matches."""
+
+from bulletin.core.server.reading import queries, thread_queries
+from tests.core.server.questions_case import HERE, QuestionsTestCase
+
+
+class QueueTests(QuestionsTestCase):
+    def queue(self):
+        return [post["seq"] for post in self.done("unanswered", **self.marta, **HERE)["messages"]]
+
+    def test_only_a_staff_reply_ends_the_wait_and_only_the_askers_follow_up_renews_it(self):
+        first, second = self.ask_anonymously(self.bia), self.write(self.eva)
+        self.give_role("robo", "moderador")
+        for who in self.marta, self.bot:
+            self.write(who, "no question")
+        for who in self.rui, self.bot:
+            self.write(who, reply=first)
+        self.ask_anonymously(self.bia, "Alguém?", reply=first)
+        self.assertEqual(self.queue(), [first, second])
+        for who in self.marta, self.rui:
+            self.write(who, reply=first)
+        self.assertEqual(self.queue(), [second])
+        self.ask_anonymously(self.bia, reply=first)
+        self.assertEqual(self.queue(), [second, first])
+
+    def test_the_queue_follows_roles_deletions_and_resolutions(self):
+        answer = self.write(self.rui, reply=self.write(self.bia))
+        self.give_role("rui", "moderador")
+        self.assertEqual(self.queue(), [])
+        self.done("delete", **self.rui, **HERE, seq=answer)
+        self.assertEqual(self.queue(), [1])
+        self.done("resolve", **self.bia, **HERE, seq=1)
+        self.write(self.bia, "Obrigada", reply=1)
+        self.assertEqual(self.queue(), [])
+
+    def test_a_cut_queue_says_so(self):
+        self.patch(thread_queries, "PAGE_POSTS_MAX", 2)
+        for is_cut in False, False, True:
+            self.write(self.bia)
+            self.assertEqual(self.done("unanswered", **HERE)["more"], is_cut)
+
+
+class AnswerTests(QuestionsTestCase):
+    def setUp(self):
+        super().setUp()
+        self.write(self.bia)
+        for who in self.rui, self.marta:
+            self.write(who, reply=1)
+
+    def test_an_answer_stays_accepted_until_it_is_replaced_or_the_thread_reopens(self):
+        for operation, seq, remove, expected in (
+            ("resolve", 2, False, (True, None)),
+            ("accept", 2, False, (True, 2)),
+            ("resolve", 1, False, (True, 2)),
+            ("accept", 3, False, (True, 3)),
+            ("accept", 2, True, (True, 3)),
+            ("accept", 3, True, (None, None)),
+        ):
+            self.done(operation, **self.bia, **HERE, seq=seq, remove=remove)
+            self.assertEqual(tuple(map(self.post_at(1).get, ("resolved", "accepted"))), expected)
+
+    def test_deleting_the_accepted_answer_reopens_the_question_on_every_page(self):
+        self.done("accept", **self.marta, **HERE, seq=2)
+        events = self.events_of(self.eva, lambda: self.done("delete", **self.rui, **HERE, seq=2))
+        edited = [(each["post"]["seq"], each["post"].get("resolved")) for each in events if "post" in each]
+        self.assertCountEqual(edited, [(1, None), (2, None)])
+        self.refused("mensagem_inexistente", "accept", **self.marta, **HERE, seq=2)
+        self.refused("campo_invalido", "accept", **self.marta, **HERE, seq=1)
+
+    def test_a_marked_thread_counts_once_until_it_is_unmarked_or_deleted(self):
+        self.done("mark_unread", **self.eva, **HERE, seq=2)
+        self.assertEqual(self.unread_count(self.eva), 3)
+        self.change(self.eva, "lido", 3, which="duvidas")
+        self.assertEqual([each["unread"] for each in self.done("unread", **self.eva)["channels"]], [1])
+        for remove in True, False:
+            self.done("mark_unread", **self.eva, **HERE, seq=1, remove=remove)
+            self.assertEqual(self.unread_count(self.eva), 0 if remove else 1)
+        self.done("delete", **self.bia, **HERE, seq=1)
+        self.assertEqual(self.unread_count(self.eva), 0)
+
+
+class CloseMatchTests(QuestionsTestCase):
+    def test_other_wordings_numbers_and_plurals_are_found_but_filters_stay_strict(self):
+        texts = calculator, third, second, equations = (
+            "Pode usar calculadora na P1?",
+            "lista3.pdf",
+            "Quando sai a lista 2?",
+            "Não entendi as equações",
+        )
+        for text in texts:
+            self.write(self.bia, text)
+        for text, expected in {
+            "posso usar calculadora na prova?": [calculator],
+            "lista 3": [third, second],
+            "lista2": [second],
+            "EQUACAO": [equations],
+            "listas": [second],
+            "onde fica a biblioteca": [],
+            "calculadoras from:eva": [],
+            'listas 3 "quando sai"': [second],
+            "?": [],
+        }.items():
+            self.assertEqual(self.listed("close_matches", self.eva, text=text), expected, text)
+        self.assertEqual(self.listed("search", self.eva, text="lista 3"), [])
+
+    def test_a_user_with_very_many_channels_must_name_one(self):
+        self.patch(queries, "CHANNEL_TERMS_MAX", 1)
+        self.refused("campo_invalido", "close_matches", text="prova")
+        self.done("close_matches", text="prova in:duvidas")
