@@ -16,9 +16,9 @@ class BlockingTests(BrowserCase):
             write("publish", **author, channel="geral", message="pergunta")
         reader = self.person("ana", size=(360, 740))
         reader.log_in_with_password("segredos", "/#geral")
-        reader.find("[data-key='thread 2'] .news")
+        reader.find("[data-key='thread 2'] .dot")
         self.check_screen(reader, "blocked-thread")
-        reader.expect_all("[data-key='thread 1'] .news").to_be_absent()
+        reader.expect_all("[data-key='thread 1'] .dot").to_be_absent()
 
     def test_block_mute_and_quiet_hours(self):
         write = self.page.write

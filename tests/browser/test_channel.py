@@ -195,14 +195,16 @@ class ChannelTests(BrowserCase):
         field.send_keys("EXA", Keys.ENTER)
         reader.find("#search-state:not(:empty)")
         reader.run("stopRefusing()")
-        wait_for_texts(reader, "#found mark", ["exam", "exam", "exam"])  # one is in an attachment's name
+        wait_for_texts(
+            reader, "#found .exact mark", ["exam", "exam", "exam"]
+        )  # one is in an attachment's name
         self.check_screen(reader, "search")
         field.send_keys(" in:avisos", Keys.ENTER)
-        wait_for_texts(reader, "#found .excerpt", ["The exam is on Friday"])
+        wait_for_texts(reader, "#found .exact .excerpt", ["The exam is on Friday"])
         field.clear()
         field.send_keys('exam from:"joão pedro"', Keys.ENTER)
-        wait_for_texts(reader, "#found .excerpt", ["Is the exam on Friday?"])
-        reader.find("#found button").click()
+        wait_for_texts(reader, "#found .exact .excerpt", ["Is the exam on Friday?"])
+        reader.find("#found .exact button").click()
         reader.find("#search header button").click()
 
     def check_sheet_on_a_phone(self):

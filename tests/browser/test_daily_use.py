@@ -144,7 +144,7 @@ class DailyUseTests(BrowserCase):
 
         def unread():
             states = self.write("marta", "unread", final=True)["conversations"]
-            return next(each.get("ranges") for each in states if each["name"] == "duvidas")
+            return next(each.get("marked") for each in states if each["name"] == "duvidas")
 
         for root in (0, 1):
             self.write("marta", "mark_thread", channel="duvidas", thread=root, seq=2)
@@ -152,14 +152,14 @@ class DailyUseTests(BrowserCase):
         marta.run("location.hash = '#duvidas'")
         marta.find("[data-key='thread 1'] a").click()
         marta.press_action(marta.find("[data-key='post 1']"), "markUnread")
-        marta.wait_until(lambda: unread() == [1, 2], "the saved mark")
-        marta.find("[data-key='thread 1'] .news")
+        marta.wait_until(lambda: unread() == [1], "the saved mark")
+        marta.find("[data-key='thread 1'] .dot")
         marta.driver.refresh()
-        marta.find("[data-key='thread 1'] .news")
+        marta.find("[data-key='thread 1'] .dot")
         self.check_screen(marta, "unread-question")
         marta.driver.refresh()  # saves whatever the list has read
-        marta.find("[data-key='thread 1'] .news")
-        self.assertEqual(unread(), [1, 2])
+        marta.find("[data-key='thread 1'] .dot")
+        self.assertEqual(unread(), [1])
         marta.expect(lambda: marta.first_visible("#notification-offer")).to_be_absent()
 
     def test_first_day_with_a_mouse(self):
@@ -221,14 +221,14 @@ class DailyUseTests(BrowserCase):
         self.write("hp", "publish", channel="duvidas", message="Room 12", reply=3)
         marta.find("[href='#duvidas']").click()
         marta.find("#threads-replies .dot").click()
-        marta.find("#threads .news")
+        marta.find("#threads .card .dot")
         marta.find("#search-open").click()
         marta.find("#search-here").click()
         marta.press("grades")
         marta.expect_value("#search-text").to_equal("grades")
-        self.check_questions_stay_unread_until_seen()
+        self.check_opening_the_list_leaves_only_the_mention_unread()
 
-    def check_questions_stay_unread_until_seen(self):
+    def check_opening_the_list_leaves_only_the_mention_unread(self):
         marta, badge = self.marta, "[href='#duvidas'] .count:not(.calls)"
         marta.find("[href='#geral']").click()
         marta.find(".poll")
@@ -236,10 +236,8 @@ class DailyUseTests(BrowserCase):
             self.write("sam", "publish", channel="duvidas", message=f"Question {number}")
         marta.wait_until(lambda: marta.find(badge).text == "16", "15 questions and a mention")
         marta.find(badge).click()
-        marta.wait_until(lambda: len(marta.find_all("#threads .previews a")) == 17, "the list")
-        self.check_screen(marta, "questions")
-        marta.expect_text(badge).to_remain("16")
-        marta.run("arguments[0].scrollIntoView()", marta.find_all("#threads .previews a")[-1])
+        marta.wait_until(lambda: len(marta.find_all("#threads .card")) == 17, "the list")
+        marta.find("[href='#duvidas'] .calls")
         marta.wait_until_gone(badge)
 
     def test_phone(self):

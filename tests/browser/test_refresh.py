@@ -203,7 +203,7 @@ class RefreshTests(BrowserCase):
         ana.wait_for_posts([f"{word} in {private}"])
         ana.find("#search-open").click()
         ana.find("#search-text").send_keys(word, Keys.ENTER)
-        ana.wait_until(lambda: len(ana.find_all("#found li")) == 4, "four results")
+        ana.wait_until(lambda: len(ana.find_all("#found .exact")) == 4, "four results")
         with outage():
             self.write("set", channel=private, setting="papel", which="ana", value=None)
             self.write("set", channel=doomed, setting="removido", value=True)

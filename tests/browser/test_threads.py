@@ -19,6 +19,7 @@ QUESTIONS = (
     ("bia", "Will snapshots be in the exam?"),
 )
 OWN_QUESTION = "When may a leader commit an entry of an earlier term?"
+UNREAD = ":is(.dot, .calls)"
 OPEN = (10, 8, 4)
 API_REQUESTS = """
     const names = performance.getEntriesByType('resource').map((entry) => new URL(entry.name).pathname);
@@ -86,7 +87,6 @@ class ThreadTests(BrowserCase):
     def ask_and_resolve_without_requests_from_other_pages(self):
         teacher, pupil = self.teacher, self.pupil
         for user, question in QUESTIONS:
-            # Questions that arrive in one batch could land below the screen, where they stay unread.
             teacher.find(card(self.publish(user, question)))
         pupil.open("/#duvidas")
         pupil.find("#login-name").send_keys("ana", Keys.ENTER)
@@ -94,7 +94,9 @@ class ThreadTests(BrowserCase):
         teacher.find(card(9))
         teacher.run(API_REQUESTS)
 
-        pupil.send_posts(OWN_QUESTION)
+        pupil.find("#ask-title").send_keys(OWN_QUESTION, Keys.CONTROL, Keys.ENTER)
+        pupil.find(post(10))
+        pupil.find("#chain-back").click()
         teacher.find(card(10))
         self.publish("caio", "I think so. It was last year.", reply=1)
         self.as_teacher("publish", channel="duvidas", message="Yes, but no laptops.", reply=11)
@@ -107,16 +109,14 @@ class ThreadTests(BrowserCase):
         wait_for_threads(teacher, range(10, 0, -1))
         teacher.expect(lambda: teacher.run(API_REQUESTS)).to_be_absent()
         teacher.expect_text(f"{card(1)} .tally").to_contain("2")
-        teacher.expect(lambda: texts(teacher, f"{card(1)} .faces .face")).to_equal(["Ca", "Ma"])
-        self.assertEqual(len(teacher.find_all(f"{card(1)} .answered")), len(teacher.find_all(".answered")))
-        teacher.find(f"{card(1)} .answered")
+        teacher.expect(lambda: len(teacher.find_all(".card .unanswered"))).to_equal(len(OPEN))
         self.check_screen(teacher, "list")
 
     def answer_an_open_question(self):
         teacher = self.teacher
         teacher.find("#threads-open").click()
         wait_for_threads(teacher, OPEN)
-        teacher.find("#text").send_keys("A draft for the list")
+        teacher.find("#ask-title").send_keys("A draft for the list")
         teacher.find(f"{card(10)} a").click()
         teacher.wait_for_posts([OWN_QUESTION])
         teacher.run(DROP_FILE)
@@ -125,19 +125,19 @@ class ThreadTests(BrowserCase):
         teacher.find("#text").send_keys(Keys.ARROW_UP, Keys.END, " term.", Keys.ENTER)
         teacher.wait_for_posts(["Only together with one of its own term."])
         teacher.find(f"{card(10)} .answered")
-        teacher.wait_until_gone(f"{card(10)} .news")
+        teacher.wait_until_gone(f"{card(10)} {UNREAD}")
         self.check_screen(teacher, "thread")
         teacher.find("#chain-back").click()
         teacher.wait_until_gone("#scroller")
-        teacher.expect_value("#text").to_equal("A draft for the list")
+        teacher.expect_value("#ask-title").to_equal("A draft for the list")
 
     def read_the_answer_on_a_phone(self):
         """The pupil has no password, so only her browser knows what she has read."""
         pupil = self.pupil
-        pupil.find(f"{card(10)} .news")
+        pupil.find(f"{card(10)} {UNREAD}")
         wait_for_calls(pupil, 1)
         pupil.driver.refresh()
-        pupil.find(f"{card(10)} .news")
+        pupil.find(f"{card(10)} {UNREAD}")
         wait_for_calls(pupil, 1)
         self.check_screen(pupil, "phone-list")
         pupil.find(f"{card(10)} a").click()
@@ -151,11 +151,11 @@ class ThreadTests(BrowserCase):
         pupil.driver.back()
         pupil.find(f"{card(10)} .resolved")
         pupil.driver.refresh()
-        pupil.find(f"{card(8)} .news")
+        pupil.find(f"{card(8)} {UNREAD}")
         self.publish("bia", "@ana, do you know?", reply=4)
-        pupil.find(f"{card(4)} .news")
+        pupil.find(f"{card(4)} {UNREAD}")
         wait_for_calls(pupil, 1)
-        pupil.expect_all(f"{card(10)} .news").to_be_absent()
+        pupil.expect_all(f"{card(10)} {UNREAD}").to_be_absent()
 
     def stop_following_and_resume(self):
         teacher = self.teacher
@@ -178,10 +178,10 @@ class ThreadTests(BrowserCase):
             teacher.find("#threads-all").click()
             teacher.find(card(10))
             self.publish("ana", "One more thing", reply=15)
-            teacher.find(f"{card(10)} .news")
+            teacher.find(f"{card(10)} {UNREAD}")
             wait_for_calls(teacher, calls)
             teacher.find(f"{card(10)} a").click()
-            teacher.wait_until_gone(f"{card(10)} .news")
+            teacher.wait_until_gone(f"{card(10)} {UNREAD}")
 
     def save_positions_in_threads_only(self):
         self.teacher.find("#chain-back").click()

@@ -17,10 +17,10 @@ class NarrowPhoneTests(BrowserCase):
         ana.open("/#duvidas")
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#threads .empty")
+        ana.find("#ask-title").click()
         ana.find("#new-poll").click()
         for text in ("Quando?", "sexta", "sábado", ""):
             ana.driver.switch_to.active_element.send_keys(text, Keys.ENTER)
-        ana.find(f"{THREAD} .has-poll")
         ana.expect(lambda: texts(ana, f"{THREAD} .excerpt")).to_equal(["Quando?"])
 
         # A reply is queued, although its thread can't be loaded.

@@ -119,7 +119,7 @@ class TypedInputTests(ScreenCase):
         person.find("#search-open").click()
         fill(person, "#search-text", "bolo de: vitoria em:geral em: festa", Keys.ENTER)
         person.wait_until(
-            lambda: [hit.text for hit in person.find_all("#found mark")] == ["bolo"] * 2, "two hits"
+            lambda: [hit.text for hit in person.find_all("#found .exact mark")] == ["bolo"] * 2, "two hits"
         )
         fill(person, "#search-text", "bolo em:praia", Keys.ENTER)
         wait_for_text(person, "#search-state", "em:praia")

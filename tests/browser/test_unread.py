@@ -116,7 +116,7 @@ class UnreadTests(BrowserCase):
         self.ana.find("#search-open").click()
         self.ana.find("#search-text").clear()
         self.ana.find("#search-text").send_keys(text, Keys.ENTER)
-        self.ana.wait_until(lambda: text in self.ana.find("#found .preview").text, "the result")
+        self.ana.wait_until(lambda: text in self.ana.find("#found .exact .preview").text, "the result")
 
     def test_covered_conversation_reads_nothing(self):
         self.page.write("channel", **self.bia, channel="prova")
@@ -125,7 +125,7 @@ class UnreadTests(BrowserCase):
         self.resize(390, 780)
         for number, cover, link in (
             (7, lambda: self.ana.find("#menu").click(), "#lists [href='#prova']"),
-            (8, lambda: self.search("n330"), "#found .preview"),
+            (8, lambda: self.search("n330"), "#found .exact .preview"),
         ):
             self.go("#geral")
             self.wait_for_view(f"n{number - 1}")
@@ -145,7 +145,7 @@ class UnreadTests(BrowserCase):
         self.search("n290")
         self.publish("prova", range(331, 371))
         self.wait_for_view("n370")
-        self.ana.find("#found .preview").click()
+        self.ana.find("#found .exact .preview").click()
         self.wait_for_view("n290")
         self.publish("prova", [371])
         self.wait_for_unread("#prova", 41)

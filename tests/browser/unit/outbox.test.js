@@ -70,3 +70,12 @@ test('a tab that reconnects leaves a post to the tab that holds its unstored fil
   await first.outbox.flush();
   assert.deepEqual([first.sent, second.refused], [['foto'], []]);
 });
+
+test('an anonymous post is hidden from older tabs, and its public id does not name the browser', async (t) => {
+  const { outbox, sent } = open(t, 'iara');
+  outbox.add({ to: '#duvidas', text: 'why?', isAnonymous: true });
+  assert.deepEqual(local.keys('outbox/iara/'), []);
+  assert.match(outbox.entries()[0].id, /^[0-9a-f]{32}$/);
+  await outbox.flush();
+  assert.deepEqual([sent, outbox.entries()], [['why?'], []]);
+});

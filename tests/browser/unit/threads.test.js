@@ -46,14 +46,14 @@ test('a list of 10,000 threads opens with two requests, and new threads, replies
   const edits = [post(10000, { resolved: true }), post(7, { resolved: true }), post(7), reply(10002, 10001)];
   assert.deepEqual(await after(...posts.map((each) => ({ event: 'post', post: each })), ...edits.map((each) => ({ event: 'edit', post: each }))), []);
   assert.deepEqual(list.threads.slice(0, 2), [
-    { post: post(10001), replies: 1, last: 10002, participants: ['caio'], answered: false },
-    { post: post(10000, { resolved: true }), replies: 1, last: 10004, participants: ['marta'], answered: true },
+    { post: post(10001), replies: 1, last: 10002, participants: ['caio'], answered: false, waiting_since: 10001 },
+    { post: post(10000, { resolved: true }), replies: 1, last: 10004, participants: ['marta'], answered: true, waiting_since: 0 },
   ]);
 });
 
 test('a deleted reply that comes with the summary of its thread causes no request', async (t) => {
   const { list, after } = await openList(t, 3);
-  const summary = { replies: 1, last: 4, participants: ['caio'], answered: false };
+  const summary = { replies: 1, last: 4, participants: ['caio'], answered: false, waiting_since: 10001 };
   assert.deepEqual(await after({ event: 'edit', post: reply(5, 3, { deleted: true }), summary }), []);
   assert.deepEqual(list.threads[0], { ...summary, post: post(3) });
 });

@@ -155,7 +155,9 @@ async function withLocalFallback(name, send) {
 }
 
 const POSTED_READS = ['find_people', 'search', 'settings', 'unread'];
-const WITH_SUMMARIES = ['files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads'];
+const WITH_SUMMARIES = [
+  'close_matches', 'files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads', 'unanswered',
+];
 const WITH_POSTS = [...WITH_SUMMARIES, 'reports'];
 const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, summary_for: me };
 

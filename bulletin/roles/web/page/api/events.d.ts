@@ -21,6 +21,8 @@ interface AccountSettings {
   /** Whether the user's join links may create accounts. */
   convida?: boolean;
   silenciado?: Record<string, number>;
+  /** The user's anonymous posts, such as 'duvidas 12'. */
+  minhas_anonimas?: string[];
   privados?: string[];
   anuncios?: string[];
   fios?: string[];
@@ -75,9 +77,11 @@ interface UnreadReply {
     mentions?: number[];
     roots?: number[];
     alert?: number;
+    marked?: number[];
   }[];
   latest?: Post[];
   generations?: boolean;
+  questions?: boolean;
 }
 
 interface ReactionsEvent {
@@ -108,6 +112,8 @@ interface ThreadEvent {
   seq: number;
   following: number | null;
   read: number | null;
+  /** The user has marked the thread as unread. */
+  marked?: boolean;
 }
 
 interface ChannelEvent {

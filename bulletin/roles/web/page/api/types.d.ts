@@ -53,6 +53,10 @@ interface Post {
   thread?: number;
   /** The thread that begins with this post is resolved. */
   resolved?: boolean;
+  /** The accepted answer of that thread. */
+  accepted?: number;
+  /** `user` is the pseudonym of the person who asked its thread's question. */
+  anonymous?: boolean;
   arquivos?: Attachment[];
   enquete?: Poll;
   reacoes?: Record<string, string[]>;
@@ -76,6 +80,9 @@ interface ChannelSettings {
   /** The first post for which moderators get read receipts. */
   vistos_desde?: number | null;
   fios?: boolean;
+  anonimas?: boolean;
+  /** Anonymous questions are or were allowed here, so members see only their own mute. */
+  silencio_oculto?: boolean;
   mencao_todos?: boolean;
   guardar_dias?: number;
   guardar_posts?: number;

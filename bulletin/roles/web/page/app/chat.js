@@ -102,19 +102,30 @@ export class Chat {
       },
     });
     this.hint = new MentionHint(this.board, find('mention-hint'), find('text'));
-    this.threads = new ThreadPane(this.board, this.sender, () => this.show());
     this.threadButtons = new ThreadButtons(this.board, {
       change: (operation, root, fields) => this.sender.change(operation, root, fields),
       pending: this.outbox.changes,
     });
+    this.threads = new ThreadPane(this.board, this.sender, () => this.show());
     this.conversation = null;
+    this.askedIn = null; // the list of threads in which a question was just sent
     this.problem = '';
     this.offline = false;
     this.postHash = null; // the address that was opened last, if it is a post's
     this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved(), this.outbox.changes);
-    this.sidebar = new Sidebar(this.board, this.account, { current: () => this.conversation?.name, go: (name) => this.go(name), ready: () => this.composer.focus() });
+    this.sidebar = new Sidebar(this.board, this.account, {
+      current: () => this.conversation?.name,
+      go: (name) => this.go(name),
+      ready: () => this.composer.focus(),
+      sender: this.sender,
+      showFiles: (space) => {
+        this.sidebar.drawer(false);
+        this.search.showFiles(space);
+      },
+    });
     this.composer = new Composer(user, {
-      send: (name, text, more) => this.#write(name, text, more),
+      send: (...post) => this.#write(...post),
+      conversationWith: (users) => this.newMessage.conversationWith(users),
       save: (edit) => this.sender.saveEdit(edit),
       sender: this.sender,
       people: () => this.board.othersIn(this.conversation?.name ?? ''),
@@ -150,7 +161,7 @@ export class Chat {
     this.board.onChange((change) => this.#follow(change));
     onChange((key) => {
       if (key === this.board.unread.positions.key) this.board.unread.positions.reload();
-      else if (!key.startsWith(this.outbox.prefix)) return;
+      else if (!this.outbox.prefixes.some((prefix) => key.startsWith(prefix))) return;
       else this.conversation?.show();
       this.show();
     });
@@ -183,13 +194,14 @@ export class Chat {
     const isK = /^[ -~]$/.test(key) ? key.toLowerCase() === 'k' : event.code === 'KeyK' && !event.altKey; // by position, if the layout isn't Latin; AltGr types a letter
     if (event.defaultPrevented || document.querySelector('dialog[open]:not(.beside)')) return;
     if ((event.ctrlKey || event.metaKey) && isK) this.sidebar.search();
+    else if (steps > 0 && event.shiftKey && this.threads.queue.list) this.threads.queue.openNext();
     else if (steps) {
       const names = this.sidebar.names();
       const next = names[names.indexOf(this.conversation?.name) + steps];
       if (next) this.go(next);
     } else if (key === 'Home' && event.target === find('scroller')) {
       this.conversation?.toBeginning();
-    } else if (pages && event.target === find('text')) {
+    } else if (pages && event.target.matches('#text, #ask-title')) {
       if (find('scroller').hidden) this.threads.scrollBy(pages * 0.85);
       else find('scroller').scrollBy({ top: pages * 0.85 * this.log.height() });
     } else if (key === 'Escape') {
@@ -198,7 +210,7 @@ export class Chat {
       else if (!this.sidebar.drawer(false)) {
         if (this.conversation?.chain) find('chain-back').click();
         else this.conversation?.toNewest();
-        find('text').focus();
+        this.composer.field.focus();
       }
     } else return;
     event.preventDefault();
@@ -294,7 +306,10 @@ export class Chat {
 
   // Writing
 
-  #write(name, text, more) {
+  /** `askedIn`: for a question, the channel whose form it comes from. One for the staff goes elsewhere. */
+  #write(name, text, more, askedIn = '') {
+    this.askedIn = this.#ifOpen(askedIn);
+    if (this.askedIn && name !== askedIn) this.go(name);
     const conversation = this.#ifOpen(name);
     if (conversation) conversation.reading.line = null;
     this.sender.add({ to: name, text, ...more });
@@ -330,7 +345,7 @@ export class Chat {
     posts.map(apply);
     if (chain?.root) chain.root = apply(chain.root);
     const loaded = [...posts.items, chain?.root].find((post) => post && isSamePost(post, target));
-    if (loaded && ['edit', 'delete', 'resolve'].includes(operation)) conversation.readAgain(loaded).catch(ignoreRefusal);
+    if (loaded && ['edit', 'delete', 'resolve', 'accept'].includes(operation)) conversation.readAgain(loaded).catch(ignoreRefusal);
     if (edit) this.hint.check(name, edit.text, this.#corrector(edit));
   }
 
@@ -339,6 +354,9 @@ export class Chat {
     if (this.conversation?.name !== entry.to) return;
     this.conversation.confirmed(entry);
     this.threads.confirmed(entry);
+    if (this.askedIn === this.conversation && !entry.reply && !this.composer.ask.title.value) {
+      navigate(this.#postAddress({ name: entry.to, post: seq, chain: true }));
+    }
     this.#checkMentions(entry, seq);
   }
 
@@ -375,7 +393,7 @@ export class Chat {
   }
 
   /**
-   * Opens what the page's address names, or else the last conversation, or the first channel.
+   * Opens what the page's address names, or else the last conversation, unread announcements, or the first channel with posts.
    * Before the board has answered, it is taken for granted that the conversation exists.
    */
   route() {
@@ -390,8 +408,11 @@ export class Chat {
     if (addressed?.post && !(addressed.name[0] === '#' ? board.ready : board.people.size > 0)) return; // a conversation may be called 'geral/12'
     let name = addressed?.name;
     if (!name) {
-      const [first] = board.namedChannels();
-      name = [local.get(last), first && `#${first}`].find(exists);
+      const channels = board.namedChannels().map((channel) => `#${channel}`);
+      const isAnnounced = (each) => board.announcements.has(each.slice(1)) && board.unread.count(each) > 0;
+      const hasPosts = (each) => board.channels.get(each.slice(1)) > 0;
+      const active = channels.filter((each) => !board.isArchived(each));
+      name = [local.get(last), active.find(isAnnounced), active.find(hasPosts), channels[0]].find(exists);
       if (name) history.replaceState(history.state, '', address(name));
     }
     const there = exists(name);
@@ -432,7 +453,7 @@ export class Chat {
         pins: this.topic.pins,
         missing: () => toast(say('noPost')),
         chain,
-        root: this.threads.list?.threads.find((thread) => thread.post.seq === chain)?.post,
+        root: this.threads.rootAt(chain),
         isThreaded,
       });
       this.conversation = conversation;

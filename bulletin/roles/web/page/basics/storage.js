@@ -120,6 +120,7 @@ export function erase(user) {
   const person = encodeURIComponent(user);
   const keys = [`last/${user}`, ...['draft', 'waiting', 'outbox', 'unsent'].flatMap((kind) => local.keys(`${kind}/${person}/`)), `read/${user}`, `board-of-read/${user}`, secretOf(user)];
   keys.push(`saved-read/${user}`, `lowered-read/${user}`, `threads-read/${user}`, `active/${user}`, `positions/${user}`);
+  keys.push(...local.keys(`anonymous-outbox/${person}/`), ...local.keys(`audience/${person}/`));
   keys.push(...local.keys(`folded/${person}/`), `notifications-offered/${user}`, `large-board/${user}`);
   if (local.get('name') === user) keys.push('name');
   for (const key of keys) local.remove(key);

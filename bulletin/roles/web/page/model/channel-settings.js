@@ -14,3 +14,7 @@ export function withChannelEvent(settings, changed, { user, listsAll }) {
     .filter(([name, role]) => total && role === 'membro' && (listsAll || name === user));
   return { ...settings, ...changed, total_membros: total, papel: { ...Object.fromEntries(kept), ...roles } };
 }
+
+/** @param {ChannelSettings} settings Returns the owners and moderators, sorted. Some may be bots. */
+export const moderatorsIn = ({ papel = {} }) =>
+  Object.keys(papel).filter((user) => papel[user] !== 'membro').sort();

@@ -7,9 +7,10 @@ import { withVotes } from './votes.js';
 /**
  * @typedef {object} PostChange An entry of the outbox that concerns an existing post.
  * @property {string} id
- * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve'} operation
+ * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve' | 'accept' | 'mark_unread'} operation
  * @property {Target} target
- * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[]}} fields The request's other fields.
+ * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[], seq?: number}} fields
+ *   The request's other fields. The target of `accept` is the question, and `seq` is the answer.
  */
 
 /** @typedef {{channel?: string, dst?: string, seq: number}} Target How requests name a post. */
@@ -31,7 +32,8 @@ function withChange(post, change, user) {
   const { operation, target, fields: { message = '', emoji = '', options = [], remove } } = change;
   if (operation === 'edit') return { ...post, message, pending: change };
   if (operation === 'delete') return { ...post, pending: change };
-  if (operation === 'resolve') return { ...post, resolved: !remove };
+  if (operation === 'resolve') return { ...post, resolved: !remove, accepted: remove ? 0 : post.accepted };
+  if (operation === 'accept') return { ...post, resolved: !remove, accepted: remove ? 0 : change.fields.seq };
   if (operation === 'vote') return withVotes(post, { event: 'votes', channel: target.channel ?? '', seq: target.seq, votes: { [user]: options } });
   if (operation !== 'react') return post;
   const own = { [emoji]: [user] };

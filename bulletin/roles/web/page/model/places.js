@@ -4,6 +4,9 @@
 
 /** Stands for the root in the name of a channel's list of threads. */
 export const LIST = 0;
+/** Stands for the root in the name of a channel's pinned posts. */
+export const PINS = -1;
+
 /** Replaces the `seq` after which the user follows a thread, if they have stopped. */
 export const UNFOLLOWED = 0;
 

@@ -1,5 +1,7 @@
 // The loaded part of a conversation, and the rows in which it is shown. Values in, values out.
 
+import { ANONYMOUS_USER } from './names/anonymous.js';
+
 export const PAGE = 80;
 const MOST = 320; // posts in the page at a time: more would make scrolling slow
 
@@ -159,7 +161,7 @@ export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => f
     line ||= begins;
     const isReply = Boolean(rest.post?.responde ?? rest.entry?.reply);
     // Each post of a webhook is an event of its own: a failed build must not look like part of the one before.
-    const first = begins || isReply || Boolean(rest.post?.bot) || !sameDay || previous.author !== author || previous.bot !== rest.post?.bot || (kind === 'post' && previous.administrator !== rest.post.administrator) || previous.imported !== rest.post?.imported || time - previous.time > GROUP;
+    const first = begins || isReply || Boolean(rest.post?.bot || rest.post?.anonymous) || !sameDay || previous.author !== author || previous.bot !== rest.post?.bot || (kind === 'post' && previous.administrator !== rest.post.administrator) || previous.imported !== rest.post?.imported || time - previous.time > GROUP;
     result.push({ kind, key, author, time, first, ...rest });
     previous = { author, time, day, bot: rest.post?.bot, administrator: rest.post?.administrator, imported: rest.post?.imported };
   };
@@ -175,8 +177,19 @@ export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => f
   if (posts.atEnd || !posts.items.length) {
     const there = new Set(posts.items.map((post) => post.id));
     for (const entry of waiting) {
-      if (!there.has(entry.id)) add('waiting', `waiting ${entry.id}`, me, entry.time / 1000, { entry });
+      const author = entry.isAnonymous ? ANONYMOUS_USER : me;
+      if (!there.has(entry.id)) add('waiting', `waiting ${entry.id}`, author, entry.time / 1000, { entry });
     }
   }
   return result;
+}
+
+/** Repeats a thread's accepted answer directly below the question, unless it is the first reply anyway. */
+export function withAcceptedAnswer(all, answer) {
+  const [question, firstReply] = all.filter(({ post }) => post);
+  if (!answer || answer.deleted || !question || question.post.responde) return all;
+  if (firstReply?.post.seq === answer.seq) return all;
+  const [key, time] = [`repeated ${answer.seq}`, writtenAt(answer)];
+  const repeated = { kind: 'repeated', key, author: answer.user, time, first: true, post: answer };
+  return all.flatMap((row) => (row === question ? [row, repeated] : row));
 }

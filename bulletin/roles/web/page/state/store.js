@@ -4,13 +4,14 @@
 // A conversation is named as in the page's address: '#geral' is a channel, '@bia' the private one with bia. A group conversation is a channel.
 
 import { local } from '../basics/storage.js';
+import { moderatorsIn } from '../model/channel-settings.js';
 import { NAME_MAX, channelLabels, withSpace } from '../model/formatting/channel-links.js';
 import { EVERYTHING, MENTIONS, MUTED, NEW_THREADS } from '../model/levels.js';
 import { displayName } from '../model/names/directory.js';
 import { ERASED_CONVERSATION } from '../model/names/erased.js';
 import { groupTitler, hasGroupName } from '../model/names/group-title.js';
 import { readable } from '../model/names/readable.js';
-import { LIST, placeKey, placeOf } from '../model/places.js';
+import { LIST, placeKey, placeOf, rootOf } from '../model/places.js';
 import { Directory } from './directory.js';
 import { RecentPosts } from './offline/recent-posts.js';
 import { isFromBlocked, withOwnAttention } from './unread/attention.js';
@@ -19,7 +20,7 @@ import { Unread } from './unread/unread.js';
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
   'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
-  'latest', 'spaces', 'spaceTitles',
+  'latest', 'spaces', 'spaceTitles', 'details', 'hasQuestions',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
@@ -56,6 +57,13 @@ export class Store {
   levels = new Map();
   /** @type {Map<string, string[]>} The members of each of the user's group conversations, by its channel. */
   groups = new Map();
+  /**
+   * @type {Map<string, {moderators: string[], pins: number[], allowsAnonymous: boolean}>} Those settings of the
+   *   channels that were opened, which the page needs offline too.
+   */
+  details = new Map();
+  /** Whether the board has the operations of level 21, such as `accept`. */
+  hasQuestions = false;
   directory = new Directory(() => this.signal({ event: 'names' }));
   profiles = this.directory.profiles;
   people = this.directory.people;
@@ -172,6 +180,7 @@ export class Store {
     const [asked, wasReady] = [new Map(this.unread.positions.all), this.ready];
     const reply = await request().finally(() => (this.#sinceCount = null));
     this.#isCounted = true;
+    this.hasQuestions = Boolean(reply.questions);
     this.#isLatestStale = events.some(({ event }) => event === 'stale');
     const news = this.unread.load(reply, asked);
     this.latest = new Map(reply.latest?.map((post) => [placeOf(post, this.user), post]));
@@ -181,6 +190,12 @@ export class Store {
     }
     this.signal({ event: 'counts', news: wasReady ? news : [] });
   }
+
+  /** @type {(channel: string, settings: ChannelSettings) => void} */
+  setDetails = (channel, settings) => {
+    const { fixados: pins = [], anonimas: allowsAnonymous = false } = settings;
+    this.details.set(channel, { moderators: moderatorsIn(settings), pins, allowsAnonymous });
+  };
 
   // The offline copy
 
@@ -284,6 +299,7 @@ export class Store {
     toggle(this.secret, channel, settings ? settings.privado : !deleted);
     if (!settings) return deleted ? this.#drop(channel) : this.#hide(channel);
     const kinds = this.#kinds();
+    if (this.details.has(channel)) this.setDetails(channel, settings);
     const moderated = new Set(this.settings.fios_moderados);
     toggle(
       moderated,
@@ -309,7 +325,7 @@ export class Store {
   /** @param {string} channel The user may not read it. */
   #hide(channel) {
     for (const table of [this.channels, this.titles, this.archived, this.announcements, this.threaded]) table.delete(channel);
-    for (const table of [this.spaces, this.spaceTitles]) table.delete(channel);
+    for (const table of [this.spaces, this.spaceTitles, this.details]) table.delete(channel);
     this.latest.delete(`#${channel}`);
     this.recent.drop((name) => name === `#${channel}`);
   }
@@ -455,6 +471,17 @@ export class Store {
     if (this.announcements.has(channel) || this.groups.has(channel)) return EVERYTHING;
     return this.settings.fios_moderados?.includes(channel) ? NEW_THREADS : MENTIONS;
   };
+
+  /** @param {Post} post Whether it is in a thread that the user began anonymously. */
+  hasAskedAnonymously = (post) =>
+    Boolean(this.settings.minhas_anonimas?.includes(`${post.channel} ${rootOf(post)}`));
+
+  /** @param {Post} post */
+  isOwn = (post) => (post.anonymous ? this.hasAskedAnonymously(post) : (post.src ?? post.user) === this.user);
+
+  /** @param {Post} post Whether its author is a human owner or moderator of its channel now. */
+  isByStaff = ({ channel = '', user, bot, imported }) =>
+    !bot && !imported && Boolean(this.details.get(channel)?.moderators.includes(user));
 
   /** @param {Post} post Announcements arrive despite a block. */
   isBlocked = ({ src, user, channel = '' }) => !this.announcements.has(channel) && Boolean(

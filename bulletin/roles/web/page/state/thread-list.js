@@ -4,6 +4,7 @@
 import { ignoreRefusal, insist, read } from '../api/ask.js';
 import { retryDelay } from '../api/backoff.js';
 import { spreadWindow } from '../basics/spread.js';
+import { moderatorsIn } from '../model/channel-settings.js';
 import { LIST, placeKey } from '../model/places.js';
 
 const PAGE = 50;
@@ -14,17 +15,20 @@ const RELOAD_SECONDS = 3; // the mean delay of a reload, which every page that s
 const RELOAD_REQUESTS = 2;
 
 /**
- * @typedef {{replies: number, last: number, participants: string[], answered: boolean}} Summary
+ * @typedef {object} Summary
+ * @property {number} replies
+ * @property {number} last
+ * @property {string[]} participants
+ * @property {boolean} answered
+ * @property {number} [waiting_since] The asker's post that the staff have yet to reply to.
+ *
  * @typedef {Summary & {post: Post}} Thread
- * @typedef {'all' | 'open' | 'replies'} View `open` has no resolved threads; `replies` is ordered by the last
- *   reply.
+ * @typedef {'all' | 'open' | 'replies' | 'unanswered'} View `open` has no resolved threads. `replies` is ordered
+ *   by the last reply, and `unanswered` by the longest wait. The board sends that one as a single page.
  */
 
 /** @type {Summary} */
 const NO_REPLIES = { replies: 0, last: 0, participants: [], answered: false };
-
-/** @param {ChannelSettings} settings */
-const moderatorsIn = ({ papel = {} }) => Object.keys(papel).filter((user) => papel[user] !== 'membro').sort();
 
 export class ThreadList {
   /** @type {Thread[]} Newest first. */
@@ -35,7 +39,7 @@ export class ThreadList {
   #moderators = [];
   /** @type {string[]} */
   #administrators = [];
-  #wanted = PAGE;
+  #wanted;
   /** The channel's last imported post, as far as the list has it. */
   #imported = 0;
   #isExpired = false;
@@ -50,25 +54,30 @@ export class ThreadList {
    * @param {string} channel
    * @param {View} view
    * @param {() => void} changed
+   * @param {number} wanted How many threads to load at first.
    */
-  constructor(board, channel, view, changed) {
+  constructor(board, channel, view, changed, wanted = PAGE) {
+    this.#wanted = wanted;
     this.board = board;
     this.channel = channel;
     this.view = view;
-    this.onlyOpen = view === 'open';
+    this.onlyOpen = view === 'open' || view === 'unanswered';
     this.changed = changed;
     this.#inTurn(() => this.#load());
   }
 
-  /** The threads to show, newest first. */
+  /** The threads to show, in the view's order. */
   get threads() {
     const threads = this.isLoaded || !this.board.isOffline ? this.#threads : this.#copied();
     if (this.view === 'replies') {
       return threads.filter(({ replies }) => replies).sort((a, b) => b.last - a.last);
     }
-    return threads.filter(({ post, replies }) =>
+    const listed = threads.filter(({ post, replies }) =>
       this.onlyOpen ? !post.resolved && !post.deleted : !post.deleted || replies,
     );
+    if (this.view !== 'unanswered') return listed;
+    const since = (/** @type {Thread} */ thread) => thread.waiting_since ?? 0;
+    return listed.filter(since).sort((a, b) => since(a) - since(b));
   }
 
   /** @returns {Thread[]} */
@@ -153,7 +162,7 @@ export class ThreadList {
     while (more && threads.length < count) {
       const before = this.#cursor(threads.at(-1)) ?? below;
       /** @type {PostPage & {threads: Summary[], moderators?: string[]} | null} */
-      const page = await this.#ask('threads', {
+      const page = await this.#ask(this.view === 'unanswered' ? 'unanswered' : 'threads', {
         limit: Math.min(count - threads.length, PAGE_MAX),
         open: this.onlyOpen,
         ...order,
@@ -164,6 +173,7 @@ export class ThreadList {
       if (!before) this.#moderators = moderators;
       else if (String(moderators) !== String(this.#moderators)) this.#expire();
       threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
+      if (this.view === 'unanswered') return { threads, more: page.more };
       more = page.more && page.messages.length > 0;
     }
     return { threads, more };
@@ -207,38 +217,51 @@ export class ThreadList {
 
   /** @param {number} root Its thread would be among the loaded ones, if it were listed. */
   #isInRange(root) {
-    return !this.hasOlder || this.view === 'replies' || root > (this.#threads.at(-1)?.post.seq ?? 0);
+    const isByRoot = this.view === 'all' || this.view === 'open';
+    return !this.hasOlder || !isByRoot || root > (this.#threads.at(-1)?.post.seq ?? 0);
   }
 
   /**
    * @param {Post} post It may be in the loaded list already.
    * @param {Summary} summary
    */
-  #add(post, summary = NO_REPLIES) {
+  #add(post, summary = { ...NO_REPLIES, waiting_since: this.#isByMember(post) ? post.seq : 0 }) {
     if (post.responde) return this.#count(post);
     if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
     const threads = [{ ...summary, post }, ...this.#threads].sort(
       (a, b) => (this.#cursor(b) || b.post.seq) - (this.#cursor(a) || a.post.seq),
     );
-    this.#threads = threads.slice(0, this.#wanted + GROWTH_MAX);
+    this.#threads = this.view === 'unanswered' ? threads : threads.slice(0, this.#wanted + GROWTH_MAX);
     this.hasOlder ||= this.#threads.length < threads.length;
   }
 
+  /** @param {Post} post */
+  #isByMember({ user, bot, imported, administrator }) {
+    return !(bot || imported || administrator || this.#moderators.includes(user));
+  }
+
   /** @param {Post} reply */
-  #count({ seq, thread: root, user, deleted, administrator, bot }) {
+  #count(reply) {
+    const { seq, thread: root, user, deleted, administrator, bot } = reply;
     const thread = this.#find(root);
+    // It may be a follow-up, which returns a question to the queue.
+    if (!thread && this.view === 'unanswered' && this.#isByMember(reply)) return this.#expire();
     // A thread whose first post is deleted is listed again once it has a reply.
     if (!root || (!thread && !this.onlyOpen && this.#isInRange(root))) return this.#expire();
     if (!thread || deleted || seq <= thread.last) return;
     const { board, channel } = this;
     // The user may have left the thread before their own reply came back.
-    if (user === board.user && !bot && thread.last <= board.unread.readTo(`#${channel}`, root)) {
+    if (board.isOwn(reply) && !bot && thread.last <= board.unread.readTo(`#${channel}`, root)) {
       board.unread.see(`#${channel}`, seq, root);
     }
     thread.replies += 1;
     thread.last = seq;
     thread.participants = [...new Set([...thread.participants, user])].slice(0, PARTICIPANTS_MAX);
-    thread.answered ||= Boolean(administrator) || (!bot && this.#moderators.includes(user));
+    if (administrator || (!bot && this.#moderators.includes(user))) {
+      Object.assign(thread, { answered: true, waiting_since: 0 });
+    } else if (thread.answered && user === thread.post.user && this.#isByMember(reply)) {
+      thread.waiting_since = seq;
+    }
   }
 
   /**
@@ -249,7 +272,8 @@ export class ThreadList {
     const thread = this.#find(post.responde ? post.thread : post.seq);
     if (post.responde) {
       if (thread && summary) Object.assign(thread, summary);
-      else if (post.deleted && (thread || !post.thread)) this.#expire(); // only the board knows who else has replied
+      // Only the board knows who else has replied.
+      else if (post.deleted && (thread || !post.thread || this.view === 'unanswered')) this.#expire();
     } else if (thread) thread.post = post;
     else if (summary) this.#add(post, summary);
     else if (!post.deleted && !post.resolved && this.#isInRange(post.seq)) this.#expire();

@@ -129,7 +129,8 @@ export class Roster {
     const words = fold(this.#search.value).split(/[\s,]+/).filter(Boolean);
     const matching = (/** @type {string[]} */ users) => byDisplayName(
       users.filter((user) => words.every((word) => fold(`${user} ${displayName(user)}`).includes(word))));
-    const found = [...matching([...roles.keys()]), ...matching(others)];
+    const withRole = (/** @type {string} */ role) => [...roles.keys()].filter((user) => roles.get(user) === role);
+    const found = [...['dono', 'moderador', 'membro'].map(withRole), others].flatMap(matching);
     const listed = this.#isExpanded ? found
       : found.slice(0, words.length ? ROWS_MAX : Math.min(ROWS_MAX, roles.size + FEW));
     const total = words.length ? found.length : count;
@@ -203,7 +204,8 @@ export class Roster {
     const send = () => this.#set(channel, 'papel', user, null);
     if (!settings.privado) return attempt(this.members, this.view, send); // they lose only their role
     const names = { name: displayName(user), channel: rosterTitle(board, channel) };
-    question({ title: sayOfModeration('removeQuestion', names), button: say('remove'), send });
+    const help = settings.silencio_oculto ? say('removalIdentifies') : '';
+    question({ title: sayOfModeration('removeQuestion', names), help, button: say('remove'), send });
   }
 
   #leave() {

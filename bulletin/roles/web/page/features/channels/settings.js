@@ -64,7 +64,8 @@ export class Settings {
       if (field.value === field.defaultValue && field.value !== value) field.value = value;
       if (field.defaultValue !== value) field.defaultValue = value;
     }
-    for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['mention-all', settings.mencao_todos]]) {
+    for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['mention-all', settings.mencao_todos],
+      ['anonymous', settings.anonimas]]) {
       const field = find(`settings-${name}`);
       if (field.checked === field.defaultChecked) field.checked = Boolean(value);
       field.defaultChecked = Boolean(value);
@@ -108,6 +109,7 @@ export class Settings {
   #changes(channel) {
     const [title, topic, secret, mentionAll, archived, days] = ['name', 'topic', 'private', 'mention-all', 'archived', 'days'].map((name) => find(`settings-${name}`));
     const kind = this.kind.change();
+    const anonymous = find('settings-anonymous');
     const named = title.value.trim();
     return [
       title.value !== title.defaultValue && { setting: 'titulo', value: named === channel ? null : named || null },
@@ -116,6 +118,7 @@ export class Settings {
       // The channel is private during the change, if it is before or after: the board may refuse a public kind that is only a step on the way.
       secret.checked && !secret.defaultChecked && { setting: 'privado', value: true },
       kind,
+      anonymous.checked !== anonymous.defaultChecked && { setting: 'anonimas', value: anonymous.checked },
       !secret.checked && secret.defaultChecked && { setting: 'privado', value: false },
       archived.checked !== archived.defaultChecked && { setting: 'arquivado', value: archived.checked || null },
       // Last, because it deletes posts: it must not take effect if the rest is refused.

@@ -6,6 +6,7 @@ import { say } from '../../basics/sentences.js';
 import { spread } from '../../basics/spread.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { withChannelEvent } from '../../model/channel-settings.js';
+import { PINS, placeKey } from '../../model/places.js';
 import { Pins } from '../pins/pins.js';
 import { showSpaceButton } from '../../widgets/space-buttons.js';
 import { Settings } from './settings.js';
@@ -19,8 +20,17 @@ export class Topic {
     this.asked = this.shown = 0;
     this.listsAll = false; // whether the dialog shows all members of a large channel
     this.loadSoon = spread(() => this.load());
-    this.pins = new Pins(board.user, find('pinned'), { open: look, changed: () => this.load(), loaded });
+    this.pins = new Pins(board.user, find('pinned'), {
+      open: look,
+      changed: () => this.load(),
+      loaded: () => [...((board.isOffline && board.recent.places.get(this.#pinsKey)?.items) || []), ...loaded()],
+      keep: (items) => board.isOffline || board.recent.keep(this.#pinsKey, { items }),
+    });
     this.dialog = new Settings(this, board);
+  }
+
+  get #pinsKey() {
+    return placeKey(`#${this.channel}`, PINS);
   }
 
   /** Another conversation: '#geral', or one without a topic. */
@@ -111,7 +121,9 @@ export class Topic {
     find('topic').classList.toggle('missing', !topic);
     showSpaceButton(this.board, this.channel);
     find('settings-open').hidden = !roles || this.#isGroup;
-    this.pins.follow(this.channel, this.settings, isEvent);
+    if (roles) this.board.setDetails(this.channel, this.settings);
+    const copied = this.board.isOffline && !roles && this.board.details.get(this.channel);
+    this.pins.follow(this.channel, copied ? { fixados: copied.pins } : this.settings, isEvent);
     this.dialog.show();
     this.changed();
   }

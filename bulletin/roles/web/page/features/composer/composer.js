@@ -19,6 +19,8 @@ import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { DRAWINGS } from '../conversation/actions.js';
 import { renderText } from '../conversation/log.js';
+import { AskForm } from '../questions/ask-form.js';
+import { FollowUpOptions } from '../questions/follow-up.js';
 import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
 import { formulaPreview } from './formula-preview.js';
@@ -35,11 +37,13 @@ export class Composer {
    * save(edit) gets a finished edit: see state/writing/edits.js.
    * `sources` are for completion: see features/composer/suggestions.js.
    */
-  constructor(user, { sender, send, save, editLast, latest, chainRoot, typed, ...sources }) {
+  constructor(user, { sender, send, save, editLast, latest, chainRoot, typed, conversationWith, ...sources }) {
     Object.assign(this, { user, send, save, editLast, latest, chainRoot, typed });
     this.answers = new Answers(user);
     this.attachments = new Attachments(sender, () => this.draft, () => this.focus());
     this.drafts = new Drafts(user, () => this.draft);
+    this.ask = new AskForm(sender.board, this.drafts, conversationWith);
+    this.followUp = new FollowUpOptions(sender);
     this.edits = new Edits(user);
     this.editing = null; // the edit that the field shows
     this.name = this.chain = this.draft = null;
@@ -71,6 +75,7 @@ export class Composer {
     const isBusy = find('search').open || !find('my-menu').hidden || find('filter').value !== '';
     const takesFocus = Boolean(this.name) || !isBusy;
     Object.assign(this, { name, chain, draft: draftOf(name, chain) });
+    this.ask.open(name, chain);
     this.#showDraft(takesFocus);
   }
 
@@ -182,22 +187,29 @@ export class Composer {
   showAnswered() {
     const post = this.answers.get(this.draft);
     if (post) this.answers.set(this.draft, Object.assign(post, this.latest(post)));
+    this.ask.show();
+    this.followUp.show(this.chainRoot() ?? post);
     find('answering').hidden = !post;
     const [who, words] = find('answering').querySelectorAll('bdi, span');
     who.textContent = post ? displayName(post.src ?? post.user) : '';
     words.replaceChildren(!post ? '' : post.deleted ? say('deleted') : renderedExcerpt(post, 150));
   }
 
+  /** Where the user begins to type. */
+  get field() {
+    return this.ask.name && !this.ask.title.value ? this.ask.title : this.text;
+  }
+
   /** A phone would cover half of the posts with its keyboard. */
   focus() {
-    if (!this.touch.matches) this.text.focus();
+    if (!this.touch.matches) this.field.focus();
   }
 
   /** The board refused this text. */
   giveBack(name, chain, text, files, answered, expired) {
     const draft = draftOf(name, chain);
     if (answered) this.answers.set(draft, { ...answered });
-    this.drafts.giveBack(draft, text);
+    this.drafts.giveBack(draft, chain ? text : this.ask.giveBack(name, text, files.isAnonymous));
     this.attachments.giveBack(draft, files, expired);
     if (draft === this.draft) this.#showDraft();
   }
@@ -209,7 +221,10 @@ export class Composer {
       this.completion.pending.then(() => draft === this.draft && editing === this.editing && this.#submit());
       return;
     }
+    const isAsking = Boolean(this.ask.name) && !editing;
+    if (isAsking && !this.ask.isValid()) return;
     if (!editing && this.voice && !this.voice.attach()) return;
+    if (isAsking) return this.#ask(name, text);
     if (!text.trim() && !(editing ? editing.files.length : this.attachments.any())) return;
     if (editing) {
       this.#endEdit();
@@ -223,14 +238,30 @@ export class Composer {
     this.attachments.whenReady(draft, text, (files) => this.#send({ name, root, text, chosen, files }));
   }
 
+  async #ask(name, text) {
+    const question = await this.ask.prepare(text);
+    if (!question) return;
+    this.attachments.whenReady(name, text, (files) => {
+      this.ask.clear(name);
+      this.#removeSent(name, text);
+      this.send(question.to, question.text, { ...files, isAnonymous: question.isAnonymous }, name);
+    });
+  }
+
   /** While files were on their way, the person may have gone elsewhere, or begun the next post. That one stays in the draft. */
   #send({ name, root, text, chosen, files }) {
     const draft = draftOf(name, root?.seq);
     const answered = chosen ?? root;
+    const reply = answered && { reply: place(answered), isAnonymous: this.followUp.isAnonymous(answered) };
     // Only a chosen post's author is mentioned: the root's would otherwise be notified of every reply, even after they stopped following.
-    this.send(name, withMention(text, chosen, this.user), { ...files, ...(answered && { reply: place(answered) }), chain: root?.seq });
-    this.drafts.remove(draft, text);
+    this.send(name, withMention(text, chosen, this.user), { ...files, ...reply, chain: root?.seq });
+    this.followUp.reopenIfChosen(root);
     if (this.answers.get(draft)?.id === chosen?.id) this.answers.delete(draft);
+    this.#removeSent(draft, text);
+  }
+
+  #removeSent(draft, text) {
+    this.drafts.remove(draft, text);
     if (this.editing || draft !== this.draft) return;
     this.text.setRangeText('', 0, text.length);
     this.showAnswered();
@@ -258,6 +289,7 @@ export class Composer {
   #changed() {
     const { text } = this;
     find('block').hidden = true;
+    this.ask.show();
     text.dir = direction(text.value);
     if (this.editing) this.edits.set({ ...this.editing, text: text.value });
     else {
@@ -269,7 +301,7 @@ export class Composer {
     const field = find('field');
     field.style.minHeight = `${field.offsetHeight}px`; // else the list above would grow for a moment, and lose its scroll position
     text.style.height = 'auto';
-    text.style.height = `${text.scrollHeight + 2}px`;
+    if (text.scrollHeight) text.style.height = `${text.scrollHeight + 2}px`; // it has none while hidden
     field.style.minHeight = '';
     if (!text.value) text.placeholder = placeholder;
     this.completion.update();
@@ -284,7 +316,7 @@ export class Composer {
 
   #key(event) {
     if (this.completion.press(event)) event.preventDefault();
-    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches || this.#isInBlock()))) this.#submit(); // a tablet may have a keyboard, too
+    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches || this.ask.name || this.#isInBlock()))) this.#submit(); // a tablet may have a keyboard, too
     else if (event.key === 'Escape' && this.editing) this.#endEdit();
     else if (event.key === 'Escape' && this.answers.has(this.draft)) this.answer(null);
     else if (event.key === 'ArrowUp' && !event.altKey && !this.text.value) this.editLast();

@@ -48,6 +48,9 @@ export class Sender {
       send: (entry) => this.#send(entry),
       sent: (entry, answer) => {
         if ('to' in entry) for (const key of entry.uploads ?? []) this.outbox.uploads.forget(key);
+        if ('to' in entry && entry.isAnonymous) { // the account's event may take a second
+          (board.settings.minhas_anonimas ??= []).push(`${entry.to.slice(1)} ${answer.seq}`);
+        }
         hooks.confirmed(entry, answer);
       },
       refused: (entry, error) => this.#refused(entry, error),
@@ -70,6 +73,17 @@ export class Sender {
    */
   change(operation, post, fields, edit) {
     this.add({ operation, target: targetOf(post), fields, name: placeOf(post, this.board.user), edit });
+  }
+
+  /** @type {(name: string, root: number, isMarked: boolean) => void} Marks a thread as unread, or undoes that. */
+  markThread = (name, root, isMarked) => {
+    this.board.unread.setMarked(name, root, isMarked);
+    this.change('mark_unread', { channel: name.slice(1), seq: root }, { remove: !isMarked });
+  };
+
+  /** @param {string} name Removes the marks of all its threads. */
+  unmarkThreads(name) {
+    for (const root of this.board.unread.marked(name)) this.markThread(name, root, false);
   }
 
   /** @param {Edit} edit */
@@ -119,6 +133,10 @@ export class Sender {
     }
     const { to, text, files = [], reply } = entry;
     const post = { user, message: withLines(text, files), ...(files.length && { files }), reply, secret, id };
+    if (entry.isAnonymous) {
+      const ids = { id: entry.requestId, public_id: id };
+      return write('ask_anonymously', { ...post, ...ids, channel: to.slice(1) }, { board });
+    }
     if (to[0] === '@') return write('message', { ...post, dst: to.slice(1) }, { board });
     return write('publish', { ...post, channel: to.slice(1) }, { board });
   }

@@ -1,7 +1,7 @@
 // @ts-check
 // What the composer offers for the word before the cursor: people after @, channels after #, and emoji after a colon.
 
-import { complete, fold } from '../../basics/text.js';
+import { complete, fold, wordsOf } from '../../basics/text.js';
 import { maskFormulas, mayEndInFormula } from '../../model/formatting/formulas.js';
 import { timesCalled } from '../../model/formatting/markup.js';
 import { displayName, everyoneWords, namesOf } from '../../model/names/directory.js';
@@ -46,6 +46,18 @@ function endsInCode(text) {
 }
 
 /**
+ * Whether the typed words begin some of a name's words, in order: 'joao ara' fits 'João Pedro Araújo'.
+ * @param {string} name
+ * @param {string} typed
+ */
+function skipsWordsOf(name, typed) {
+  const parts = typed.includes(' ') ? wordsOf(typed) : [];
+  if (parts.length < 2) return false;
+  for (const word of wordsOf(name)) if (parts.length && word.startsWith(parts[0])) parts.shift();
+  return !parts.length;
+}
+
+/**
  * Returns the people who fit and then `@all`. An exact match comes first, followed by those who wrote last,
  * and by the channel's members.
  * @param {string} typed
@@ -55,7 +67,9 @@ function mentionsFor(typed, { people, recent, mayMentionAll, members, best = [] 
   const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
   // '@ana sim' is an answer to ana, which Enter must not turn into '@Ana Simões'.
   if (typed.includes(' ') && [...users.keys()].some((name) => fold(typed).startsWith(`${fold(name)} `))) return [];
-  const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
+  const names = [...users.keys()];
+  const fitting = [...complete(names, typed), ...names.filter((name) => skipsWordsOf(name, typed))];
+  const found = new Set(fitting.flatMap((name) => users.get(name) ?? []));
   const exact = [...found].filter((user) => namesOf(user).some((name) => fold(name) === fold(typed)));
   const inside = new Set(members?.());
   const preferred = [...recent(), ...[...found].filter((user) => inside.has(user)), ...best];

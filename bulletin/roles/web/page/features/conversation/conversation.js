@@ -2,8 +2,9 @@
 
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
+import { withChanges } from '../../model/pending.js';
 import { placeKey, placeOf } from '../../model/places.js';
-import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
+import { PAGE, Posts, followsNews, place, rows, withAcceptedAnswer } from '../../model/posts.js';
 import { withReactions } from '../../model/reactions.js';
 import { withVotes } from '../../model/votes.js';
 import { Chain } from '../../state/chain.js';
@@ -47,6 +48,13 @@ export class Conversation {
     this.queue = Promise.resolve();
   }
 
+  /** The undeleted first post of the open thread in a threaded channel, with the user's pending changes. */
+  get question() {
+    const root = this.isThreaded && this.chain?.root;
+    if (!root || root.deleted || root.responde) return undefined;
+    return withChanges(root, this.sender.outbox.changes(), this.board.user);
+  }
+
   #read(range) {
     const name = this.name.slice(1);
     const where = this.name[0] === '#' ? { channel: name, quotes: true } : { user: this.board.user, with: name };
@@ -56,7 +64,7 @@ export class Conversation {
   /** Whether this is somebody else's thread that the user has never read, loaded from its first post. */
   #isUnopenedThread() {
     const { board, chain, posts: { items: [top] } } = this;
-    return Boolean(chain) && top?.seq === chain.first && top.user !== board.user && !board.unread.positions.seq(placeKey(this.name, chain.first));
+    return Boolean(chain) && top?.seq === chain.first && !board.isOwn(top) && !board.unread.positions.seq(placeKey(this.name, chain.first));
   }
 
   /** One request after the other, so that the posts stay without gaps. range() may be null: nothing to do any more. */
@@ -148,7 +156,8 @@ export class Conversation {
       this.#draw();
       if (number) this.log.toPost(`post ${number}`);
       else this.log.start();
-      if (readTo !== null && this.#isUnopenedThread() && this.log.above() > 0) this.log.toStart();
+      const opensAtQuestion = this.#isUnopenedThread() || (this.question?.accepted && this.reading.line === null);
+      if (readTo !== null && opensAtQuestion && this.log.above() > 0) this.log.toStart();
       this.moved();
     });
   }
@@ -396,7 +405,12 @@ export class Conversation {
       repliesTo: (post) => this.counts?.of(post),
       chainAddress: (post) => postAddress({ name, post: post.seq, chain: true }, (each) => board.exists(each)),
       chainRoot: this.chain?.root?.seq,
+      question: this.question,
+      isByStaff: board.isByStaff,
+      hasAskedAnonymously: board.hasAskedAnonymously,
     };
-    this.log.show(rows(this.posts, { me, readTo: this.reading.line, waiting, isChain: Boolean(this.chain), hasReplies: context.repliesTo }), context);
+    const [readTo, isChain, accepted] = [this.reading.line, Boolean(this.chain), context.question?.accepted];
+    const all = rows(this.posts, { me, readTo, waiting, isChain, hasReplies: context.repliesTo });
+    this.log.show(accepted ? withAcceptedAnswer(all, this.answered(accepted)) : all, context);
   }
 }

@@ -3,6 +3,7 @@
 
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
+import { say as sayOfQuestions } from '../questions/sentences.js';
 import { say as sayOfThreads } from '../threads/sentences.js';
 
 /**
@@ -18,7 +19,8 @@ export function showHeading(board, { name, chain, isThreaded }, composer) {
   Object.assign(heading, { textContent: title, title: fullTitle });
   const values = { name: fullTitle };
   find('scroller')?.setAttribute('aria-label', say('posts', values));
-  composer.call(isThreaded && !chain ? sayOfThreads('write') : say(chain ? 'writeReply' : 'write', values));
+  const isAsking = isThreaded && !chain;
+  composer.call(isAsking ? sayOfQuestions('details') : say(chain ? 'writeReply' : 'write', values));
   const back = /** @type {HTMLElement} */ (find('chain-back')?.lastElementChild);
   back.textContent = isThreaded ? sayOfThreads('threads') : say('backTo', values);
 }

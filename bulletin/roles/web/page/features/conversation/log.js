@@ -15,11 +15,12 @@ import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js'
 import { splitMention } from '../../model/formatting/mention.js';
 import { displayName, hasName } from '../../model/names/directory.js';
 import { withChanges } from '../../model/pending.js';
+import { questionBlocks } from '../../model/questions.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { inColor } from '../../widgets/emoji/picker.js';
 import { avatar, botTag } from '../../widgets/people/avatar.js';
-import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
+import { badgeOf, shieldOf, staffBadge } from '../../widgets/people/badge.js';
 import { codeBlock, foldedCode } from '../../widgets/posts/code-block.js';
 import { importedTag } from '../../widgets/posts/imported.js';
 import { filesOf } from '../../widgets/posts/pictures.js';
@@ -133,7 +134,7 @@ export class Log {
         showUnformatted(child, row);
       }
       if (row.entry?.uploads) showUploadState(child, row.entry, context.sender);
-      if (row.post) this.actions.set(child, () => (row.post.deleted || row.post.pending?.operation === 'delete' ? {} : context.actions(row.post)));
+      if (row.post) this.actions.set(child, () => (row.collapsed || row.post.pending?.operation === 'delete' ? {} : context.actions(row.post)));
     });
     // Of all posts and their buttons, only the newest one is reached with the tabulator. The arrows lead to the others.
     for (const post of this.list.querySelectorAll('.post[tabindex="0"]')) post.tabIndex = -1;
@@ -162,7 +163,7 @@ export class Log {
     return new Set(shown.map((child) => child.dataset.key));
   }
 
-  #posts = () => [...this.list.querySelectorAll('.post:not(.waiting)')];
+  #posts = () => [...this.list.querySelectorAll('.post:not(.waiting, .repeated)')];
 
   #top(child) {
     return child.getBoundingClientRect().top - this.scroller.getBoundingClientRect().top;
@@ -171,6 +172,8 @@ export class Log {
 
 /** The reader, unless the board says that the post doesn't mention them: their name may have been somebody else's. */
 const highlightedUser = (post, { me }) => (post?.mencoes?.includes(me) === false ? '' : me);
+
+const isAccepted = (post, { question }) => Boolean(post) && post.seq === question?.accepted;
 
 function update(child, row, context) {
   if (row.kind === 'day') child.textContent = dayName(row.time); // yesterday was called today
@@ -181,7 +184,9 @@ function update(child, row, context) {
   if (row.collapsed) return showCollapsed(child, row.collapsed.length);
   const { post } = row;
   if (isFolded(post)) return showFolded(child, row, context);
-  const marks = post && [context.isPinned(post), context.repliesTo(post)];
+  const marks = post && [context.isPinned(post), context.repliesTo(post), context.isByStaff(post),
+    context.hasAskedAnonymously(post), isAccepted(post, context), Boolean(context.question)];
+  child.classList.toggle('accepted', isAccepted(post, context));
   child.classList.toggle('first', row.first || Boolean(marks?.[0] || child.wasFolded));
   const text = post ? post.message : row.entry.text;
   const called = text && timesCalled(text, highlightedUser(post, context), context.people, post?.todos); // other names may become known
@@ -254,18 +259,22 @@ function content(row, context, shown, oldText) {
   const text = rest.trim() || files.length ? rest : typed;
   const time = new Date(row.time * 1000);
   const name = displayName(row.author);
+  const hasTitle = Boolean(context.question) && !number;
   const note = post?.pending ? { edit: 'editWaiting', delete: 'deleteWaiting' }[post.pending.operation] : post?.edited && 'edited';
   return [
     avatar(row.author),
     element('header', {},
+      post?.anonymous || row.entry?.isAnonymous ? element('i', { className: 'who' }, name) :
       element('button', { type: 'button', className: 'who', title: row.author, tabIndex: -1, dir: 'auto', 'aria-haspopup': 'dialog', 'data-user': row.author, 'data-bot': Boolean(post?.bot && !post.dono) }, name),
-      ...botTag(post), ...badgeOf(post),
+      ...botTag(post), ...badgeOf(post), post && context.isByStaff(post) ? staffBadge() : '',
       element('time', { dateTime: time.toISOString(), title: moment.format(time) }, hour.format(time)),
       ...importedTag(post),
+      isAccepted(post, context)
+        ? element('span', { className: 'tag resolved' }, icon(DRAWINGS.accept), say('acceptedAnswer')) : '',
       ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
-    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes }, oldText)] : []),
+    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes, hasTitle }, oldText)] : []),
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.enquete ? [pollOf(post, context, shown)] : []),
     ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
@@ -295,12 +304,12 @@ function replies(post, { repliesTo, chainAddress }) {
   return element('a', { className: 'replies', href: chainAddress(post), 'data-action': 'replies' }, icon(DRAWINGS.showChain), say(count === 1 ? 'oneReply' : 'replies', { count }));
 }
 
-function reactions(post, { me, react, archived }) {
+function reactions(post, { me, react, archived, hasAskedAnonymously }) {
   const chips = Object.entries(post.reacoes).map(([emoji, names]) => {
     const chip = element('button', { type: 'button', className: 'plain', 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, reactionCount(post, emoji)));
     labelChip(chip, post, emoji);
     chip.dataset.action = emoji;
-    chip.disabled = archived || (post.src === me && post.dst !== me);
+    chip.disabled = archived || hasAskedAnonymously(post) || (post.src === me && post.dst !== me);
     return chip;
   });
   return element('div', { className: 'reactions' }, ...chips);
@@ -323,7 +332,7 @@ function body(text, context, old) {
 
 function formatted(text, context, isUnfolded) {
   const result = element('div', { className: 'text', dir: direction(text), source: text, isUnfolded });
-  const all = blocks(text);
+  const all = context.hasTitle ? questionBlocks(text) : blocks(text);
   const short = isUnfolded ? all : shortened(all);
   const fill = (visible) => {
     result.replaceChildren(...shown(visible, context));

@@ -41,11 +41,13 @@ function roleOf({ name, administrator, removed, owner }, roles) {
  * @param {boolean} isWebhook Whether a webhook wrote the post. A person may have the same name.
  * @param {import('../../state/store.js').Store} board
  * @param {import('./moderation.js').Channel} open
+ * @param {string} warning
  */
-export async function openCard(user, isWebhook, board, { channel, settings, owns, moderates }) {
+export async function openCard(user, isWebhook, board, { channel, settings, owns, moderates }, warning = '') {
   const facts = element('dl', {}, ...fact(say('userName'), element('bdi', {}, readable(user))));
   const note = element('p', { className: 'muted', role: 'status' });
   const dialog = panel('person-card', '', facts, note);
+  if (warning) dialog.append(element('p', { className: 'caution' }, warning));
   dialog.querySelector('h2')?.append(avatar(user), element('bdi', {}, displayName(user)));
   showOnce(dialog);
   try {

@@ -16,6 +16,7 @@ import { orOfferReload } from '../../widgets/lazy.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
+import { askToReveal } from '../questions/reveal.js';
 import { openSheet } from './sheet.js';
 
 /** How long a post can be changed without a password. The board's clock may be a little ahead. */
@@ -52,7 +53,7 @@ export class PostActions {
     const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
     const writes = !archived && !onlyReads && !board.isRemoved(name);
     const isCounted =
-      (post.src ?? post.user) !== board.user &&
+      !board.isOwn(post) &&
       !post.imported &&
       !archived &&
       !board.isMuted(post.channel ?? '');
@@ -63,9 +64,12 @@ export class PostActions {
     const offered = {
       react:
         !archived &&
+        !board.hasAskedAnonymously(post) && // a reaction has the user's name
         (inChannel || post.dst === board.user) &&
         ((/** @type {HTMLElement} */ anchor) => chooseEmoji(anchor, react)),
       reply: writes && (() => this.composer.answer(post)),
+      ...(writes && this.#acceptance(post, conversation)),
+      reveal: post.anonymous && moderates && (() => askToReveal(board, post)),
       showChain: inChannel && post.responde && !chain && (() => navigate(link(true))),
       copyLink: () => copyAndConfirm(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
@@ -78,18 +82,31 @@ export class PostActions {
       [isPinned ? 'unpin' : 'pin']:
         inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
-      report: (post.src ?? post.user) !== board.user && (() => this.report(this.#reportPost(post))),
+      report: !board.isOwn(post) && (() => this.report(this.#reportPost(post))),
       delete:
         (isMine || (!archived && inChannel && moderates)) &&
         !board.isErased(name) &&
         (() => this.#delete(post)),
     };
+    if (post.deleted) return offered.reveal ? { reveal: offered.reveal } : {};
     const actions = Object.fromEntries(
       Object.entries(offered).flatMap(([key, act]) => (act ? [[key, act]] : [])),
     );
     const moreActions = (/** @type {HTMLElement} */ anchor) =>
       openSheet({ post, me: board.user, anchor, actions, react });
     return { ...actions, moreActions };
+  }
+
+  /**
+   * Returns the action that accepts a reply as the answer or takes that back, if the user may.
+   * @param {Post} reply
+   * @param {Conversation} conversation
+   */
+  #acceptance({ seq, responde: parent }, { question: asked }) {
+    const { board, sender, topic } = this;
+    if (!parent || !asked || !board.hasQuestions || !(topic.moderates || board.isOwn(asked))) return {};
+    const remove = asked.accepted === seq;
+    return { [remove ? 'unaccept' : 'accept']: () => sender.change('accept', asked, { seq, remove }) };
   }
 
   /** @type {(post: Post, emoji: string, remove?: boolean) => void} By default, it toggles the reaction. */
@@ -109,7 +126,7 @@ export class PostActions {
     if (isPending) return; // the last post has no number yet
     const changes = outbox.changes();
     const own = posts.items
-      .filter((post) => (post.src ?? post.user) === user)
+      .filter(this.board.isOwn)
       .map((post) => withChanges(post, changes, user));
     const last = own.filter((post) => !post.deleted && post.pending?.operation !== 'delete').at(-1);
     if (last && this.#isMine(last) && !last.enquete) this.#edit(last, conversation);
@@ -117,7 +134,7 @@ export class PostActions {
 
   /** @param {Post} post Without a password, only the browser that sent a post may change it, for a while. */
   #isMine(post) {
-    if ((post.src ?? post.user) !== this.board.user) return false;
+    if (!this.board.isOwn(post)) return false;
     return (
       this.board.proven ||
       (this.sender.outbox.isMine(post) && writtenAt(post) > Date.now() / 1000 - SECRET_VALID_SECONDS)
@@ -128,7 +145,8 @@ export class PostActions {
   #markUnread = (post, { name, posts, chain }) => {
     if (chain) {
       navigate(address(name)); // an open thread would be read again at once
-      this.board.unread.markThreadUnread(name, post);
+      if (this.board.hasQuestions) this.sender.markThread(name, post.seq, true);
+      else this.board.unread.markThreadUnread(name, post);
     } else this.board.unread.markUnread(name, post.seq, posts.items);
     savePositions(this.board);
   };

@@ -19,6 +19,7 @@ const say = sentenceTable(
     counting: 'Counting…',
     seen: 'Seen by {seen} of {total}',
     noMembers: 'None of the members was here when this was posted.',
+    how: 'How is this counted?',
     help: 'A member counts after reading this far, marking the channel as read, reacting to this post, or ' +
       'seeing it as a mention. Otherwise, jumping here over unread posts does not count. Editing the ' +
       'post does not reset the count. Owners, moderators and bots are left out.',
@@ -29,6 +30,7 @@ const say = sentenceTable(
     counting: 'Contando…',
     seen: 'Vista por {seen} de {total}',
     noMembers: 'Nenhum dos membros estava aqui quando isto foi publicado.',
+    how: 'Como é feita a contagem?',
     help: 'Um membro conta depois de ler até aqui, marcar o canal como lido, reagir a esta mensagem ou ' +
       'vê-la como menção. Fora isso, pular para cá sem ler as anteriores não conta. Editar a mensagem ' +
       'não zera a contagem. Donos, moderadores e bots ficam de fora.',
@@ -60,7 +62,8 @@ export async function showSeenBy(post) {
     await loadNames([...unseen, ...later]);
     const total = seen + unseen.length;
     status.replaceChildren(element('strong', {}, total ? say('seen', { seen, total }) : say('noMembers')));
-    const help = element('p', { className: 'muted' }, say('help'));
+    const help = element('details', {},
+      element('summary', {}, say('how')), element('p', { className: 'muted' }, say('help')));
     dialog.append(help, peopleSection('unseen', unseen), peopleSection('later', later));
   } catch (error) {
     status.textContent = reason(error);

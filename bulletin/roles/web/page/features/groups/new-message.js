@@ -65,7 +65,7 @@ export class NewMessage {
     if (this.#problem.textContent) return;
     this.#submit.disabled = true;
     try {
-      const name = users.length > 1 ? await this.#group(users) : `@${users[0]}`;
+      const name = await this.conversationWith(users);
       if (!this.dialog.open || `${this.picker.users()}` !== `${users}`) return; // it may be open for other people by now
       this.dialog.close();
       this.hooks.go(name);
@@ -76,8 +76,9 @@ export class NewMessage {
     }
   }
 
-  /** @param {string[]} members */
-  async #group(members) {
+  /** @param {string[]} members Returns the name of the conversation with exactly these others. */
+  async conversationWith(members) {
+    if (members.length === 1) return `@${members[0]}`;
     const { channel } = await write('group', { user: this.board.user, members });
     if (!this.board.channels.has(channel)) await this.hooks.reload();
     return `#${channel}`;

@@ -9,7 +9,7 @@ import { arrange, element, icon } from '../../basics/dom.js';
 import { spread } from '../../basics/spread.js';
 import { splitMention } from '../../model/formatting/mention.js';
 import { excerpt } from '../../model/formatting/plain.js';
-import { placeKey } from '../../model/places.js';
+import { placeKey, rootOf } from '../../model/places.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { panel, showBeside, uncover } from '../../widgets/panel.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
@@ -96,7 +96,7 @@ export class ForMe {
       'unread',
     );
     if (!this.dialog.open) return;
-    const rows = (this.#posts ?? []).filter((post) => board.channels.has(post.channel ?? '')).map((post) => {
+    const rows = this.#onePerThread().map((post) => {
       const name = `#${post.channel}`;
       const root = this.#roots.get(placeKey(name, post.thread));
       const thread = root && !root.deleted ? excerpt(root, THREAD_NAME_MAX) : '';
@@ -107,10 +107,23 @@ export class ForMe {
       return { post, name, place, key: previewKey(post, place) };
     });
     arrange(this.#list, rows, (/** @type {typeof rows[0]} */ row) => this.#item(row), (/** @type {HTMLElement} */ item, /** @type {typeof rows[0]} */ { post, name }) => {
-      const dot = /** @type {HTMLElement} */ (item.querySelector('.dot'));
-      dot.hidden = !board.unread.mentions(name).has(post.seq);
+      const unread = [...board.unread.mentions(name)]
+        .filter(([seq, root]) => seq === post.seq || root === (rootOf(post) ?? post.seq));
+      showCount(/** @type {HTMLElement} */ (item.querySelector('.count')), unread.length, 'unread');
     });
     this.#empty.hidden = this.#posts === null || rows.length > 0;
+  }
+
+  /** Returns each thread's first unread post, or else its newest. The thread with the newest comes first. */
+  #onePerThread() {
+    const { channels, unread } = this.board;
+    /** @type {Map<string, Post>} */
+    const threads = new Map();
+    for (const post of this.#posts ?? []) {
+      const key = placeKey(`#${post.channel}`, rootOf(post) ?? post.seq);
+      if (channels.has(post.channel ?? '') && (!threads.has(key) || unread.has(post))) threads.set(key, post);
+    }
+    return [...threads.values()];
   }
 
   /** @param {{post: Post, name: string, place: string}} row */
@@ -123,7 +136,7 @@ export class ForMe {
       this.open(post);
     };
     const link = preview({ ...post, message }, { me, open, place, href });
-    link.prepend(element('span', { className: 'dot', role: 'img', 'aria-label': say('isUnread') }));
+    link.prepend(newCount('calls'));
     return element('li', {}, link);
   }
 

@@ -1,6 +1,6 @@
 // Finds posts by their words.
 
-import { write } from '../../api/ask.js';
+import { ignoreRefusal, write } from '../../api/ask.js';
 import { serialReads } from '../../api/serial-reads.js';
 import { arrange, element, find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
@@ -13,6 +13,8 @@ import { reason } from '../../widgets/question.js';
 
 const PAUSE = 300; // ms without a key after which the board is asked
 const PAGE = 20;
+const FEW = 5; // with fewer exact results, close matches are added
+const CLOSE_MATCHES = 10;
 
 /** The sentence for each problem that the board finds with a filter. */
 const PROBLEMS = {
@@ -37,6 +39,7 @@ export class Search {
     this.busy = false; // the person waits for an answer
     this.query = null; // what the results answer
     this.results = [];
+    this.closeMatches = [];
     this.filters = []; // those that the board found in the query
     const field = find('search-text');
     const only = find('search-here');
@@ -61,6 +64,14 @@ export class Search {
     find('search-more').onclick = () => this.#ask(this.results.at(-1));
   }
 
+  /** Lists the posts with attachments in a space's channels. */
+  showFiles(space) {
+    find('search-here').checked = false;
+    find('search-text').value = `${say('filesIn', { space: /\s/.test(space) ? `"${space}"` : space })} `;
+    showBeside(find('search'));
+    this.#ask();
+  }
+
   /** Offers to search only the open channel. Once that is chosen, the choice stays with its results. */
   #offerScope() {
     const [only, name = ''] = [find('search-here'), this.here()];
@@ -71,7 +82,7 @@ export class Search {
   }
 
   /** The query goes in the body, because a pasted text may be too long for a URL. The result is null if nobody waits for it any more. */
-  #search = (number, fields) => this.#insist(() => write('search', { user: this.user, ...fields }), () => number === this.asked && find('search').open);
+  #search = (number, fields, operation = 'search') => this.#insist(() => write(operation, { user: this.user, ...fields }), () => number === this.asked && find('search').open);
 
   /** `before`: go on after this post. */
   async #ask(before = null) {
@@ -90,7 +101,7 @@ export class Search {
       problem = reason(error);
     }
     if (!page || number !== this.asked) return; // the dialog was closed, or something else was typed meanwhile
-    Object.assign(this, { query, busy: false });
+    Object.assign(this, { query, busy: false, closeMatches: [] });
     this.#found([...(before ? this.results : []), ...page.messages], page, problem);
   }
 
@@ -117,18 +128,28 @@ export class Search {
   /** Takes in a change of the store. */
   follow({ event, post, apagado_ate: gone }) {
     if (event === 'loaded' || event === 'reloaded' || gone) this.#refreshSoon();
-    if (event !== 'edit' || !this.results.some(({ clock }) => clock === post.clock)) return;
-    this.results = this.results.map((each) => (each.clock === post.clock ? post : each));
+    if (event !== 'edit' || ![...this.results, ...this.closeMatches].some(({ clock }) => clock === post.clock)) return;
+    const revised = (posts) => posts.map((each) => (each.clock === post.clock ? post : each));
+    [this.results, this.closeMatches] = [this.results, this.closeMatches].map(revised);
     this.show();
     if (!this.busy) this.asked += 1; // a refresh in flight may have the old text
     this.#refreshSoon(); // it may no longer have the words
   }
 
-  #found(results, { more, filtros: filters = [] }, problem) {
+  async #found(results, { more, filtros: filters = [] }, problem) {
     Object.assign(this, { results, filters });
     find('search-more').hidden = !more;
     const notes = filters.filter(({ problema }) => problema in PROBLEMS).map(({ filtro, problema }) => say(PROBLEMS[problema], { filter: `\u2068${filtro}\u2069` }));
-    if (this.query && !results.length) notes.unshift(say('nothingFound'));
+    const isWorthIt = this.query && !problem && results.length < FEW && searchTerms(this.query.text, filters).length;
+    if (isWorthIt && this.board.hasQuestions) {
+      const [number, fields] = [this.asked, { ...this.query, limit: CLOSE_MATCHES }];
+      this.show();
+      // They are refused to a user with very many channels, who still has the exact results.
+      const page = await this.#search(number, fields, 'close_matches').catch(ignoreRefusal);
+      if (number !== this.asked) return;
+      this.closeMatches = page?.messages.filter(({ clock }) => !results.some((post) => post.clock === clock)) ?? [];
+    } else this.closeMatches = [];
+    if (this.query && !results.length && !this.closeMatches.length) notes.unshift(say('nothingFound'));
     find('search-state').textContent = problem || notes.join(' ');
     this.show();
   }
@@ -136,10 +157,15 @@ export class Search {
   /** Leaves out deleted posts, and those of channels that this person can't read any more. */
   show() {
     if (find('search').open) this.#offerScope();
-    const readable = this.results.filter((post) => !post.deleted && (post.type === 'user' || this.board.channels.has(post.channel)));
+    const isReadable = (post) => !post.deleted && (post.type === 'user' || this.board.channels.has(post.channel));
     const terms = searchTerms(this.query?.text ?? '', this.filters);
-    const rows = readable.map((post) => ({ post, place: this.#place(post) }));
-    arrange(find('found'), rows.map((row) => ({ ...row, terms, key: previewKey(row.post, row.place, terms) })), (row) => this.#item(row));
+    const rows = (posts, className) => posts.filter(isReadable).map((post) => {
+      const place = this.#place(post);
+      return { post, place, terms, className, key: previewKey(post, place, terms, className) };
+    });
+    const close = rows(this.closeMatches, 'close');
+    const heading = close.length ? [{ key: 'heading', className: 'close' }] : [];
+    arrange(find('found'), [...rows(this.results, 'exact'), ...heading, ...close], (row) => this.#item(row));
     find('search-tips').hidden = Boolean(this.query);
   }
 
@@ -148,11 +174,12 @@ export class Search {
     return post.channel ? name : say(post.dst === this.user ? 'sentToYou' : 'sentTo', { name });
   }
 
-  #item({ post, place, terms }) {
+  #item({ post, place, terms, className }) {
+    if (!post) return element('li', { className }, element('h3', {}, say('closeMatches')));
     const open = () => {
       uncover(find('search'));
       this.open(post);
     };
-    return element('li', {}, preview(post, { me: this.user, open, place, terms }));
+    return element('li', { className }, preview(post, { me: this.user, open, place, terms }));
   }
 }

@@ -32,8 +32,10 @@ export class Pins {
    * @param {(post: Post) => void} hooks.open Shows a post in its conversation.
    * @param {() => Promise<unknown>} hooks.changed Reloads the channel's settings, which list the pins.
    * @param {() => Post[]} hooks.loaded The posts of the open conversation that the page has.
+   * @param {(posts: Post[]) => void} hooks.keep Puts the pinned posts into the offline copy.
    */
-  constructor(me, strip, { open, changed, loaded }) {
+  constructor(me, strip, { open, changed, loaded, keep }) {
+    this.keep = keep;
     this.loaded = loaded;
     this.me = me;
     this.strip = strip;
@@ -122,6 +124,7 @@ export class Pins {
     for (const update of this.#lists) update();
     const posts = this.#shown();
     const [latest] = posts;
+    if (latest) this.keep(posts);
     this.strip.hidden = !latest;
     const key = latest ? previewKey(latest, posts.length) : '';
     if (!latest || this.strip.dataset.key === key) return;

@@ -18,6 +18,7 @@ const TICK = 'M5.5 10.5l3 3 6-7';
  * @typedef {object} PollContext
  * @property {string} me
  * @property {boolean} archived
+ * @property {(post: Post) => boolean} hasAskedAnonymously In that thread, a vote would show the user's name.
  * @property {(post: Post, choices: number[]) => void} vote
  */
 
@@ -91,7 +92,7 @@ class PollView {
     for (const user of Object.keys(post.enquete.votos)) shownUsers.add(user);
     const chosen = this.#chosen();
     this.options.forEach((button, index) => {
-      button.disabled = context.archived;
+      button.disabled = context.archived || context.hasAskedAnonymously(post);
       button.setAttribute('aria-pressed', chosen.includes(index + 1));
       button.style.setProperty('--share', `${votantes && (100 * contagens[index]) / votantes}%`);
       button.querySelector('.count').textContent = contagens[index];

@@ -8,22 +8,25 @@ import { language, say as sayCommon } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
 import { path, size } from '../../model/files.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
+import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
+import { askToReveal } from '../questions/reveal.js';
 import { say } from './sentences.js';
 
 /**
  * @typedef {Pick<Post, 'message' | 'arquivos'> & {
  *   id: number, case: number, reporter: string, reason: string, to_moderators: boolean, channel: string,
- *   in_group: boolean, author: string, accused: string, by_webhook: boolean, posted_at: number,
+ *   in_group: boolean, author: string, accused: string, by_webhook: boolean, posted_at: number, seq: number,
  * }} Report
  */
 
 /** @param {string} user A display name can change, and can resemble somebody else's. */
-const fullName = (user) => (displayName(user) === user ? user : `${displayName(user)} (${readable(user)})`);
+const fullName = (user) =>
+  ([displayName(user), ANONYMOUS_USER].includes(user) ? displayName(user) : `${displayName(user)} (${readable(user)})`);
 
 export class ReviewDialog {
   #status = element('p', { className: 'muted', role: 'status', tabIndex: -1 });
@@ -97,9 +100,10 @@ export class ReviewDialog {
       element('a', { href: `${path(file)}?user=${encodeURIComponent(board.user)}`, target: '_blank' },
         `${readable(file.nome)} (${size(file.tamanho)})`)));
     const outcome = element('p', { role: 'status' });
-    /** @type {(action: 'mute' | 'dismiss' | 'delete', onclick: () => void) => HTMLElement} */
+    /** @type {(action: 'mute' | 'reveal' | 'dismiss' | 'delete', onclick: () => void) => HTMLElement} */
     const button = (action, onclick) =>
-      element('button', { type: 'button', className: 'plain', 'data-action': action, onclick }, say(action));
+      element('button', { type: 'button', className: 'plain', 'data-action': action, onclick },
+        action === 'reveal' ? sayCommon(action) : say(action));
     return element('article', {},
       element('b', { dir: 'auto' }, report.by_webhook ? `${readable(author)} (webhook)` : fullName(author)),
       element('p', { className: 'muted' }, element('bdi', {}, place), ` · ${time}`),
@@ -109,7 +113,9 @@ export class ReviewDialog {
       ...reports.map((each) => this.#reporterLine(each)),
       outcome,
       element('footer', {},
-        button('mute', () => this.#mute(report, outcome)),
+        author === ANONYMOUS_USER && !board.people.has(author)
+          ? button('reveal', () => askToReveal(board, report))
+          : button('mute', () => this.#mute(report, outcome)),
         button('dismiss', () => this.#close(report, 'dismiss')),
         button('delete', () => this.#close(report, 'delete'))));
   }

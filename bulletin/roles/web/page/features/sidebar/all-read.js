@@ -7,19 +7,21 @@ import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
 
-const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
+export const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
 
 /**
  * Returns a function that updates the button, which is there only while something may be unread.
  * @param {import('../../state/store.js').Store} board
  * @param {HTMLElement} button
+ * @param {import('../composer/sender.js').Sender} sender
  */
-export function offerAllRead(board, button) {
+export function offerAllRead(board, button, sender) {
   button.title = say('markAllRead');
   button.setAttribute('aria-label', button.title);
   button.append(icon(CHECKS));
   const send = () => {
     board.unread.seeAll();
+    for (const channel of board.threaded) sender.unmarkThreads(`#${channel}`);
     savePositions(board);
     toast(say('allRead'));
   };

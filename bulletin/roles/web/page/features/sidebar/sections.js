@@ -1,7 +1,7 @@
 // @ts-check
 // The sidebar's sections of channels. Spaces, muted channels and the archive can be folded.
 
-import { arrange, element, find, icon } from '../../basics/dom.js';
+import { FILE, arrange, element, find, icon } from '../../basics/dom.js';
 import { local } from '../../basics/storage.js';
 import { GROUP_ICON } from '../../model/names/group-title.js';
 import { newCount, showCount } from '../../widgets/count.js';
@@ -29,8 +29,10 @@ export class ChannelSections {
    * @param {import('../../state/store.js').Store} board
    * @param {(list: Element | null, channels: string[], titleOf?: (name: string) => string) => void} fill
    * @param {() => void} redraw
+   * @param {(space: string) => void} showFiles
    */
-  constructor(board, fill, redraw) {
+  constructor(board, fill, redraw, showFiles) {
+    this.showFiles = showFiles;
     this.board = board;
     this.fill = fill;
     this.redraw = redraw;
@@ -74,16 +76,19 @@ export class ChannelSections {
       element('h2', {}, newToggle({})),
       element('button', { className: 'plain icon', 'aria-haspopup': 'dialog', onclick: () => openSpace(key) },
         icon(GROUP_ICON)),
-      element('ul'));
+      element('ul'),
+      element('button', { className: 'plain space-files', onclick: () => this.showFiles(key) },
+        element('span', { className: 'hash' }, icon(FILE)), say('files')));
     /** @type {(section: HTMLElement, space: SpaceGroup) => void} */
     const update = (section, { key, channels }) => {
-      const [toggle, about] = section.querySelectorAll('button');
+      const [toggle, about, files] = section.querySelectorAll('button');
       const name = board.spaceTitle(key);
       about.title = sayOfSpaces('about', { name });
       about.setAttribute('aria-label', about.title);
       const storageKey = board.archived.has(key) ? '' : `folded/${encodeURIComponent(board.user)}/${key}`;
       const isVisible = this.#fold(toggle, name, channels, storageKey);
-      this.fill(section.lastElementChild, channels.filter(isVisible), board.title);
+      files.hidden = this.#isFiltered || toggle.getAttribute('aria-expanded') !== 'true';
+      this.fill(section.querySelector('ul'), channels.filter(isVisible), board.title);
     };
     arrange(find(id), spaces, create, update);
   }

@@ -11,6 +11,7 @@ export const say = sentenceTable({
   draft: 'Draft',
   you: 'You',
   archive: 'Archived ({count})',
+  files: 'Files',
 }, {
   markAllRead: 'Marcar tudo como lido',
   allReadQuestion: 'Marcar tudo como lido?',
@@ -20,4 +21,5 @@ export const say = sentenceTable({
   draft: 'Rascunho',
   you: 'Você',
   archive: 'Arquivados ({count})',
+  files: 'Arquivos',
 });

@@ -27,12 +27,12 @@ const CHANNELS_ABOVE_MAX = 4; // more would push the conversations off a small p
 
 export class Sidebar {
   /** current() is the open conversation's name, go(name) opens one, ready() is called after the person chose one. */
-  constructor(board, account, { current, go, ready }) {
+  constructor(board, account, { current, go, ready, sender, showFiles }) {
     Object.assign(this, { board, account, current, ready });
     this.peopleSearch = new PeopleSearch(board, FOUND_PEOPLE, () => this.show());
     this.narrow = matchMedia('(max-width: 48rem)');
     this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'));
-    this.showAllRead = offerAllRead(board, find('all-read'));
+    this.showAllRead = offerAllRead(board, find('all-read'), sender);
     const filter = find('filter');
     filter.oninput = () => this.show();
     filter.onblur = () => this.show();
@@ -55,7 +55,7 @@ export class Sidebar {
       this.chosen();
     };
     this.sections = new ChannelSections(
-      board, (list, ...rest) => this.#list(list, '#', ...rest), () => this.show(),
+      board, (list, ...rest) => this.#list(list, '#', ...rest), () => this.show(), showFiles,
     );
     this.dot = element('span', { className: 'dot', role: 'img', 'aria-label': sayOfInbox('isUnread'), hidden: true });
     find('menu').append(this.dot);

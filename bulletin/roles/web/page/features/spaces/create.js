@@ -5,10 +5,11 @@ import { Refused, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
-import { question } from '../../widgets/question.js';
+import { question, reason } from '../../widgets/question.js';
 import { KindChoice } from '../channels/kind.js';
 import { say as sayOfKinds } from '../threads/sentences.js';
 import { say as sayOfButtons } from '../../widgets/space-buttons.js';
+import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../channels/kind.js').Kind} Kind */
@@ -37,6 +38,17 @@ function channelChoice(kind) {
 }
 
 /**
+ * A failure is only reported, since sending the form again would find the space's name taken.
+ * @param {import('./open.js').Store} board
+ * @param {string} space
+ */
+async function allowAnonymousQuestions({ user, threaded, spaces }, space) {
+  const channel = [...threaded].find((each) => spaces.get(each) === space);
+  if (!channel) return;
+  await write('set', { user, channel, setting: 'anonimas', value: true }).catch((error) => toast(reason(error)));
+}
+
+/**
  * @param {import('./open.js').Host} host
  * @param {(space: string) => void} created
  */
@@ -44,10 +56,12 @@ export function askForSpace({ board, refresh, go }, created) {
   const placeholder = say('nameHint', { year: new Date().getFullYear() });
   const name = textField({ id: 'space-name', placeholder });
   const choices = DEFAULT_CHANNELS.map(channelChoice);
+  const anonymous = element('input', { type: 'checkbox', id: 'space-anonymous' });
   const details = [
     element('label', {}, say('name'), name),
     element('fieldset', { id: 'space-channels' },
       element('legend', {}, sayCommon('channels')), ...choices.map(({ row }) => row)),
+    element('label', { className: 'tick', hidden: !board.hasQuestions }, anonymous, sayCommon('allowAnonymous')),
   ];
   const send = async () => {
     const channels = choices.flatMap(({ chosen }) => chosen());
@@ -60,6 +74,7 @@ export function askForSpace({ board, refresh, go }, created) {
       throw error.code === 'nome_em_uso' ? new Refused({ description: say('nameTaken') }) : error;
     });
     await refresh();
+    if (anonymous.checked) await allowAnonymousQuestions(board, space);
     if (!name.isConnected) return; // the user has closed the dialog meanwhile
     name.closest('dialog')?.close();
     go(`#${space}`);

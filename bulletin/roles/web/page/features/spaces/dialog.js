@@ -102,7 +102,8 @@ export class SpaceDialog extends TabbedDialog {
    */
   async askToRemove(space, which) {
     const { user, host: { board } } = this;
-    const reply = await read('links', { space }).catch(ignoreFailure);
+    const requests = [read('links', { space }), read('settings', { channel: space, brief: true })];
+    const [reply, shown] = await Promise.all(requests.map((request) => request.catch(ignoreFailure)));
     const hasLinks = reply?.links.length !== 0 && !board.archived.has(space);
     const replaces = element('input', { type: 'checkbox', id: 'replace-link' });
     const send = async () => {
@@ -118,7 +119,7 @@ export class SpaceDialog extends TabbedDialog {
     const names = { name: displayName(which), channel: board.spaceTitle(space) };
     question({
       title: sayOfModeration('removeQuestion', names),
-      help: say('removeHelp'),
+      help: say('removeHelp') + (shown?.settings.silencio_oculto ? `\n\n${sayCommon('removalIdentifies')}` : ''),
       details: hasLinks ? [element('label', { className: 'tick' }, replaces, say('replaceLink'))] : [],
       button: sayCommon('remove'),
       send,

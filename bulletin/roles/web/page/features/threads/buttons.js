@@ -64,7 +64,7 @@ export class ThreadButtons {
 
   /** @param {Post} post */
   #isMine(post) {
-    return post.user === this.board.user && !post.bot;
+    return this.board.isOwn(post) && !post.bot;
   }
 
   /** @param {Post} root Its author begins to follow with the first reply. */

@@ -1,66 +1,87 @@
 // @ts-check
-// A thread in the list: its first post in short, and what has happened since.
+// A thread in a list: its title, its state, the number of its replies, and one mark if anything is unread.
 
+import { postAddress } from '../../basics/address.js';
 import { element, icon } from '../../basics/dom.js';
 import { say as sayOfPage } from '../../basics/sentences.js';
+import { captionOf } from '../../model/caption.js';
 import { displayName } from '../../model/names/directory.js';
+import { writtenAt } from '../../model/posts.js';
+import { splitTitle, stateOf } from '../../model/questions.js';
 import { newCount, showCount } from '../../widgets/count.js';
-import { avatar } from '../../widgets/people/avatar.js';
-import { SHIELD } from '../../widgets/people/badge.js';
-import { preview, previewKey } from '../../widgets/posts/preview.js';
+import { botTag } from '../../widgets/people/avatar.js';
+import { shieldOf, staffBadge } from '../../widgets/people/badge.js';
+import { moment, previewKey, renderedExcerpt } from '../../widgets/posts/preview.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
-import { say as sayOfPolls } from '../polls/sentences.js';
 import { say } from './sentences.js';
 
 export const CHECK = 'M4.5 10.5l3.7 3.7 7.3-8';
-const CHART = 'M5 16v-5M10 16V4M15 16V8';
-const CIRCLE = 'M10 15.5a5.5 5.5 0 1 1 0-11 5.5 5.5 0 0 1 0 11Z';
+const EXCERPT_LENGTH = 200;
 
 /**
+ * @typedef {import('../../state/store.js').Store} Store
+ *
  * @typedef {object} Card
  * @property {string} key
  * @property {import('../../state/thread-list.js').Thread} thread
  * @property {string} [href] Missing while the first post is in the outbox.
  * @property {() => void} [cancel] Takes that post out of the outbox.
- * @property {'' | 'newThread' | 'newReplies'} news
- * @property {number} calls How many of its unread posts are for the user.
+ * @property {'' | 'newThread' | 'newReplies'} [news]
+ * @property {number} [calls] How many of its unread posts are for the user.
  */
 
-/** @type {(name: string, ...children: (Node | string)[]) => HTMLElement} */
-const tag = (name, ...children) => element('span', { className: `tag ${name}` }, ...children);
+/** @type {(board: Store, root: Post) => string} */
+export const threadAddress = (board, { channel, seq }) =>
+  postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
+
+/** @param {Post} post */
+function titleOf(post) {
+  if (post.deleted) return sayOfPage('deleted');
+  const [title] = post.enquete ? [post.enquete.pergunta] : splitTitle(captionOf(post));
+  return renderedExcerpt(title ? { ...post, message: title } : post, EXCERPT_LENGTH);
+}
 
 /** @param {Card} card */
-function facts({ thread: { post, replies, participants, answered }, href, news, calls, cancel }) {
-  if (!href) return [element('span', { className: 'muted' }, ...waitingLabel(cancel))];
-  const names = say('participants', { names: participants.map(displayName).join(', ') });
-  const badge = newCount('calls');
-  showCount(badge, calls, 'unreadForYou');
+function progress({ thread, href, cancel }) {
+  if (!href) return [element('span', {}, ...waitingLabel(cancel))];
+  const [state, count] = [stateOf(thread), thread.replies];
   return [
-    ...(post.resolved ? [tag('resolved', icon(CHECK), say('resolved'))] : post.deleted ? [] : [tag('unresolved', icon(CIRCLE), say('open'))]),
-    ...(post.enquete ? [tag('has-poll', icon(CHART), sayOfPolls('poll'))] : []),
-    element('span', { className: 'tally' },
-      ...(replies ? [element('span', { className: 'faces', role: 'img', 'aria-label': names, title: names }, ...participants.map(avatar))] : []),
-      replies ? sayOfPage(replies === 1 ? 'oneReply' : 'replies', { count: replies }) : say('noReplies')),
-    ...(answered ? [element('span', { className: 'answered', title: say('answeredHelp') }, icon(SHIELD), say('answered'))] : []),
-    ...(news ? [tag('news', say(news))] : []),
-    ...(calls ? [badge] : []),
+    element('span', { className: `tag ${state}`, hidden: Boolean(thread.post.deleted) },
+      state === 'resolved' ? icon(CHECK) : '', say(state)),
+    element('span', { className: 'tally', hidden: !count },
+      sayOfPage(count === 1 ? 'oneReply' : 'replies', { count })),
   ];
 }
 
 /** @param {Card} card */
-export const newCard = ({ href }) => element('li', {}, href ? element('a', { className: 'preview', href }) : element('div', { className: 'preview waiting' }));
+function unreadMark({ news, calls }) {
+  if (!calls) return news ? element('span', { className: 'dot', role: 'img', 'aria-label': say(news) }) : '';
+  const badge = newCount('calls');
+  showCount(badge, calls, 'unreadForYou');
+  return badge;
+}
+
+/** @param {Card} card */
+export const newCard = ({ href }) => element('li', {},
+  href ? element('a', { className: 'card', href }) : element('div', { className: 'card waiting' }));
 
 /**
  * @param {HTMLElement} item Its link stays, and keeps the focus.
  * @param {Card} card
- * @param {string} me
+ * @param {Store} board
  */
-export function updateCard(item, card, me) {
-  const { post, replies, participants, answered } = card.thread;
-  const version = previewKey(post, post.deleted, post.resolved, replies, participants.map(displayName), answered, card.news, card.calls);
+export function updateCard(item, card, board) {
+  const { thread, thread: { post, replies }, news, calls } = card;
+  const isByStaff = board.isByStaff(post);
+  const version = previewKey(post, post.deleted, stateOf(thread), replies, news, calls, isByStaff);
   if (item.dataset.version === version) return;
   item.dataset.version = version;
-  const shown = { ...post, message: post.deleted ? sayOfPage('deleted') : (post.enquete?.pergunta ?? post.message) };
   item.classList.toggle('deleted', Boolean(post.deleted));
-  item.firstElementChild?.replaceChildren(...preview(shown, { me, open() {} }).childNodes, element('span', { className: 'facts' }, ...facts(card)));
+  item.firstElementChild?.replaceChildren(
+    element('span', { className: 'excerpt', dir: 'auto' }, titleOf(post)),
+    unreadMark(card),
+    element('span', { className: 'facts' }, ...progress(card),
+      ...(isByStaff ? [staffBadge()] : shieldOf(post)), ...botTag(post),
+      element('span', { className: 'byline' },
+        element('bdi', {}, displayName(post.user)), ` · ${moment(new Date(writtenAt(post) * 1000))}`)));
 }

@@ -1,28 +1,37 @@
 // @ts-check
 // The list of a threaded channel on the screen. The open thread is an ordinary conversation, beside it or over it.
 
-import { address, postAddress } from '../../basics/address.js';
+import { address } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
 import { session } from '../../basics/storage.js';
+import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { LIST } from '../../model/places.js';
 import { without } from '../../model/ranges.js';
 import { ThreadList } from '../../state/thread-list.js';
+import { savePositions } from '../../state/unread/requests.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { itemForKey } from '../../widgets/arrows.js';
 import { THREADS_SIGN } from '../channels/kind.js';
 import { isCovered } from '../conversation/reading.js';
-import { newCard, updateCard } from './card.js';
+import { CHECKS } from '../sidebar/all-read.js';
+import { newCard, threadAddress, updateCard } from './card.js';
+import { Queue } from './queue.js';
 import { say } from './sentences.js';
 
 const TOP = 80; // pixels that may be scrolled out of view while the newest thread still counts as seen
-const VIEWS = /** @type {const} */ (['all', 'open', 'replies']);
-const LABELS = /** @type {const} */ ({ all: 'all', open: 'onlyOpen', replies: 'byReply' });
+const VIEWS = /** @type {const} */ (['all', 'unanswered', 'open', 'replies']);
+const LABELS = /** @type {const} */ ({ all: 'all', unanswered: 'unanswered', open: 'onlyOpen', replies: 'byReply' });
+const EMPTY = /** @type {const} */ ({
+  all: ['none', 'noneHelp'],
+  unanswered: ['noneUnanswered', 'noneUnansweredHelp'],
+  open: ['noneOpen', 'noneOpenHelp'],
+  replies: ['noReplies', 'noneHelp'],
+});
 const PLUS = 'M10 4v12M4 10h12';
 
-/** @typedef {{id: string, to: string, text: string, time: number, reply?: number, files?: Attachment[]}} Entry An entry of the outbox. */
-/** @typedef {import('../../model/ranges.js').Ranges} Ranges */
+/** @typedef {import('../../state/writing/outbox.js').PostEntry} Entry */
 
-/** Stores the channel in which a thread was marked as unread. Its list isn't read until the next visit. */
+/** Stores the channel whose read position was lowered. Its list isn't read until the next visit. */
 const HELD_LIST = 'unread-list';
 
 export class ThreadPane {
@@ -32,12 +41,8 @@ export class ThreadPane {
   #sent = [];
   /** @type {number | undefined} The list's read position when it was opened. Later threads are marked as new during this visit. */
   #listedBefore;
-  /** The channel's last post when the top of the list was last in view. */
-  #listedTo = 0;
-  /** @type {Ranges} The unread posts that begin no listed thread. */
-  #newReplies = [];
-  /** @type {Map<number, number>} The first and last posts of the ranges that were seen during this visit. */
-  #seen = new Map();
+  /** @type {typeof VIEWS[number]} */
+  #view = 'all';
   /** @type {number | undefined} The root of the open thread. */
   #current;
   /** Shows that the channel had unread replies, which may be in threads far down the list. */
@@ -48,18 +53,23 @@ export class ThreadPane {
       say(LABELS[view]), view === 'replies' ? this.#dot : ''),
   );
   #start = element('a', { id: 'threads-new' }, icon(PLUS), say('start'));
-  #items = element('ol', { className: 'previews' });
+  #allRead = element('button', {
+    type: 'button', id: 'threads-read', className: 'plain icon', hidden: true,
+    title: say('markRead'), 'aria-label': say('markRead'), onclick: () => this.#markAllRead(),
+  }, icon(CHECKS));
+  #items = element('ol', { className: 'cards' });
   #empty = element('div', { className: 'empty', hidden: true }, icon(THREADS_SIGN), element('h2'), element('p', { className: 'muted' }));
   #older = element('button', { type: 'button', id: 'threads-older', className: 'plain', hidden: true, onclick: () => this.#showOlder() }, say('older'));
   #scroller = element('div', { className: 'scroller' }, this.#empty, this.#items, this.#older);
   /** New threads appear at the top. They must not move what the reader looks at further down. */
   #anchor = new ScrollAnchor(this.#scroller, () => (this.#scroller.scrollTop > 0 ? [...this.#items.children] : []));
   #section = element('section', { id: 'threads', 'aria-label': say('threads'), hidden: true },
-    element('header', {}, element('div', { role: 'group', 'aria-label': say('filter') }, ...this.#filters), this.#start), this.#scroller);
+    element('header', {}, element('div', { role: 'group', 'aria-label': say('filter') }, ...this.#filters),
+      this.#allRead, this.#start), this.#scroller);
 
   /**
    * @param {import('../../state/store.js').Store} board
-   * @param {{outbox: {entries: () => Entry[]}, cancel: (entry: Entry) => void}} sender
+   * @param {import('../composer/sender.js').Sender} sender
    * @param {() => void} changed Has the page drawn again.
    */
   constructor(board, sender, changed) {
@@ -67,6 +77,7 @@ export class ThreadPane {
     this.sender = sender;
     this.outbox = sender.outbox;
     this.changed = changed;
+    this.queue = new Queue(board, changed);
     find('pinned')?.after(this.#section);
     this.#scroller.addEventListener('scroll', () => {
       this.#anchor.update();
@@ -89,10 +100,9 @@ export class ThreadPane {
     this.#sent = [];
     this.#listedBefore = this.#current = undefined;
     this.#dot.hidden = true;
-    this.#listedTo = 0;
-    this.#newReplies = [];
-    this.#seen.clear();
+    this.queue.show('');
     this.#replaceList(channel, 'all');
+    this.#showQueue();
   }
 
   /** @param {Change} change */
@@ -103,7 +113,25 @@ export class ThreadPane {
       const listed = this.board.unread.readTo(change.name, LIST);
       this.#listedBefore = Math.min(this.#listedBefore ?? listed, listed);
     }
-    this.list?.follow(change);
+    for (const list of [this.list, this.queue.list]) list?.follow(change);
+  }
+
+  /** @param {number | undefined} seq Returns a listed thread's first post. */
+  rootAt(seq) {
+    const threads = [this.list, this.queue.list].flatMap((list) => list?.threads ?? []);
+    return threads.find(({ post }) => post.seq === seq)?.post;
+  }
+
+  /** @param {number} [current] */
+  #showQueue(current) {
+    const { board, queue } = this;
+    const channel = this.list?.channel ?? '';
+    const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
+    queue.show(moderates && board.hasQuestions ? channel : '', current);
+    const [filter, label] = [this.#filters[VIEWS.indexOf('unanswered')], say('queue', { count: queue.count })];
+    filter.hidden = !queue.list;
+    if (filter.textContent !== label) filter.textContent = label;
+    if (this.#view === 'unanswered' && !queue.list) this.#filter('all');
   }
 
   /** @param {Entry} entry The board has it. */
@@ -122,13 +150,18 @@ export class ThreadPane {
 
   /** @param {number} [current] The root of the open thread; 0 while that is loading. */
   show(current) {
-    const { list, board } = this;
+    const { board, queue } = this;
+    this.#showQueue(current);
+    const list = this.#view === 'unanswered' ? queue.list : this.list;
     if (!list) return;
+    if (current && current !== this.#current && board.unread.marked(`#${list.channel}`).includes(current)) {
+      this.sender.markThread(`#${list.channel}`, current, false);
+    }
     if (board.ready) this.#listedBefore ??= board.unread.readTo(`#${list.channel}`, LIST);
     const forUser = [...board.unread.mentions(`#${list.channel}`).values()];
     const cards = [...this.#waiting(list), ...list.threads.map((thread) => this.#card(list.channel, thread, forUser))];
     this.#anchor.keep(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
-      updateCard(item, card, board.user);
+      updateCard(item, card, board);
       item.firstElementChild?.setAttribute('aria-current', `${card.thread.post.seq === current}`);
     }));
     // Only one thread is reached with the tabulator. The arrows lead to the others.
@@ -136,12 +169,12 @@ export class ThreadPane {
     const entry = links.find((link) => link === document.activeElement) ?? this.#items.querySelector('[aria-current=true]') ?? links[0];
     for (const link of links) link.tabIndex = link === entry ? 0 : -1;
     if (current !== this.#current && current !== 0) this.#moveTo(current);
-    this.#older.hidden = !list.hasOlder;
+    this.#older.hidden = !list.hasOlder || list === queue.list;
     this.#empty.hidden = !list.isLoaded || list.hasOlder || cards.length > 0;
-    this.#empty.children[1].textContent = say(
-      list.onlyOpen ? 'noneOpen' : list.view === 'replies' ? 'noReplies' : 'none',
-    );
-    this.#empty.children[2].textContent = say(list.onlyOpen ? 'noneOpenHelp' : 'noneHelp');
+    const [, heading, help] = this.#empty.children;
+    [heading.textContent, help.textContent] = EMPTY[this.#view].map((sentence) => say(sentence));
+    const hasNews = cards.some(({ news }) => news) || board.unread.count(`#${list.channel}`) > 0;
+    this.#allRead.hidden = !hasNews && this.#dot.hidden;
     this.#see();
   }
 
@@ -156,7 +189,7 @@ export class ThreadPane {
   /** @param {typeof VIEWS[number]} view */
   #filter(view) {
     if (view === 'replies') this.#dot.hidden = true;
-    if (this.list && this.list.view !== view) this.#replaceList(this.list.channel, view);
+    if (this.list && this.#view !== view) this.#replaceList(this.list.channel, view);
     this.changed();
   }
 
@@ -165,8 +198,11 @@ export class ThreadPane {
    * @param {typeof VIEWS[number]} view
    */
   #replaceList(channel, view) {
-    this.list?.close();
-    this.list = channel ? new ThreadList(this.board, channel, view, this.changed) : null;
+    this.#view = view;
+    if (view !== 'unanswered') { // the queue is always loaded, for its count
+      this.list?.close();
+      this.list = channel ? new ThreadList(this.board, channel, view, this.changed) : null;
+    }
     this.#items.replaceChildren();
     this.#empty.hidden = this.#older.hidden = true;
     this.#filters.forEach((button, index) => button.setAttribute('aria-pressed', VIEWS[index] === view));
@@ -184,13 +220,16 @@ export class ThreadPane {
   #waiting(list) {
     const listed = new Set(list.threads.map(({ post }) => post.id));
     this.#sent = this.#sent.filter(({ id }) => !listed.has(id));
-    const entries = [...this.#sent, ...this.outbox.entries()].filter((entry) => this.#beginsThread(entry) && !listed.has(entry.id));
+    const entries = [...this.#sent, ...this.outbox.posts()].filter((entry) => this.#beginsThread(entry) && !listed.has(entry.id));
     return entries.reverse().map((entry) => {
-      const { id, text, time } = entry;
+      const { id, text, time, isAnonymous } = entry;
       /** @type {Post} */
-      const post = { type: 'channel', id, seq: -1, clock: 0, user: this.board.user, message: text, recebido: time / 1000, timestamp: time / 1000 };
+      const post = {
+        type: 'channel', channel: list.channel, id, seq: -1, clock: 0, message: text,
+        user: isAnonymous ? ANONYMOUS_USER : this.board.user, recebido: time / 1000, timestamp: time / 1000,
+      };
       const thread = { post, replies: 0, last: 0, participants: [], answered: false };
-      return { key: `waiting ${id}`, thread, news: '', calls: 0, cancel: () => this.sender.cancel(entry) };
+      return { key: `waiting ${id}`, thread, cancel: () => this.sender.cancel(entry) };
     });
   }
 
@@ -202,45 +241,39 @@ export class ThreadPane {
    */
   #card(channel, thread, forUser) {
     const { board } = this;
-    const { seq, user } = thread.post;
+    const { seq } = thread.post;
     const readTo = board.ready ? board.unread.readTo(`#${channel}`, seq) : Infinity;
-    const isNew = user !== board.user && !board.isBlocked(thread.post)
-      && seq > Math.max(readTo, this.#listedBefore ?? 0);
-    const href = postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
+    const isNew = board.unread.marked(`#${channel}`).includes(seq) || (!board.isOwn(thread.post)
+      && !board.isBlocked(thread.post) && seq > Math.max(readTo, this.#listedBefore ?? 0));
+    const href = threadAddress(board, thread.post);
     const calls = forUser.filter((root) => root === seq).length;
     return { key: `thread ${seq}`, thread, href, calls, news: isNew ? 'newThread' : thread.last > readTo ? 'newReplies' : '' };
   }
 
-  /**
-   * Marks the list as read up to the channel's last post, replies included. For those whom new threads
-   * notify, it stops before a thread that was not in view, or a reply that was neither read nor listed.
-   */
+  /** Seeing the top of the list clears the channel's count, except for what is meant for the user. */
   #see() {
     const { list, board: { unread, channels } } = this;
     if (!list?.isLoaded || this.#listedBefore === undefined) return;
     if (isCovered() || getComputedStyle(this.#section).visibility === 'hidden') return;
     const name = `#${list.channel}`;
-    const isProminent = unread.isProminent(name);
-    const others = unread.posts.get(name)?.others ?? [];
-    if (list.view === 'replies') for (const [first, last] of this.#newReplies) this.#seen.set(first, last);
-    else {
-      const posts = list.threads.map(({ post }) => post);
-      const roots = posts.filter((post) => unread.has(post)).map(({ seq }) => seq);
-      const loaded = without(others, 0, list.hasOlder ? posts.at(-1)?.seq : 0);
-      this.#newReplies = roots.reduce((rest, seq) => without(rest, seq), loaded);
-      if (this.#newReplies.length || isProminent) this.#dot.hidden = !this.#newReplies.length;
-      for (const seq of roots) if (isProminent && this.#isReached(seq)) this.#seen.set(seq, seq);
-      if (this.#scroller.scrollTop <= TOP) this.#listedTo = channels.get(list.channel) ?? 0;
+    if (list.view !== 'replies') {
+      const roots = list.threads.map(({ post }) => post.seq);
+      const loaded = without(unread.posts.get(name)?.others ?? [], 0, list.hasOlder ? roots.at(-1) : 0);
+      if (roots.reduce((rest, seq) => without(rest, seq), loaded).length) this.#dot.hidden = false;
     }
-    if (session.get(HELD_LIST) === list.channel) return;
-    const [unseen] = isProminent ? [...this.#seen].reduce((rest, seen) => without(rest, ...seen), others) : [];
-    unread.see(name, Math.min(this.#listedTo, (unseen?.[0] ?? Infinity) - 1), LIST);
+    if (this.#scroller.scrollTop > TOP || session.get(HELD_LIST) === list.channel) return;
+    unread.see(name, channels.get(list.channel) ?? 0, LIST);
   }
 
-  /** @param {number} root Whether the list is scrolled as far as this thread. */
-  #isReached(root) {
-    const card = this.#items.querySelector(`[data-key='thread ${root}']`);
-    return card?.getBoundingClientRect().top < this.#scroller.getBoundingClientRect().bottom;
+  #markAllRead() {
+    const { board, list } = this;
+    if (!list) return;
+    board.unread.see(`#${list.channel}`, board.channels.get(list.channel) ?? 0);
+    this.sender.unmarkThreads(`#${list.channel}`);
+    this.#dot.hidden = true;
+    savePositions(board);
+    this.#filters[VIEWS.indexOf(this.#view)].focus(); // the button is about to go
+    this.changed();
   }
 
   /** @returns {HTMLAnchorElement[]} */

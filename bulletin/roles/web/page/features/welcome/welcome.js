@@ -1,5 +1,5 @@
 // @ts-check
-// The first day: an administrator's next steps on an empty board, and then one offer of notifications.
+// The first day: the next steps of an administrator or a teacher, and then one offer of notifications.
 
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
@@ -10,6 +10,7 @@ import { CHECK } from '../threads/card.js';
 const say = sentenceTable({
   steps: 'Next steps', done: 'Done', dismiss: 'Dismiss',
   invite: 'Invite people', inviteHelp: 'Share a link or a QR code.',
+  space: 'Create a class', spaceHelp: 'Announcements, questions and a chat, with one link to join.',
   channel: 'Create a channel', channelHelp: 'For announcements, questions or a private group.',
   post: 'Write a welcome', postHelp: 'It is the first thing that people will read.',
   offer: 'Get notified of mentions and private messages?', accept: 'Turn on', decline: 'Not now',
@@ -17,6 +18,7 @@ const say = sentenceTable({
 }, {
   steps: 'Próximos passos', done: 'Feito', dismiss: 'Dispensar',
   invite: 'Convidar pessoas', inviteHelp: 'Compartilhe um link ou um código QR.',
+  space: 'Criar uma turma', spaceHelp: 'Avisos, dúvidas e conversa, com um só link de entrada.',
   channel: 'Criar um canal', channelHelp: 'Para avisos, dúvidas ou um grupo privado.',
   post: 'Escrever as boas-vindas', postHelp: 'É a primeira coisa que as pessoas vão ler.',
   offer: 'Receber notificações de menções e mensagens privadas?', accept: 'Ativar', decline: 'Agora não',
@@ -27,7 +29,7 @@ const say = sentenceTable({
 const STEPS_DISMISSED = 'steps-dismissed';
 
 /**
- * @param {'invite' | 'channel' | 'post'} name
+ * @param {'space' | 'invite' | 'channel' | 'post'} name
  * @param {() => unknown} onclick
  */
 const step = (name, onclick) =>
@@ -61,6 +63,7 @@ export function startWelcome(board) {
     show();
   };
   const steps = [
+    step('space', () => find('new-space')?.click()),
     step('channel', () => find('new-channel')?.click()),
     step('post', () => find('text')?.focus()),
     step('invite', () => find('open-invite')?.click()),
@@ -93,12 +96,16 @@ export function startWelcome(board) {
   function show() {
     if (!board.isLoaded) return;
     const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), !board.isAlone];
-    [board.channels.size > 1, hasPosts, hasPeople].forEach(
-      (isDone, index) => (steps[index].firstChild.hidden = !isDone),
-    );
-    list.hidden =
-      !board.settings.administrador || (hasPosts && hasPeople) || local.get(STEPS_DISMISSED) !== null;
+    const hasSpace = board.spaces.size > 0;
+    const isNewAdministrator = board.settings.administrador && !(hasPosts && hasPeople);
+    const isNewTeacher = board.settings.convida && !hasSpace;
+    [hasSpace, board.channels.size > 1, hasPosts, hasPeople].forEach((isDone, index) => {
+      steps[index].firstChild.hidden = !isDone;
+      steps[index].hidden = index > 0 && !isNewAdministrator;
+    });
+    list.hidden = !(isNewAdministrator || isNewTeacher) || local.get(STEPS_DISMISSED) !== null;
     offer.hidden = !list.hidden || local.get(offered) !== null || !(needsHomeScreen || notificationSwitch());
   }
-  board.onChange(({ event }) => (event === 'loaded' || !list.hidden || !offer.hidden) && show());
+  board.onChange(({ event }) =>
+    (event === 'loaded' || event === 'settings' || !list.hidden || !offer.hidden) && show());
 }

@@ -60,6 +60,7 @@ export function withoutMention(text, post) {
  */
 export function withMention(text, answered, me) {
   if (answered?.type !== 'channel' || !answered.user || answered.user === me || answered.bot) return text;
+  if (answered.anonymous) return text;
   const { user } = answered;
   // The name of a removed user called 'todos' would mention everybody.
   if (!namesOf(user).includes(user) || splitMention(text, user)[0]) return text;

@@ -2,6 +2,7 @@
 // The display names of the users who are cached. Requests and addresses always use the user name.
 
 import { say } from '../../basics/sentences.js';
+import { ANONYMOUS_USER } from './anonymous.js';
 import { ERASED_USER } from './erased.js';
 import { readable } from './readable.js';
 
@@ -67,6 +68,7 @@ export function hasName(user) {
  * @param {string} user
  */
 export function displayName(user) {
+  if (user === ANONYMOUS_USER && !displayNames.has(user)) return say('anonymousName');
   if (!hasName(user)) loadNames([user]);
   return readable(displayNames.get(user) ?? (user === ERASED_USER ? say('erasedName') : user));
 }

@@ -4,6 +4,7 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 
 export const say = sentenceTable({
   administrator: 'Administrator',
+  staff: 'Staff',
   from: '{name}',
   fromAdministrator: 'Administrator {name}',
   userName: 'User name',
@@ -22,6 +23,7 @@ export const say = sentenceTable({
   you: 'you',
 }, {
   administrator: 'Admin',
+  staff: 'Equipe',
   from: '{name}',
   fromAdministrator: 'Admin {name}',
   userName: 'Nome de usuário',

@@ -4,7 +4,7 @@
 
 import { hasGroupName } from '../../model/names/group-title.js';
 import { erasedAmong } from '../../model/names/erased.js';
-import { LIST, parsePlace, placeKey, placeOf, rootOf } from '../../model/places.js';
+import { LIST, PINS, parsePlace, placeKey, placeOf, rootOf } from '../../model/places.js';
 import { place } from '../../model/posts.js';
 import { fromBounds, overlaps } from '../../model/ranges.js';
 import { withReactions } from '../../model/reactions.js';
@@ -67,7 +67,7 @@ export class RecentPosts {
     for (const [key, excerpt] of this.places) {
       const { name: saved, root } = parsePlace(key);
       const matches = inThread
-        ? root && excerpt.items.some(({ seq }) => seq === inThread)
+        ? root && root !== PINS && excerpt.items.some(({ seq }) => seq === inThread)
         : root === undefined;
       if (saved === name && matches && excerpt.items.length) return excerpt;
     }
@@ -204,9 +204,11 @@ const append = (excerpt, post, root) => {
   } else excerpt.atEnd = false; // after a gap, the posts where the reader stopped are worth more
 };
 
-/** @type {(post: Post, event: BoardEvent) => Post | []} */
+/** @type {(post: Excerpt['items'][0], event: BoardEvent) => Excerpt['items'][0] | []} */
 const revise = (post, event) => {
-  if (event.event === 'edit') return place(event.post) === place(post) ? event.post : post;
+  if (event.event === 'edit' && place(event.post) === place(post)) {
+    return post.summary ? { ...event.post, summary: post.summary } : event.post;
+  }
   if (event.event === 'reactions') return withReactions(post, event);
   if (event.event === 'votes') return withVotes(post, event);
   if (event.event !== 'channel') return post;

@@ -17,6 +17,7 @@ const LIVE_ROOTS_MAX = 2000;
  * @typedef {object} UnreadPosts
  * @property {Map<number, number | undefined>} mentions Those meant for the user, with their threads' roots.
  * @property {import('../../model/ranges.js').Ranges} others
+ * @property {number[]} [marked] The threads that the user has marked as unread.
  * @property {number} newest The last post that was considered for an alert.
  */
 
@@ -69,11 +70,12 @@ export class Unread {
       return [name, [generation, read, !own || own[2] || own[0] < generation]];
     }), (key) => parsePlace(key).root === undefined && this.positions.all.get(key) === asked.get(key));
     this.posts = new Map(
-      [...states].map(([name, { read, ranges = [], mentions = [], roots = [] }]) => [
+      [...states].map(([name, { read, ranges = [], mentions = [], roots = [], marked }]) => [
         name,
         {
           mentions: new Map(mentions.map((seq, index) => [seq, roots[index]])),
           others: mentions.reduce((rest, seq) => without(rest, seq), fromBounds(ranges)),
+          marked,
           newest: Math.max(read, ranges.at(-1) ?? 0, before.get(name)?.newest ?? 0),
         },
       ]),
@@ -119,7 +121,8 @@ export class Unread {
   }
 
   /** @param {ThreadEvent} event */
-  #applyThread({ channel, seq: root, following, read }) {
+  #applyThread({ channel, seq: root, following, read, marked = false }) {
+    this.setMarked(`#${channel}`, root, marked);
     const key = placeKey(`#${channel}`, root);
     this.setFollowing(channel, root, following);
     // Posts that were flagged before the user unfollowed may have arrived after the recount for that.
@@ -135,6 +138,12 @@ export class Unread {
     if (following === null) this.following.delete(key);
     else this.following.set(key, following);
     if (before === undefined ? following === UNFOLLOWED : before !== following) this.#recount();
+  };
+
+  /** @type {(name: string, root: number, isMarked: boolean) => void} */
+  setMarked = (name, root, isMarked) => {
+    const others = this.marked(name).filter((each) => each !== root);
+    this.#of(name).marked = isMarked ? [...others, root] : others;
   };
 
   /** @param {ChannelEvent} event */
@@ -162,7 +171,7 @@ export class Unread {
   }
 
   /** @param {Post} post */
-  #isOwn = (post) => (post.src ?? post.user) === this.store.user;
+  #isOwn = (post) => this.store.isOwn(post);
 
   /**
    * Counts somebody else's post, and returns false if it is read, deleted, imported or blocked.
@@ -259,6 +268,7 @@ export class Unread {
 
   /**
    * Makes a thread of a threaded channel unread, with the later posts that were seen only in its list.
+   * This stands in for `mark_unread` below level 21.
    * @param {string} name
    * @param {Post} post The thread's first post.
    */
@@ -308,6 +318,7 @@ export class Unread {
 
   /** @param {string} name */
   #of(name) {
+    /** @type {UnreadPosts} */
     const posts = this.posts.get(name) ?? { mentions: new Map(), others: [], newest: 0 };
     this.posts.set(name, posts);
     return posts;
@@ -373,8 +384,12 @@ export class Unread {
   count = (name) => {
     const isCleared = this.store.isArchived(name) && !this.store.announcements.has(name.slice(1));
     const others = this.#isCounted(name) && !isCleared && this.posts.get(name)?.others;
-    return this.mentions(name).size + sizeOf(others || []);
+    const marked = others ? this.marked(name).filter((root) => !this.#has(name, root)) : [];
+    return this.mentions(name).size + sizeOf(others || []) + marked.length;
   };
+
+  /** @type {(name: string) => number[]} */
+  marked = (name) => this.posts.get(name)?.marked ?? [];
 
   /**
    * @param {string} name Whether posts notify there even if they are not meant for the user in particular.

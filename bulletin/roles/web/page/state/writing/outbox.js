@@ -17,8 +17,9 @@ import { Uploads } from './uploads.js';
  * @property {string[]} [uploads] For each file, its key in `Uploads`.
  * @property {number} [reply] The post that it answers.
  * @property {number} [chain] The root of the reply chain in which it was written.
+ * @property {boolean} [isAnonymous] Its `id` is published, so that is random, and it has a `requestId`.
  *
- * @typedef {{id: string, time: number, board?: string, mayHaveArrived?: boolean}} Stamp
+ * @typedef {{id: string, requestId?: string, time: number, board?: string, mayHaveArrived?: boolean}} Stamp
  * @typedef {NewPost & Stamp} PostEntry
  * @typedef {import('../../model/pending.js').PostChange & Stamp & {name: string, edit?: Edit}} ChangeEntry
  * @typedef {import('./edits.js').Edit} Edit
@@ -47,6 +48,8 @@ export class Outbox {
     this.hooks = hooks;
     this.uploads = new Uploads(user);
     this.prefix = `outbox/${encodeURIComponent(user)}/`;
+    /** A tab of version 1.0 would send an anonymous post under the user's name, so it must not find them. */
+    this.prefixes = [this.prefix, `anonymous-${this.prefix}`];
     const kept = local.get(secretOf(user)) ?? random(24);
     local.set(secretOf(user), kept);
     /** Begins the ids of this browser's posts. */
@@ -65,9 +68,13 @@ export class Outbox {
   /** Returns an id for a request that takes effect once, however often it is sent. */
   newId = () => `${this.session}:${++this.#count}`;
 
+  /** @type {(entry: {id: string, isAnonymous?: boolean}) => string} */
+  #keyOf = ({ id, isAnonymous }) => this.prefixes[isAnonymous ? 1 : 0] + id;
+
   /** @returns {Entry[]} Oldest first. */
   entries() {
-    const entries = local.keys(this.prefix).map((key) => JSON.parse(local.get(key)));
+    const keys = this.prefixes.flatMap((prefix) => local.keys(prefix));
+    const entries = keys.map((key) => JSON.parse(local.get(key)));
     return entries.filter(Boolean).sort((a, b) => a.time - b.time || (a.id < b.id ? -1 : 1));
   }
 
@@ -89,7 +96,8 @@ export class Outbox {
   /** Whether closing the page would lose an entry or one of its files. */
   get isVolatile() {
     const keys = this.posts().filter(isUploading).flatMap(({ uploads = [] }) => uploads);
-    return local.risks(this.prefix) || keys.some((key) => this.uploads.all.get(key)?.isVolatile);
+    return this.prefixes.some((prefix) => local.risks(prefix))
+      || keys.some((key) => this.uploads.all.get(key)?.isVolatile);
   }
 
   /** @type {(post: Post) => boolean} */
@@ -99,26 +107,27 @@ export class Outbox {
   add(content) {
     const time = Math.max(Date.now(), (this.entries().at(-1)?.time ?? 0) + 1); // the clock may be set back
     const entry = { id: this.newId(), time, ...content };
-    local.set(this.prefix + entry.id, JSON.stringify(entry));
+    if ('to' in entry && entry.isAnonymous) Object.assign(entry, { id: random(16), requestId: entry.id });
+    local.set(this.#keyOf(entry), JSON.stringify(entry));
     if ('uploads' in entry) for (const key of entry.uploads ?? []) this.uploads.persist(key);
     this.flush();
   }
 
   /** @type {(entry: Entry) => Entry | null} Returns an entry as it is stored now. */
-  current = ({ id }) => JSON.parse(local.get(this.prefix + id));
+  current = (entry) => JSON.parse(local.get(this.#keyOf(entry)));
 
   /** @type {(entry: Entry, mayHaveArrived: boolean) => void} */
   #setDoubt = (entry, mayHaveArrived) => {
     const current = this.current(entry);
     if (current && Boolean(current.mayHaveArrived) !== mayHaveArrived) {
-      local.set(this.prefix + entry.id, JSON.stringify({ ...current, mayHaveArrived }));
+      local.set(this.#keyOf(entry), JSON.stringify({ ...current, mayHaveArrived }));
     }
   };
 
   /** @param {Entry} entry Returns false if another tab has removed it first. */
   remove(entry) {
-    const isThere = local.get(this.prefix + entry.id) !== null;
-    local.remove(this.prefix + entry.id);
+    const isThere = local.get(this.#keyOf(entry)) !== null;
+    local.remove(this.#keyOf(entry));
     return isThere;
   }
 
@@ -167,7 +176,7 @@ export class Outbox {
   async #upload(entry, keepsUnstored) {
     const { uploads } = this;
     /** @type {() => Required<PostEntry> | null} */
-    const stored = () => JSON.parse(local.get(this.prefix + entry.id));
+    const stored = () => JSON.parse(local.get(this.#keyOf(entry)));
     this.#uploading.add(entry.id);
     try {
       for (const [index, key] of (entry.uploads ?? []).entries()) {
@@ -182,7 +191,7 @@ export class Outbox {
         const current = stored();
         if (id && current?.files[index].id === '') {
           current.files[index].id = id;
-          local.set(this.prefix + entry.id, JSON.stringify(current));
+          local.set(this.#keyOf(entry), JSON.stringify(current));
         } else if (current) uploads.freeOnBoard(id ?? undefined);
       }
     } catch (error) {

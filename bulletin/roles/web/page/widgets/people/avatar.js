@@ -4,6 +4,7 @@
 import { element } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { hue } from '../../basics/text.js';
+import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { displayName } from '../../model/names/directory.js';
 import { ERASED_USER } from '../../model/names/erased.js';
 import { initials } from '../../model/names/initials.js';
@@ -14,7 +15,7 @@ import { initials } from '../../model/names/initials.js';
  * @param {string} user
  */
 export function paintAvatar(face, user) {
-  face.textContent = user === ERASED_USER ? '?' : initials(displayName(user));
+  face.textContent = [ERASED_USER, ANONYMOUS_USER].includes(user) ? '?' : initials(displayName(user));
   face.style.setProperty('--hue', `${hue(user)}`);
 }
 

@@ -1,5 +1,5 @@
 // @ts-check
-// The badge on an administrator's post. It is made of drawings and colours, which no name can have.
+// The badges of administrators and of a channel's staff. They are made of drawings and colours, which no name can have.
 
 import { element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
@@ -27,3 +27,8 @@ export const shieldOf = (post) =>
  * @param {Post} post
  */
 export const spokenAuthor = (post) => say(post.administrator ? 'fromAdministrator' : 'from', { name: displayName(post.src ?? post.user) });
+
+const CAP = 'M10 3 0 8l10 5 10-5zM4 12v3q6 4 12 0v-3l-6 3z';
+
+/** Anybody can own a space, so show this only inside the post's own channel. */
+export const staffBadge = () => element('span', { className: 'staff-badge' }, icon(CAP), say('staff'));

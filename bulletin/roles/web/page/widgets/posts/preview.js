@@ -24,7 +24,7 @@ const thisYear = new Intl.DateTimeFormat(wanted, { day: 'numeric', month: 'short
 const earlier = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium' });
 
 /** @param {Date} date */
-const moment = (date) => (date.getFullYear() === new Date().getFullYear() ? thisYear : earlier).format(date);
+export const moment = (date) => (date.getFullYear() === new Date().getFullYear() ? thisYear : earlier).format(date);
 
 /**
  * Returns the beginning of a post on one line, with its formulas rendered.

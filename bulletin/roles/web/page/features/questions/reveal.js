@@ -1,0 +1,26 @@
+// @ts-check
+// Lets the staff look up who wrote an anonymous post. The page forgets the name with the card that shows it.
+
+import { read, write } from '../../api/ask.js';
+import { find } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { loadNames } from '../../model/names/directory.js';
+import { question } from '../../widgets/question.js';
+import { openCard } from '../conversation/person-card.js';
+import { say } from './sentences.js';
+
+/**
+ * @param {import('../../state/store.js').Store} board
+ * @param {{channel?: string, seq: number}} post
+ */
+export function askToReveal(board, { channel = '', seq }) {
+  const dialog = /** @type {HTMLDialogElement} */ (find('question'));
+  const send = async () => {
+    const { asker } = await write('reveal_asker', { user: board.user, channel, seq });
+    const [{ settings }] = await Promise.all([read('settings', { channel, brief: true }), loadNames([asker])]);
+    if (!dialog.open) return; // the screen may be on a projector by now
+    dialog.close();
+    openCard(asker, false, board, { channel, settings, owns: false, moderates: true }, say('revealed'));
+  };
+  question({ title: say('revealQuestion'), help: say('revealHelp'), button: sayCommon('reveal'), send });
+}

@@ -1,0 +1,53 @@
+// @ts-check
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+export const say = sentenceTable({
+  title: 'Ask a question',
+  titleForStaff: 'Start a thread',
+  details: 'Details (optional)',
+  ask: 'Ask',
+  post: 'Post',
+  fold: 'Close, and keep the draft',
+  needsTitle: 'The question has no title. Write it in one line.',
+  audience: 'How to ask',
+  named: 'With my name',
+  anonymous: 'Anonymously',
+  staff: 'Staff only',
+  anonymousHelp: 'Classmates won’t see your name. Administrators and current and future staff can look it up.',
+  filesHelp: 'Files are renamed, but their contents can still show who you are.',
+  staffHelp: 'This goes to {names} as a private message.',
+  noStaff: 'This channel has no staff. Ask with your name instead.',
+  voiceIdentifies: 'Your voice would show who you are. Delete the recording, or ask with your name.',
+  similar: 'Similar questions',
+  staysAnonymous: 'You reply anonymously here.',
+  reopen: 'I still need help: reopen the question',
+  revealQuestion: 'Show who wrote this?',
+  revealHelp: 'The audit log records that you looked. Make sure that no pupil can see your screen.',
+  revealed: 'Classmates can work out who asked if this person is removed, is muted on the whole board, or '
+    + 'has their recent posts deleted. A mute in this channel or space stays hidden.',
+}, {
+  title: 'Faça uma pergunta',
+  titleForStaff: 'Comece um tópico',
+  details: 'Detalhes (opcional)',
+  ask: 'Perguntar',
+  post: 'Publicar',
+  fold: 'Fechar e guardar o rascunho',
+  needsTitle: 'A pergunta não tem título. Escreva-a em uma linha.',
+  audience: 'Como perguntar',
+  named: 'Com meu nome',
+  anonymous: 'Anonimamente',
+  staff: 'Só à equipe',
+  anonymousHelp: 'Os colegas não verão seu nome. Administradores e a equipe atual e futura podem consultá-lo.',
+  filesHelp: 'Os arquivos são renomeados, mas o conteúdo ainda pode mostrar quem você é.',
+  staffHelp: 'Isto vai para {names} como mensagem privada.',
+  noStaff: 'Este canal não tem equipe. Pergunte com seu nome.',
+  voiceIdentifies: 'Sua voz mostraria quem você é. Apague a gravação, ou pergunte com seu nome.',
+  similar: 'Perguntas parecidas',
+  staysAnonymous: 'Aqui você responde anonimamente.',
+  reopen: 'Ainda preciso de ajuda: reabrir a pergunta',
+  revealQuestion: 'Ver quem escreveu isto?',
+  revealHelp: 'O registro de auditoria anota sua consulta. Confira se nenhum aluno vê sua tela.',
+  revealed: 'Os colegas podem deduzir quem perguntou se esta pessoa for removida, silenciada em todo o mural '
+    + 'ou tiver as mensagens recentes apagadas. Silenciar neste canal ou espaço fica oculto.',
+});

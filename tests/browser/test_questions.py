@@ -1,0 +1,203 @@
+"""A class's questions: pupils ask on their phones, and the teacher works through the queue."""
+
+from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.select import Select
+
+from tests.browser.base import BrowserCase
+from tests.browser.test_channel import DROP_FILE, post, texts, wait_for_texts
+from tests.browser.test_threads import COMPUTER, card, wait_for_threads
+
+PHONE, PASSWORD = (390, 664), "segredo1"
+NAMES = {"marta": "Marta Lima", "tiago": "Tiago", "bia": "Beatriz", "jp": "João Pedro Araújo"}
+QUESTIONS = (
+    "Pode usar calculadora na P1?",
+    "Como resolver o exercício 4?\n\nCheguei em $x^2 = 4$, e parei.",
+    "Qual é a diferença entre limite lateral e limite no infinito, e quando uso cada um?",
+    "Vai ter aula na sexta?",
+    "Onde fica a monitoria?",
+    "Quando sai a nota?",
+    "A regra da cadeia cai na prova?",
+)
+WHOLE_CARDS = """
+    const { bottom } = document.querySelector('#threads .scroller').getBoundingClientRect();
+    const cards = [...document.querySelectorAll('#threads li')];
+    return cards.filter((each) => each.getBoundingClientRect().bottom <= bottom).length;
+"""
+
+
+class QuestionTests(BrowserCase):
+    def setUp(self):
+        super().setUp()
+        self.channel = None
+        self.tokens = {
+            user: self.page.write("login", user=user, password=PASSWORD)["token"] for user in NAMES
+        }
+        for user, name in NAMES.items():
+            self.act(user, "set", setting="apelido", value=name)
+        self.act("marta", "channel", channel="geral")
+        self.act("marta", "create_space", space="Calculo", members=["bia", "jp"], moderators=["tiago"])
+        (self.channel,) = self.act("marta", "settings")["settings"]["fios"]
+        self.act("marta", "set", setting="anonimas", value=True)
+        for text in QUESTIONS:
+            self.act("jp", "publish", message=text)
+
+    def act(self, user, operation, **fields):
+        return self.page.write(
+            operation, **{"user": user, "token": self.tokens[user], "channel": self.channel} | fields
+        )
+
+    def enter(self, user, size):
+        person = self.person(user, size=size)
+        person.log_in_with_password(PASSWORD, f"/#{self.channel}")
+        person.find(card(7))
+        return person
+
+    def choose(self, person, audience):
+        person.expect_all(f"#ask-audience [value={audience}]:disabled").to_be_absent()
+        Select(person.find("#ask-audience")).select_by_value(audience)
+
+    def test_an_anonymous_question_is_asked_answered_and_reopened(self):
+        self.act("marta", "pin", seq=1)
+        pupil = self.enter("bia", PHONE)
+        pupil.find("#pinned")
+        pupil.expect(lambda: pupil.run(WHOLE_CARDS) >= 6).to_be_true()
+        self.check_screen(pupil, "cards")
+        pupil.find("#ask-title").send_keys("posso usar calculadora na prova?", Keys.ENTER)
+        pupil.press("A minha é gráfica.", Keys.ENTER, "Serve?")
+        wait_for_texts(pupil, "#similar .excerpt", [QUESTIONS[0]])
+        self.choose(pupil, "anonymous")
+        pupil.find("#similar a").click()
+        pupil.find("#chain-back").click()
+        pupil.driver.refresh()
+        pupil.find("#similar a")
+        pupil.run(DROP_FILE)
+        pupil.wait_until_gone("#record, #new-poll")
+        self.check_screen(pupil, "ask")
+        pupil.find("#ask-send").click()
+        pupil.expect_text(f"{post(8)} .heading").to_equal("posso usar calculadora na prova?")
+        pupil.find(f"{post(8)} .file")
+        self.assertEqual({"edit", "react", "report"} & {*pupil.post_actions(pupil.find(post(8)))}, {"edit"})
+
+        self.act("jp", "publish", message="A prova foi cancelada.", reply=8)
+        self.act("marta", "publish", message="Só a científica.", reply=8)
+        pupil.press_action(pupil.find(post(10)), "accept")
+        pupil.find(f"{post(8)} + .accepted .staff-badge")
+        pupil.expect_all(f"{post(9)} .staff-badge").to_be_absent()
+        pupil.send_posts("Obrigada!")
+        pupil.find(post(11))
+        self.check_screen(pupil, "accepted")
+        pupil.find("#reopens").click()
+        pupil.send_posts("E o celular?")
+        pupil.expect(lambda: self.act("marta", "unanswered")["threads"][-1]["waiting_since"]).to_equal(12)
+        authors = [each["user"] for each in self.act("jp", "thread", seq=8)["messages"]]
+        self.assertEqual(authors, ["(anonymous)", "jp", "marta", "(anonymous)", "(anonymous)"])
+
+    def test_the_teacher_works_through_the_queue(self):
+        self.act("bia", "ask_anonymously", message="Não entendi nada")
+        for seq in range(3, 8):
+            self.act("marta", "publish", message="Veja o plano de ensino.", reply=seq)
+        teacher = self.enter("marta", COMPUTER)
+        counts = "#side [aria-current] .count:not([hidden])"
+        wait_for_texts(teacher, counts, [])
+        teacher.find("#threads-unanswered").click()
+        wait_for_threads(teacher, [1, 2, 8])
+        teacher.find(card(1)).click()
+        teacher.find(post(1))
+        teacher.send_posts("Pode.")
+        for text in "Não achei.", "Em que página?":
+            self.act("jp", "publish", message=text, reply=3)
+        wait_for_threads(teacher, [2, 8, 3])
+        teacher.expect_text("#threads-unanswered").to_contain("3")
+        teacher.find("#thread-next").click()
+        teacher.find(f"{card(2)} [aria-current=true]")
+        self.check_screen(teacher, "queue")
+        teacher.find("#text").send_keys(Keys.ALT, Keys.SHIFT, Keys.ARROW_DOWN)
+        teacher.press_action(teacher.find(post(8)), "reveal")
+        teacher.confirm()
+        teacher.expect_text("#person-card h2").to_contain("Beatriz")
+        teacher.find("#card-mute")
+        self.check_screen(teacher, "asker")
+        teacher.press(Keys.ESCAPE)
+
+        teacher.find("#for-me-open").click()
+        wait_for_texts(teacher, "#for-me li .count", ["2"])
+        teacher.find("#for-me header button").click()
+        teacher.find("#threads-read").click()
+        wait_for_texts(teacher, counts, [])
+        teacher.find(card(2)).click()
+        teacher.press_action(teacher.find(post(2)), "markUnread")
+        teacher.expect(lambda: [each["unread"] for each in self.act("marta", "unread")["channels"]]).to_equal(
+            [1]
+        )
+        teacher.driver.refresh()
+        wait_for_texts(teacher, counts, ["1"])
+        teacher.set_viewport(360, 640)
+        self.check_screen(teacher, "staff-list")
+        teacher.find(f"{card(2)} .dot").click()
+        teacher.expect(lambda: self.act("marta", "unread")["channels"]).to_be_absent()
+        self.check_screen(teacher, "staff-thread")
+
+    def test_a_pupil_reads_the_announcements_searches_and_asks_only_the_staff(self):
+        self.act("marta", "upload", file="f" * 32, size=0, part=1)
+        files = [{"id": "f" * 32, "name": "lista3.pdf"}]
+        self.act("marta", "publish", channel="Calculo", message="Para sexta", files=files)
+        pupil = self.person("bia", size=COMPUTER)
+        pupil.log_in_with_password(PASSWORD)
+        pupil.wait_for_posts(["Para sexta"])
+        pupil.find(".space-files").click()
+        wait_for_texts(pupil, "#found .exact .attachments", ["lista3.pdf"])
+        pupil.find("#search-text").clear()
+        pupil.find("#search-text").send_keys("lista 3")
+        wait_for_texts(pupil, "#found .close .attachments", ["lista3.pdf"])
+        pupil.expect_all("#found .staff-badge").to_be_absent()
+        self.check_screen(pupil, "close-matches")
+
+        pupil.open(f"/#{self.channel}")
+        pupil.find("#ask-title").send_keys("Atestado médico", Keys.ENTER)
+        pupil.press("@joao ara")
+        pupil.find("#names li").click()
+        pupil.expect_all("#similar li").to_be_absent()
+        self.choose(pupil, "staff")
+        pupil.expect_text("#ask-foot").to_contain("Marta Lima, Tiago")
+        pupil.find("#ask-send").click()
+        pupil.wait_for_posts(["Calculo: Atestado médico\n\n@João Pedro Araújo "])
+        groups = self.act("bia", "settings", channel=None)["settings"]["grupos"]
+        self.assertEqual(list(groups.values()), [["bia", "marta", "tiago"]])
+
+    def test_a_question_waits_offline_and_is_never_sent_under_the_askers_name(self):
+        self.act("marta", "pin", seq=1)
+        pupil = self.enter("bia", PHONE)
+        pupil.find("#pinned")
+        pupil.open("/#geral")
+        self.page.role.kill()
+        pupil.find(".offline")
+        pupil.open(f"/#{self.channel}")
+        pupil.find("#pinned")
+        pupil.find("#ask-title").send_keys("O que é **isto**?", Keys.ENTER)
+        pupil.press("Detalhes")
+        self.choose(pupil, "anonymous")
+        pupil.find("#ask-send").click()
+        wait_for_texts(pupil, "#threads .waiting .excerpt", ["O que é isto?"])
+        self.assertNotIn("Beatriz", texts(pupil, "#threads .waiting")[0])
+        self.check_screen(pupil, "offline")
+        pupil.find("#threads .cancel").click()
+        for field, value in (
+            ("#ask-title", "O que é **isto**?"),
+            ("#text", "Detalhes"),
+            ("#ask-audience", "anonymous"),
+        ):
+            pupil.expect_value(field).to_equal(value)
+        pupil.find("#ask-send").click()
+        self.page.role.start()
+        pupil.find(post(8))
+        self.assertTrue(self.act("jp", "history")["messages"][-1]["anonymous"])
+
+    def test_a_new_space_can_allow_anonymous_questions(self):
+        teacher = self.enter("marta", COMPUTER)
+        teacher.find("#new-channel").click()
+        teacher.find("#space-instead").click()
+        teacher.find("#space-anonymous").click()
+        teacher.find("#space-name").send_keys("Fisica", Keys.ENTER)
+        teacher.find("#tab-links")
+        _, channel = self.act("marta", "settings", channel=None)["settings"]["fios"]
+        self.assertTrue(self.act("marta", "settings", channel=channel)["settings"]["anonymous_questions"])
