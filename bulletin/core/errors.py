@@ -752,6 +752,17 @@ class Reason(Enum):
         "O provedor de login reutilizou uma sessão que pode ser de outra pessoa. Saia dele e tente de novo.",
         "The login provider reused a session that may be somebody else's. Log out there, and try again.",
     )
+    SSO_NO_LOGIN_TIME = (
+        "sso_sem_hora",
+        (
+            "O provedor de login não informa quando você entrou (auth_time é 0), o que é preciso para usar "
+            "um computador compartilhado ou vincular a conta. Avise quem opera o mural."
+        ),
+        (
+            "The login provider does not report when you logged in (auth_time is 0), which is needed to use "
+            "a shared computer or to link an account. Tell the board's operator."
+        ),
+    )
     SSO_OWN_RESET = (
         "sso_redefinicao_propria",
         "Com login único, você não cria o seu próprio link de redefinição. Peça a quem opera o mural.",

@@ -1,6 +1,7 @@
 """An OpenID Connect provider's HTTP endpoints on loopback, with responses that a test can change."""
 
 import json
+from base64 import b64decode
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 from urllib.parse import parse_qsl
@@ -10,7 +11,9 @@ DISCOVERY = "/.well-known/openid-configuration"
 
 class _Handler(BaseHTTPRequestHandler):
     def do_GET(self):
-        status, document = self.server.responses[self.path]
+        self.respond(*self.server.responses[self.path])
+
+    def respond(self, status, document):
         self.send_response(status)
         self.send_header("Location", "/keys")
         self.end_headers()
@@ -19,7 +22,8 @@ class _Handler(BaseHTTPRequestHandler):
     def do_POST(self):
         form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         self.server.exchanges.append(form)
-        self.do_GET()
+        basic = b64decode(self.headers.get("Authorization", "").removeprefix("Basic ")).decode()
+        self.respond(*self.server.reject_client(basic, form) or self.server.responses[self.path])
 
     def do_CONNECT(self):
         self.server.tunnels.append((self.path, self.headers["Proxy-Authorization"]))
@@ -51,6 +55,7 @@ class HttpProvider(HTTPServer):
         }
         self.discovery = {name: self.issuer + path for name, path in paths.items()}
         self.responses, self.exchanges = {DISCOVERY: (200, self.discovery)}, []
+        self.reject_client = lambda _basic_credentials, _form: None
         self.tls, self.tunnels = None, []
         Thread(target=self.serve_forever, args=(0.005,), daemon=True).start()
         test.addCleanup(self.server_close)

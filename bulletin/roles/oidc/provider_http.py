@@ -4,6 +4,7 @@ import json
 import time
 from base64 import b64encode
 from contextlib import closing
+from enum import Enum, auto
 from http.client import HTTPException
 from typing import Any, Final
 from urllib.parse import quote, urlencode
@@ -24,14 +25,31 @@ TIMEOUT_SECONDS: Final = 10.0
 RESPONSE_BYTES_MAX: Final = 512 * KIB
 
 
-@attrs.frozen
+_BAD_CODE_ERRORS: Final = ("invalid_grant", "invalid_code")
+"""The second is Glewlwyd's."""
+
+
+class ClientAuth(Enum):
+    """A way to send the client id and secret."""
+
+    BASIC = auto()
+    """URL-encoded in a header, as RFC 6749 demands."""
+    BODY = auto()
+    UNENCODED_BASIC = auto()
+    """LemonLDAP::NG and Glewlwyd don't decode the header, which matters for a secret in base64."""
+
+
+@attrs.define
 class Discovery:
-    """The required fields of a provider's discovery document."""
+    """The required fields of a provider's discovery document.
+
+    :param client_auth: the method to try first. `exchange_code` sets it to the one that has worked.
+    """
 
     authorization_endpoint: str
     token_endpoint: str
     jwks_uri: str
-    accepts_basic_auth: bool
+    client_auth: ClientAuth
     accepts_claims_parameter: bool
 
 
@@ -110,38 +128,65 @@ def discover(issuer: str, relay: HostPort | None = None) -> Discovery:
         document["authorization_endpoint"],
         document["token_endpoint"],
         document["jwks_uri"],
-        supports("token_endpoint_auth_methods", "client_secret_basic"),
+        ClientAuth.BASIC
+        if supports("token_endpoint_auth_methods", "client_secret_basic")
+        else ClientAuth.BODY,
         document.get("claims_parameter_supported") is True,
     )
 
 
 def exchange_code(discovery: Discovery, client_id: str, client_secret: str, grant: dict[str, str]) -> str:
-    """Exchange an authorization code, and return the unverified ID token. The access token is discarded."""
+    """Exchange an authorization code, and return the unverified ID token. The access token is discarded.
+
+    If the provider rejects the client, the other ways to send its secret are tried.
+    """
     form = {"grant_type": "authorization_code", **grant}
-    headers = {"Content-Type": "application/x-www-form-urlencoded"}
-    if client_secret and discovery.accepts_basic_auth:
-        credentials = f"{quote(client_id, safe='')}:{quote(client_secret, safe='')}"
-        headers["Authorization"] = f"Basic {b64encode(credentials.encode()).decode()}"
-    else:
-        form |= {"client_id": client_id, **({"client_secret": client_secret} if client_secret else {})}
-    status, answer = _request(discovery.token_endpoint, None, urlencode(form), headers)
+    errors: list[ProviderError] = []
+    methods = dict.fromkeys((discovery.client_auth, *ClientAuth)) if client_secret else [ClientAuth.BODY]
+    for method in methods:
+        fields, headers = _credentials(method, client_id, client_secret)
+        headers["Content-Type"] = "application/x-www-form-urlencoded"
+        status, answer = _request(discovery.token_endpoint, None, urlencode(form | fields), headers)
+        try:
+            id_token = _id_token_in(status, answer, client_secret)
+        except ProviderError as error:
+            # A provider may call a method that it lacks a malformed request. That must not hide the rejection.
+            is_unsupported = errors and status != 200 and error.reason is Reason.SSO_INVALID_TOKEN
+            if error.reason is not Reason.SSO_CLIENT_REJECTED and not is_unsupported:
+                raise
+            errors.append(error)
+        else:
+            discovery.client_auth = method
+            return id_token
+    raise errors[0]
+
+
+def _credentials(method: ClientAuth, client_id: str, secret: str) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the form fields and the headers that authenticate the client."""
+    if method is ClientAuth.BODY:
+        return {"client_id": client_id, **({"client_secret": secret} if secret else {})}, {}
+    if method is ClientAuth.BASIC:
+        client_id, secret = quote(client_id, safe=""), quote(secret, safe="")
+    return {}, {"Authorization": "Basic " + b64encode(f"{client_id}:{secret}".encode()).decode()}
+
+
+def _id_token_in(status: int, answer: dict[str, Any], client_secret: str) -> str:
+    """Return the ID token in the token endpoint's response, or raise the `ProviderError` that explains it."""
     id_token, error = answer.get("id_token"), answer.get("error")
     if status == 200 and isinstance(id_token, str) and id_token.isascii():
         if len(id_token) > ID_TOKEN_BYTES_MAX:
             message = f"An ID token exceeds {ID_TOKEN_BYTES_MAX} bytes. Have the provider send fewer groups."
             raise ProviderError(message, Reason.SSO_INVALID_TOKEN)
         return id_token
-    if error == "invalid_grant":
+    if error in _BAD_CODE_ERRORS:
         raise ProviderError("The provider refused a used or expired code.", Reason.SSO_EXPIRED)
     description = str(answer.get("error_description", ""))
     if client_secret:
         description = description.replace(client_secret, "[secret]")
     details = f"HTTP {status}, error {error!r:.60}, {description[:300]!r}"
     if status == 401 or error in ("invalid_client", "unauthorized_client"):
-        method = "client_secret_basic" if discovery.accepts_basic_auth else "client_secret_post"
-        wrong = f"is wrong or has expired, or the client id is wrong or not registered for {method}"
-        cause = wrong if client_secret else "is not set"
+        cause = "is wrong or has expired, or the client id is wrong" if client_secret else "is not set"
         raise ProviderError(f"BULLETIN_SSO_SECRET {cause}: {details}.", Reason.SSO_CLIENT_REJECTED)
-    # A working provider may also answer a malformed code with 400, so that is no outage.
-    reason = Reason.SSO_INVALID_TOKEN if status in (200, 400) else Reason.SSO_UNAVAILABLE
+    # A working provider may refuse a malformed code in any way, so an unknown answer is no outage.
+    reason = Reason.SSO_UNAVAILABLE if status >= 500 or status in (408, 429) else Reason.SSO_INVALID_TOKEN
     raise ProviderError(f"The provider sent no ID token: {details}.", reason)

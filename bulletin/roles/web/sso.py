@@ -112,7 +112,9 @@ class SingleSignOn:
         if discovery.accepts_claims_parameter:
             # In the code flow, a scope need only release its claims at the UserInfo endpoint.
             names = ("name", "preferred_username") if "profile" in provider.scope.split() else ()
-            query["claims"] = json.dumps({"id_token": dict.fromkeys((*names, *provider.claims))})
+            # A dot may be part of a claim's name, or lead into a nested one, so both are requested.
+            outer = (claim.partition(".")[0] for claim in provider.claims)
+            query["claims"] = json.dumps({"id_token": dict.fromkeys((*names, *provider.claims, *outer))})
         endpoint = discovery.authorization_endpoint
         url = f"{endpoint}{'&' if '?' in endpoint else '?'}{urlencode(query, quote_via=quote)}"
         set_sso_secret_cookie(request, state, secret)
@@ -173,7 +175,7 @@ def _prompt_parameters(issuer: str) -> dict[str, str]:
     """Ask for a new login. ``max_age`` obliges the provider to report its time, which the servers check."""
     if issuer == GOOGLE_ISSUER:
         return {"prompt": "select_account"}  # Google offers no forced login.
-    return {"prompt": "login", "max_age": "0"}
+    return {"prompt": "login", "max_age": "1"}  # Glewlwyd refuses 0.
 
 
 def _discover(issuer: str) -> "Discovery":

@@ -48,6 +48,26 @@ class ProviderTests(SynchronousTestCase):
         self.assertIn("AADSTS50146", str(error))
         self.assertNotIn("s3cret", str(error))
 
+    def test_base64_secret_works_however_the_provider_reads_it(self):
+        secret, provider = "a+b/c=", self.provider
+        provider.responses["/token"] = 200, {"id_token": "t"}
+        for wanted in ("board:a%2Bb%2Fc%3D", None), ("", secret), (f"board:{secret}", None):
+
+            def reject_client(basic, form, wanted=wanted):
+                if (basic, form.get("client_secret")) == wanted:
+                    return None
+                return (
+                    (403, {"error": "unauthorized_client"}) if basic else (400, {"error": "invalid_request"})
+                )
+
+            provider.reject_client, discovery = reject_client, discover(provider.issuer)
+            error = self.assertRaises(ProviderError, exchange_code, discovery, "board", "wrong", {})
+            self.assertIs(error.reason, Reason.SSO_CLIENT_REJECTED)
+            for _login in range(2):
+                provider.exchanges.clear()
+                self.assertEqual(exchange_code(discovery, "board", secret, {}), "t")
+            self.assertEqual(len(provider.exchanges), 1)
+
     def test_expired_secret_is_told_from_a_used_code_and_an_outage(self):
         self.provider.discovery["token_endpoint_auth_methods_supported"] = ["client_secret_post"]
         for status, answer, reason in (
@@ -55,13 +75,16 @@ class ProviderTests(SynchronousTestCase):
             (400, {"error": "invalid_grant"}, Reason.SSO_EXPIRED),
             (400, {"error": "invalid_request"}, Reason.SSO_INVALID_TOKEN),
             (200, {"id_token": "x" * 40_000}, Reason.SSO_INVALID_TOKEN),
+            (403, {"error": "invalid_code"}, Reason.SSO_EXPIRED),
+            (403, "unheard of", Reason.SSO_INVALID_TOKEN),
+            (429, {}, Reason.SSO_UNAVAILABLE),
             (503, "down", Reason.SSO_UNAVAILABLE),
         ):
             self.provider.responses["/token"] = status, answer
             error = self.assertRaises(
                 ProviderError, exchange_code, discover(self.provider.issuer), "board", "s", {}
             )
-            self.assertEqual((error.reason, self.provider.exchanges[-1]["client_secret"]), (reason, "s"))
+            self.assertEqual((error.reason, self.provider.exchanges[0]["client_secret"]), (reason, "s"))
 
 
 class ProxyTests(SynchronousTestCase):

@@ -1,5 +1,6 @@
 """Reads an ID token's claims: how recent the login is, whether the person may join, and under which names."""
 
+import re
 import unicodedata
 from collections.abc import Callable, Iterator
 from itertools import chain, count
@@ -11,7 +12,7 @@ from bulletin.core.board.settings import DISPLAY_NAME
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text import validation
 from bulletin.core.board.text.chosen_text import check_name
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.server.auth.provider_keys import Claims
 from bulletin.core.wire.operations import check_new_names
@@ -22,6 +23,21 @@ _NUMBERED_NAMES_MAX: Final = 50
 
 _AUTHENTICATION_SECONDS_MAX: Final = 600
 """The time allowed for a second factor and a consent screen, between the password and the ID token."""
+
+
+_PERSONAL_NUMBER: Final = re.compile(r"\d(?:[ ./-]?\d){7,}")
+"""Matches eight or more digits, as in the tax number 123.456.789-09, with which many Brazilians log in."""
+
+
+def flattened(claims: Claims, depth: int = 4) -> Claims:
+    """Return the claims, with each nested one under its path, such as ``realm_access.roles``."""
+    nested = {
+        f"{outer}.{inner}": value
+        for outer, members in claims.items()
+        if depth and isinstance(members, dict)
+        for inner, value in flattened(members, depth - 1).items()
+    }
+    return nested | dict(claims)  # A claim whose own name has dots wins.
 
 
 def _values(claims: Claims, name: str) -> list[str]:
@@ -40,10 +56,13 @@ def _single_value(claims: Claims, name: str) -> str:
     return unicodedata.normalize("NFC", values[0]) if len(values) == 1 else ""
 
 
-def is_session_reused(claims: Claims) -> bool:
-    """Return whether the provider reports that it did not authenticate the user for this login."""
+def check_fresh_login(claims: Claims) -> None:
+    """Refuse an ID token whose provider reports that it did not authenticate the user for this login."""
     time = claims.get("auth_time")
-    return isinstance(time, int | float) and time < claims["iat"] - _AUTHENTICATION_SECONDS_MAX
+    if isinstance(time, int | float) and time < claims["iat"] - _AUTHENTICATION_SECONDS_MAX:
+        raise Refusal(
+            Code.FORBIDDEN, "id_token", Reason.SSO_STALE_SESSION if time else Reason.SSO_NO_LOGIN_TIME
+        )
 
 
 def matches_join_rule(provider: Provider, claims: Claims) -> bool:
@@ -130,8 +149,12 @@ def display_name_refusal(board: StateMachine, user: str, name: str) -> Refusal |
 
 def suggest_name(claims: Claims, refusal_of: Callable[[str], Refusal | None], login_name: str = "") -> str:
     """Return the person's name, for a namesake with their login name or a number; or an empty string."""
-    login_name = (login_name or _single_value(claims, "preferred_username")).partition("@")[0]
-    name = " ".join(_single_value(claims, "name").split()) or login_name
+    preferred = _single_value(claims, "preferred_username")
+    login_name = (login_name or ("" if _PERSONAL_NUMBER.search(preferred) else preferred)).partition("@")[0]
+    name = " ".join(_single_value(claims, "name").split())
+    if _PERSONAL_NUMBER.search(name):
+        name = max(_PERSONAL_NUMBER.split(name), key=len).strip(" :-()")
+    name = name or login_name
     suffixes = ["", f" ({login_name})"] if login_name not in ("", name) else [""]
     suffixes += [f" {number}" for number in range(2, _NUMBERED_NAMES_MAX)]
     for suffix in suffixes if name else ():

@@ -29,12 +29,13 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.auth.login import PasswordLogins, invite_hash_for
 from bulletin.core.server.auth.provider_keys import Claims, ProviderKeys
 from bulletin.core.server.auth.sso_claims import (
+    check_fresh_login,
     claim_problems,
     claimed_name,
     colliding_account,
     display_name_refusal,
     fixed_user_name,
-    is_session_reused,
+    flattened,
     matches_join_rule,
     suggest_name,
     user_name_refusal,
@@ -66,15 +67,16 @@ class SsoLogins:
             raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
         if refusal := check_label(login.device, "aparelho"):
             raise refusal
-        claims = self._keys.verify(login.id_token, provider, derive(login.secret, "nonce"), context.time())
+        nonce = derive(login.secret, "nonce")
+        claims = flattened(self._keys.verify(login.id_token, provider, nonce, context.time()))
         # With a name claim, a link gives the account the identity's place in the registrar's lists.
         needs_new_session = login.shared or login.key or (login.password and provider.name_claim)
-        if needs_new_session and is_session_reused(claims):
-            raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_STALE_SESSION)
+        if needs_new_session:
+            check_fresh_login(claims)
         holder = account_of_identity(settings, identity_hash(provider, claims["sub"]))
         # Only the name claim matters at later logins.
         for problem in claim_problems(provider._replace(join_rule="") if holder else provider, claims):
-            text = f"An ID token {problem}. Its claims are {sorted(claims)!r:.500}."
+            text = f"An ID token {problem}. Its claims are {sorted(claims)!r:.1000}."
             self._notices.add_rate_limited(problem, text, context.now())
         if login.password or login.key:
             if not login.user:

@@ -83,7 +83,7 @@ class SecurityLog:
         elif isinstance(result, LoggedIn) and result.token:
             account = board.settings.logins.token_owner(token_id(result.token), 0.0) or name
             event = "password_changed" if getattr(operation, "new", None) else "login"
-            self._write(event, account, method, operation=method, device=getattr(operation, "device", ""))
+            self._write(event, account, method, operation=method)
 
     def record_lockout(self, account: str, now: Instant) -> None:
         count = self._lockouts.get(account, (0, 0.0))[0] + 1

@@ -106,7 +106,23 @@ class LoginTests(SsoTestCase):
         self.join("1", "bia", old)
         for subject, fields in ("1", {"user": "bia", "shared": True}), ("2", self.reset_link("ana")):
             self.assert_reason(self.sso(subject, old, **fields), Reason.SSO_STALE_SESSION)
+            self.assert_reason(self.sso(subject, {"auth_time": 0}, **fields), Reason.SSO_NO_LOGIN_TIME)
             self.assertEqual(self.account(self.sso(subject, new, **fields)), fields["user"])
+
+    def test_nested_claims_admit_and_are_named_in_the_log(self):
+        self.configure(join_rule="realm_access.roles=student")
+        student = {"realm_access": {"roles": ["other", "student"]}}
+        self.assertIn("obstacle", self.sso("1", {"realm_access": {"groups": ["student"]}}))
+        self.assertIn("realm_access.groups", str(self.cluster.leader.events))
+        self.assertIn("obstacle", self.sso("1", student | {"realm_access.roles": "guest"}))
+        self.join("1", "bia", student | {"auth_time": 0})
+
+    def test_tax_number_is_not_suggested(self):
+        self.join("1", "Rui Lima")
+        for number in "12345678909", "123.456.789-09", "u12345678909@school.invalid":
+            for name, expected in ("Rui Lima", "Rui Lima 2"), ("Eva:12345678909", "Eva"), (None, None):
+                offer = self.sso("2", {"name": name, "preferred_username": number})
+                self.assertEqual(offer.get("user"), expected)
 
     def test_missing_claim_is_logged_once_and_without_values(self):
         self.configure(join_rule="groups=students")

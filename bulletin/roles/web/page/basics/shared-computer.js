@@ -5,6 +5,7 @@
 import { erase, holdInMemory, local } from './storage.js';
 
 const CHOICE = 'shared'; // outlasts the login, so that it is preselected for the next person
+const WAS_USED = 'shared-before'; // exists once a shared login has succeeded
 const LAST_INPUT = 'shared-last-input'; // exists during a shared login, for all its tabs
 const BROWSER_SESSION = `bulletin-shared${location.port}=1`; // a cookie that ends with the browser
 const IDLE_TIMEOUT_MS = 30 * 60_000;
@@ -12,7 +13,7 @@ const IDLE_TIMEOUT_MS = 30 * 60_000;
 /** The keys, up to the first slash, that reloads and other tabs need. None may hold a post's text. */
 const STORED_KEYS = new Set([
   CHOICE, LAST_INPUT, 'name', 'read', 'positions', 'board-of-read', 'leaving', 'board-name', 'link',
-  'last-reload', 'sso', 'silent', 'chimed',
+  'last-reload', 'sso', 'silent', 'chimed', WAS_USED,
 ]);
 
 let wasShared = false; // A suspended tab must not save its drafts after another tab has ended the login.
@@ -23,7 +24,7 @@ export const isShared = () => (wasShared ||= local.get(LAST_INPUT) !== null);
 export const wantsShared = () => local.get(CHOICE) === 'yes';
 
 /** If so, somebody else may have left a session at the single sign-on provider in this browser. */
-export const wasEverShared = () => local.get(CHOICE) !== null;
+export const wasEverShared = () => wantsShared() || local.get(WAS_USED) !== null;
 
 /** @param {boolean} wanted */
 export const chooseShared = (wanted) => local.set(CHOICE, wanted ? 'yes' : 'no');
@@ -36,6 +37,7 @@ export const idleMsLeft = () => IDLE_TIMEOUT_MS - Math.abs(Date.now() - lastInpu
 export function applySharedChoice() {
   wasShared = wantsShared();
   if (!wasShared) return local.remove(LAST_INPUT);
+  local.set(WAS_USED, 'yes');
   document.cookie = `${BROWSER_SESSION}; SameSite=Lax`;
   recordInput();
 }

@@ -183,7 +183,7 @@ export async function completeLogin() {
     /** @type {Send} The ID token may expire while a form is open. Only a submit restarts, so nothing loops. */
     const submit = (fields) => send(fields).catch(async (error) => {
       if (error.reason === 'sso_expirado') await leaveForProvider(purpose);
-      if (error.reason === 'sso_sessao_antiga' && fields.password && !purpose.links) {
+      if (['sso_sessao_antiga', 'sso_sem_hora'].includes(error.reason) && fields.password && !purpose.links) {
         await leaveForProvider({ ...purpose, user: fields.user, links: true });
       }
       throw error;
