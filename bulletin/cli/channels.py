@@ -99,11 +99,13 @@ async def channel(
         users = [read_list_from_stdin() + "\n"]
     author = await moderation.author_to_delete(client.board, change, users) if delete_recent else ""
     if change:
-        if change == "delete" and not yes:
-            await client.confirm(
-                N_("Permanently delete {channel} and all its posts? [y/N]"), channel=escape_controls(channel)
+        if change == "delete":
+            await client.warn_and_confirm(
+                N_("This permanently deletes {channel} and all its posts."),
+                yes=yes,
+                channel=escape_controls(channel),
             )
-        await moderation.apply_subcommand(client.board, channel, change, values, users)
+        await moderation.apply_subcommand(client, channel, change, values, users)
         if author:
             await moderation.delete_recent(client, author)
         if change == "delete":

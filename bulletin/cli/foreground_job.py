@@ -103,7 +103,7 @@ class Job(Role):
         return await self.wait_in_thread(lambda: terminal.read(4096))
 
     async def confirm(self, question: str, **values: object) -> None:
-        """Ask for confirmation at the terminal before an irreversible action.
+        """Ask for confirmation at the terminal before an irreversible action whose plan has been printed.
 
         :raises UserError: the user declined, or there is no terminal.
         """
@@ -112,6 +112,12 @@ class Job(Role):
         self.show.notice(question, **values)
         if (await self.read_line()).strip().lower() not in {b"y", b"yes", b"s", b"sim"}:
             raise UserError(N_("Nothing was changed."))
+
+    async def warn_and_confirm(self, consequences: str, *, yes: bool, **values: object) -> None:
+        """Print a drastic action's consequences on standard error, and ask unless ``--yes`` was given."""
+        self.show.notice(consequences, **values)
+        if not yes:
+            await self.confirm(N_("Continue? [y/N]"))
 
     async def _run(self) -> None:
         show = self.show

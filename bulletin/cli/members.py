@@ -1,7 +1,8 @@
 """Finds the people in a typed or pasted list; the ``group`` command; giving several people a role."""
 
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import asynccontextmanager
 from typing import Final
 
 from bulletin.cli.output import CommandContext, name_list, shown_name
@@ -10,9 +11,10 @@ from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
 from bulletin.client.directory import if_supported
+from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
-from bulletin.core.board.settings import MEMBER, ROLE
+from bulletin.core.board.settings import MEMBER, MODERATOR, ROLE
 from bulletin.core.board.text.class_lists.table import SEPARATOR
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
@@ -130,7 +132,7 @@ async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str
     if role is not None:
         check_members(people)
     # A class list includes the teacher, whom adding it must not demote.
-    kept = await _users_with_roles(board, channel) if role == MEMBER and len(people) > 1 else ()
+    kept = await _visible_roles(board, channel) if role == MEMBER and len(people) > 1 else ()
     left_out = []
     # The user's own change comes last, because it may end their permission for the others.
     for person in sorted(people, key=lambda person: person.name == board.user):
@@ -151,13 +153,26 @@ def check_nobody_left_out(names: Sequence[str]) -> None:
         raise UserError(template, names=name_list(names, len(names)))
 
 
-async def _users_with_roles(board: Board, channel: str) -> set[str]:
+async def _visible_roles(board: Board, channel: str) -> Mapping[str, str]:
     try:
-        return set((await board.settings(channel))[ROLE])
+        return dict((await board.settings(channel))[ROLE])
     except Refused as refused:
         if refused.refusal.code is not Code.FORBIDDEN:
             raise
-        return set()  # administrators can manage a private channel without reading it
+    # Administrators can manage a private channel without reading it. Only a space shows them its roster.
+    return (await board.space_members(channel)).roles if await if_supported(board.spaces([channel])) else {}
+
+
+@asynccontextmanager
+async def reporting_demoted_bots(host: CommandContext, channel: str, role: Value) -> AsyncIterator[None]:
+    """Around a command that gives people a role, name the bots that the board demotes with them."""
+    before = await _visible_roles(host.board, channel) if role in (MEMBER, MODERATOR) else {}
+    yield
+    after = await _visible_roles(host.board, channel) if before else {}
+    demoted = [user for user in after if rank_of(after[user]) < rank_of(before.get(user))]
+    people = await host.board.people_named(*demoted)
+    if bots := [name for name, person in people.items() if person.owner in demoted]:
+        host.show.notice(N_("Their bots were demoted too: {users}"), users=name_list(bots, len(bots)))
 
 
 async def open_group(board: Board, words: Sequence[str]) -> str:

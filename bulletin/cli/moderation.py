@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
-from bulletin.cli.members import resolve_people, set_roles
+from bulletin.cli.members import reporting_demoted_bots, resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import CommandParser
 from bulletin.cli.space_names import title_with_space
@@ -145,15 +145,17 @@ def parse_subcommand(words: Sequence[str], program: CommandParser) -> tuple[str,
 
 
 async def apply_subcommand(
-    board: Board, channel: str, change: str, values: Mapping[str, str], users: Sequence[str]
+    host: CommandContext, channel: str, change: str, values: Mapping[str, str], users: Sequence[str]
 ) -> None:
     """Change a channel. The last three parameters are the result of `parse_subcommand`."""
+    board = host.board
     if change in get_args(ChannelKind):
         await board.set_channel_kind(channel, cast("ChannelKind", change))
         return
     setting, value = setting_for(change, values)
     if setting == ROLE:
-        await set_roles(board, channel, value, users)
+        async with reporting_demoted_bots(host, channel, value):
+            await set_roles(board, channel, value, users)
     else:
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
 

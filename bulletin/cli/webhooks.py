@@ -58,12 +58,12 @@ async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed
             )
         )
     # The webhook would lock out a user without a password.
-    if not confirmed and await board.people_named(name):
-        await client.confirm(
+    if await board.people_named(name):
+        await client.warn_and_confirm(
             N_(
-                "The user {name} already exists. If you continue, only this webhook can post under that "
-                "name. Continue? [y/N]"
+                "The user {name} already exists. If you continue, only this webhook can post under that name."
             ),
+            yes=confirmed,
             name=escape_controls(name),
         )
     try:

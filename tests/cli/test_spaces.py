@@ -50,6 +50,14 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"space {action} 7A")
             self.run_as("caio", "publish 7A/conversa oi", status=status)
 
+    def test_bots_are_demoted_with_their_owner(self):
+        self.run_as("bia", "bot add robo")
+        for command, role in ("space moderator 7A", "moderator"), ("channel 7A member", "member"):
+            self.run_as("ana", "space owner 7A bia robo")
+            self.run_as("ana", command, "bia")
+            self.assertIn("robo", self.screen.stderr_lines[0])
+            self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": role, "robo": role})
+
     def test_member_and_moderator_leave(self):
         self.run_as("ana", "space member 7A bia")
         self.run_as("ana", "space moderator 7A caio")

@@ -23,6 +23,14 @@ _MUTED_EVERYWHERE_FOR_GOOD: Final = "silenciado-no-mural-para-sempre"
 """The keys in ``_TEMPLATES`` for a mute on the whole board, a permanent one in a channel, and one that is both."""
 
 _LEGACY_WEBHOOK: Final = "gancho-sem-canal"
+_PRIVATE_DELETED: Final = "apagar-sem-canal"
+_PRIVATE_REPORT: Final = "denuncia-sem-canal"
+_WITHOUT_CHANNEL: Final[dict[str, str]] = {
+    settings.MUTED: _MUTED_EVERYWHERE,
+    settings.WEBHOOK: _LEGACY_WEBHOOK,
+    settings.DELETED: _PRIVATE_DELETED,
+    settings.REPORT: _PRIVATE_REPORT,
+}
 
 _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.POLICY, True): N_("{by} changed the access policy to {value}"),
@@ -146,6 +154,9 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.WEBHOOK, True): N_("{by} created the webhook {whom} in {channel}"),
     (settings.WEBHOOK, False): N_("{by} revoked the webhook {whom} in {channel}"),
     (_LEGACY_WEBHOOK, False): N_("{by} revoked a webhook that posted as {whom}"),
+    (settings.REPORT, True): N_("{by} handled a report in {channel}"),
+    (_PRIVATE_REPORT, True): N_("{by} handled a report of a private message"),
+    (_PRIVATE_DELETED, True): N_("{by} deleted a reported private message by {whom}"),
     (settings.EDITED, True): N_("{by} edited message {value} by {whom} in {channel}"),
     (settings.DELETED, True): N_("{by} deleted message {value} by {whom} in {channel}"),
 }
@@ -181,10 +192,8 @@ def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
     kind = action
     if action == settings.MUTED and value and value > time + BAN_SECONDS / 2:
         kind = _BANNED if channel else _MUTED_EVERYWHERE_FOR_GOOD
-    elif action == settings.MUTED and not channel:
-        kind = _MUTED_EVERYWHERE
-    elif action == settings.WEBHOOK and not channel:
-        kind = _LEGACY_WEBHOOK
+    elif not channel:
+        kind = _WITHOUT_CHANNEL.get(action, action)
     template = _TEMPLATES.get((kind, value)) or _TEMPLATES.get((kind, bool(value)))
     description = language.translate(
         template or N_("{by} changed the setting {what}"),

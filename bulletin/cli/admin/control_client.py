@@ -259,16 +259,25 @@ async def find_people(admin: Admin, query: FindPeople) -> PeopleFound:
     return found
 
 
-async def fetch_people(admin: Admin) -> list[Person]:
-    """Return all users, in order of registration."""
-    people: list[Person] = []
+async def fetch_people_pages(admin: Admin, which: str = "") -> list[People]:
+    """Return the pages that list all users in order of registration, or only the user ``which``."""
+    pages: list[People] = []
     while True:
-        after = people[-1].name if people else None
-        page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", after=after))
+        after = pages[-1].people[-1].name if pages else None
+        page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", which=which, after=after))
         assert isinstance(page, People)
-        people += page.people
+        pages.append(page)
         if not (page.more and page.people):
-            return people
+            return pages
+
+
+async def fetch_people(admin: Admin) -> list[Person]:
+    return [person for page in await fetch_people_pages(admin) for person in page.people]
+
+
+async def fetch_administrators(admin: Admin) -> list[str]:
+    found = await find_people(admin, FindPeople(ReadLevel.LINEARIZABLE, manage=True, limit=500))  # they lead
+    return [person.name for person in found.people if person.is_administrator]
 
 
 async def fetch_settings(admin: Admin, user: str = "", *, acts: bool = False) -> Mapping[str, Any]:

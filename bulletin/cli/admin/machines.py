@@ -243,12 +243,12 @@ async def remove_machine(admin: Admin, address: str) -> None:
         template = N_("The machine {machine} was removed. If it is running, it stops.")
         # A program that captures the output may still pass its terminal on as standard input.
         is_attended = can_prompt() and os.isatty(2) and not admin.options["json"]
-        if is_attended and is_running_replacement(cluster, leaving):
-            question = N_(
+        if is_running_replacement(cluster, leaving):
+            warning = N_(
                 "The machine {machine} is running. It replaced an earlier machine at that address, which needs "
-                "no removal. Remove the running machine? [y/N]"
+                "no removal. This removes the running machine."
             )
-            await admin.confirm(question, machine=leaving.address)
+            await admin.warn_and_confirm(warning, yes=not is_attended, machine=leaving.address)
             cluster = await inspect_cluster(admin)  # the answer may have taken long
         if cluster.uses_etcd:
             _require_complete_copy_elsewhere(cluster, leaving, admin.show.language)

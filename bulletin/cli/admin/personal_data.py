@@ -7,7 +7,11 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import UnsupportedError, find_people, send_request
+from bulletin.cli.admin.control_client import (
+    UnsupportedError,
+    fetch_administrators,
+    send_request,
+)
 from bulletin.cli.export.directory import INDEX, PERSONAL_DATA, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
@@ -16,7 +20,6 @@ from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_
-from bulletin.core.wire.directory_requests import FindPeople
 from bulletin.core.wire.english import english_export_entry
 from bulletin.core.wire.erasure_requests import (
     AuditExport,
@@ -60,16 +63,14 @@ async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
         return reply
 
     await _fetch_page(admin, name)  # An unknown name is refused before the question.
-    first = await find_people(admin, FindPeople(ReadLevel.LINEARIZABLE, manage=True))  # administrators lead
-    if [person.name for person in first.people if person.is_administrator] == [name]:
+    if await fetch_administrators(admin) == [name]:
         warning = N_("{name} is the last administrator. Appoint another with: {command}")
         admin.show.notice(warning, name=name, command=admin.command("users", "NAME", "admin"))
-    if not yes:
-        question = N_(
-            "This permanently deletes the account {name} with all its posts, sent messages, attachments, "
-            "reactions, votes, bots and settings. Erase it? [y/N]"
-        )
-        await admin.confirm(question, name=name)
+    warning = N_(
+        "This permanently deletes the account {name} with all its posts, sent messages, attachments, "
+        "reactions, votes, bots and settings."
+    )
+    await admin.warn_and_confirm(warning, yes=yes, name=name)
     count, is_complete = 0, False
     try:
         with Progress(admin.show.console) as progress:

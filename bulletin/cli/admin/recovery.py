@@ -147,8 +147,8 @@ async def restore(
         await check_attachments(admin, path)
     if old and not yes:
         show.notice(_UNDOES_CHANGES)
-        question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
-        await admin.confirm(question, directory=data)
+        warning = N_("This replaces the board in {directory} with the backup. Its data is moved aside.")
+        await admin.warn_and_confirm(warning, yes=False, directory=data)
     else:
         show.say(_UNDOES_CHANGES)  # Scripts rely on an empty standard error after a success.
     if replaces_board:

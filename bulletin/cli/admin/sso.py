@@ -8,7 +8,12 @@ import attrs
 from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.control_client import (
+    fetch_administrators,
+    fetch_people_pages,
+    fetch_settings,
+    send_request,
+)
 from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
@@ -49,6 +54,9 @@ _WRONG_SECRET: Final = N_(
 )
 _UNREACHABLE: Final = N_(
     "Logins fail, because the web role at {address} cannot use the provider. Its log has the cause."
+)
+_NO_FALLBACK: Final = N_(
+    "No administrator has a password, so none can log in while the provider is down. Set one with: {command}"
 )
 _WEB_PROBLEMS: Final = {
     Reason.SSO_CLIENT_REJECTED: ("sso_secret", _WRONG_SECRET),
@@ -169,8 +177,8 @@ async def _fetch_provider(admin: Admin) -> ProviderShown:
 
 
 async def _switch_off(admin: Admin, *, yes: bool) -> None:
-    if (await _fetch_provider(admin)).issuer and not yes:
-        await admin.confirm(N_("Accounts without a password will need a reset link. Continue? [y/N]"))
+    if (await _fetch_provider(admin)).issuer:
+        await admin.warn_and_confirm(N_("Accounts without a password will need a reset link."), yes=yes)
     await send_request(admin, SetProvider(""))
 
 
@@ -196,16 +204,10 @@ async def _change(
         if not _is_secure(new.redirect_uri):
             raise UserError(_NEEDS_HTTPS, command=admin.command(*_SET_PAGE))
         await _require_working(admin, new.issuer)
-    if not yes and (warning := _link_warning(old, new)):
-        await admin.confirm(warning)
+    if warning := _link_warning(old, new):
+        await admin.warn_and_confirm(warning, yes=yes)
     if action == "require":
-        await _require_web_role(admin, new)
-    if action == "require" and await _list_unlinked(admin) and not yes:
-        question = N_(
-            "The passwords of these accounts will serve only for linking, and their tokens will expire "
-            "within days, also those of scripts. Continue? [y/N]"
-        )
-        await admin.confirm(question)
+        await _confirm_requiring(admin, new, yes=yes)
     fields = attrs.asdict(new, filter=attrs.filters.exclude("redirect_uri", "claims"))
     await send_request(admin, SetProvider("", **fields))
     if client:
@@ -214,18 +216,30 @@ async def _change(
         )
 
 
+async def _confirm_requiring(admin: Admin, provider: ProviderShown, *, yes: bool) -> None:
+    await _require_web_role(admin, provider)
+    for finding in await _check_fallback_password(admin):
+        admin.show.notice(finding.template, command=admin.command(*finding.command))
+    if await _list_unlinked(admin):
+        warning = N_(
+            "The passwords of these accounts will serve only for linking, and their tokens will expire "
+            "within days, also those of scripts."
+        )
+        await admin.warn_and_confirm(warning, yes=yes)
+
+
 def _link_warning(old: ProviderShown, new: ProviderShown) -> str:
-    """Return the question to ask about a change that affects the linked identities, or an empty string."""
+    """Return the warning about a change that affects the linked identities, or an empty string."""
     before, after = old.namespace or old.issuer, new.namespace or new.issuer
     if old.issuer and before != after:
         return N_(
             "This suspends all linked identities, and lets removed people return. If only the issuer's "
-            "address has changed, keep the namespace with --namespace. Continue? [y/N]"
+            "address has changed, keep the namespace with --namespace."
         )
     if (old.issuer or new.namespace) and (old.issuer, old.client_id) != (new.issuer, new.client_id):
         return N_(
             "This keeps the linked identities. Unless everybody keeps their subject, people lose their "
-            "account or get somebody else's: then choose a new --namespace. Continue? [y/N]"
+            "account or get somebody else's: then choose a new --namespace."
         )
     return ""
 
@@ -319,16 +333,30 @@ async def _require_web_role(admin: Admin, provider: ProviderShown) -> None:
         raise UserError(message, address=provider.redirect_uri)
 
 
+async def _check_fallback_password(admin: Admin) -> list[Finding]:
+    """Return a finding if the board has administrators, but none with a usable password."""
+    names = await fetch_administrators(admin)
+    for name in names:
+        (page,) = await fetch_people_pages(admin, name)
+        if not page.sso_only:
+            return []
+    return [
+        Finding("sso_fallback", "board", _NO_FALLBACK, command=("users", name, "password"))
+        for name in names[:1]
+    ]
+
+
 async def diagnose_provider(admin: Admin, reports: Sequence[HealthReport]) -> list[Finding]:
     try:
         provider = await _fetch_provider(admin)
         problem = provider.issuer and await _problem_of(admin, provider.issuer)
+        findings = await _check_fallback_password(admin) if provider.issuer else []
     except UserError:
         return []  # The other lines of ``doctor`` explain an outage or an unfinished upgrade.
     if provider.issuer and not _is_secure(provider.redirect_uri):
         return [Finding("sso_address", "board", _NEEDS_HTTPS, command=_SET_PAGE)]
     if problem:
-        return [Finding("sso_provider", "board", _UNUSABLE, {"cause": problem})]
+        return [Finding("sso_provider", "board", _UNUSABLE, {"cause": problem}), *findings]
     if not provider.issuer:
         return []
     # The board's address may lead to another machine, which would hide a problem here until a failover.
@@ -338,5 +366,5 @@ async def diagnose_provider(admin: Admin, reports: Sequence[HealthReport]) -> li
     for address in dict.fromkeys([*local, provider.redirect_uri]):
         if web_problem := await _web_problem(admin, address):
             code, message = web_problem
-            return [Finding(code, "web", message, {"address": address})]
-    return []
+            return [Finding(code, "web", message, {"address": address}), *findings]
+    return findings

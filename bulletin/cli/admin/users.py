@@ -1,12 +1,12 @@
 """The ``users`` command, which manages passwords, bot tokens, administrators, mutes and removals."""
 
 from base64 import b32encode
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from secrets import token_bytes
 from typing import Any, Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
+from bulletin.cli.admin.control_client import fetch_people_pages, fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import erase_user, export_user
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
@@ -19,8 +19,8 @@ from bulletin.core.board.commands import Value
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
 from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import About, People, Person, PostsDeleted
-from bulletin.core.wire.people_requests import DeleteRecent, ListPeople, ShowAbout
+from bulletin.core.wire.people_replies import About, Person, PostsDeleted
+from bulletin.core.wire.people_requests import DeleteRecent, ShowAbout
 from bulletin.core.wire.replies import LoggedIn, Webhook, WebhookList
 from bulletin.core.wire.requests import Login, PasswordLogin
 from bulletin.core.wire.setting_requests import SetSetting
@@ -178,11 +178,8 @@ async def _apply_action(
                 admin.show.notice(message, name=name)
             return
         case "free":
-            question = N_(
-                "Anybody will be able to claim the name {name} and read its private messages. Free it? [y/N]"
-            )
-            if not yes:
-                await admin.confirm(question, name=name)
+            warning = N_("Anybody will be able to claim the name {name} and read its private messages.")
+            await admin.warn_and_confirm(warning, yes=yes, name=name)
         case "admin" if value and not user["password"]:
             template = N_("{name} has no password, so anybody can use the name. First run: {command}")
             raise UserError(template, name=name, command=admin.command("users", name, "password"))
@@ -209,12 +206,11 @@ async def _change_webhook_name(
     if not free:
         await send_request(admin, SetSetting("", settings.MUTED, "", name, value))
     else:
-        if not yes:
-            question = N_(
-                "The webhooks that post as {name} will stop working. Anybody will be able to claim the "
-                "name and read its private messages. Free it? [y/N]"
-            )
-            await admin.confirm(question, name=name)
+        warning = N_(
+            "The webhooks that post as {name} will stop working. Anybody will be able to claim the "
+            "name and read its private messages."
+        )
+        await admin.warn_and_confirm(warning, yes=yes, name=name)
         for webhook in webhooks:
             if webhook.channel:
                 await send_request(admin, RevokeWebhook("", webhook.channel, webhook.id))
@@ -227,9 +223,9 @@ async def _change_webhook_name(
 async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:
     """Create a token for a bot, whose password is set to a random value that is never shown."""
     await send_request(admin, Login(name, careful=True))  # registers the name if it is new
-    if (await _fetch_user(admin, name))["password"] and not yes:
-        question = N_("The current password and tokens of {name} will stop working. Continue? [y/N]")
-        await admin.confirm(question, name=name)
+    if (await _fetch_user(admin, name))["password"]:
+        warning = N_("The current password and tokens of {name} will stop working.")
+        await admin.warn_and_confirm(warning, yes=yes, name=name)
     login = await send_request(
         admin, PasswordLogin(name, None, new_secret(), device=DEVICE_NAME, days=TOKEN_DAYS_MAX)
     )
@@ -237,7 +233,7 @@ async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:
     admin.show.result([login.token], user=name, token=login.token)
 
 
-def _user_row(admin: Admin, person: Person) -> UserRow:
+def _user_row(admin: Admin, person: Person, sso_only: Container[str] = ()) -> UserRow:
     return {
         "user": person.name,
         "password": person.has_password,
@@ -245,14 +241,14 @@ def _user_row(admin: Admin, person: Person) -> UserRow:
         "muted_until": person.muted_until if person.muted_until > admin.now().wall else None,
         "removed": person.is_removed,
         "display_name": person.display_name or None,
+        **({"sso_only": True} if person.name in sso_only else {}),
     }
 
 
 async def _fetch_user(admin: Admin, name: str) -> UserRow:
     await fetch_settings(admin, name)  # suggests a similar name if this one is unknown
-    page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", which=name))
-    assert isinstance(page, People)
-    return _user_row(admin, page.people[0]) if page.people else await _webhook_row(admin, name)
+    (page,) = await fetch_people_pages(admin, name)
+    return _user_row(admin, page.people[0], page.sso_only) if page.people else await _webhook_row(admin, name)
 
 
 async def _webhook_row(admin: Admin, name: str) -> UserRow:
@@ -262,7 +258,8 @@ async def _webhook_row(admin: Admin, name: str) -> UserRow:
 
 
 async def _list_users(admin: Admin) -> None:
-    rows = (_user_row(admin, person) for person in await fetch_people(admin))
+    pages = await fetch_people_pages(admin)
+    rows = (_user_row(admin, person, page.sso_only) for page in pages for person in page.people)
     users = [user for user in rows if user["password"] or user["muted_until"] or user["removed"]]
     if users:
         _print_users(admin, users)
@@ -278,6 +275,8 @@ def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
         password, administrator, removed = (
             say(N_("yes") if user[key] else N_("no")) for key in ("password", "administrator", "removed")
         )
+        if user.get("sso_only"):
+            password = say(N_("no"))
         rows.append((user["user"], password, administrator, until, removed, user["display_name"] or "-"))
     headings = (
         N_("user"),

@@ -240,7 +240,7 @@ def _add_channel_command(change: str, portuguese: str, *aliases: str, name: str 
             users = [await session.board.resolve_user(user)] if user else []
         if values.get("TEXT") == "-":
             values["TEXT"] = ""
-        await moderation.apply_subcommand(session.board, channel, change, values, users)
+        await moderation.apply_subcommand(session, channel, change, values, users)
         await _print_settings(session)
 
     known = {"USER": USER, "USER…": USERS}

@@ -5,7 +5,12 @@ from functools import partial
 from typing import Final
 
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.members import check_nobody_left_out, read_list_from_stdin, resolve_people
+from bulletin.cli.members import (
+    check_nobody_left_out,
+    read_list_from_stdin,
+    reporting_demoted_bots,
+    resolve_people,
+)
 from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import format_time, name_list, shown_name
 from bulletin.cli.space_names import fetch_space_names, folded
@@ -118,7 +123,8 @@ async def _set_roles(role: str | None, client: CommandRunner, space: str, *words
     # A class list includes the teacher, whom adding it must not demote.
     kept = (await board.space_members(space)).roles if role == MEMBER and len(people) > 1 else ()
     users = [each.name for each in people if each.name not in kept]
-    result = await board.set_roles(space, dict.fromkeys(users, role))
+    async with reporting_demoted_bots(client, space, role):
+        result = await board.set_roles(space, dict.fromkeys(users, role))
     show.say(N_("Changes to the roster: {number}"), number=result.changed)
     show.record(space=space, changed=result.changed, left_out=result.left_out)
     check_nobody_left_out(result.left_out)

@@ -8,13 +8,12 @@ import attrs
 
 from bulletin.cli.space_names import folded
 from bulletin.cli.spaces.enrolment_file import Enrolment
+from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.space_replies import Space
 from bulletin.core.wire.space_requests import CreateSpace
-
-_RANKS: Final = ("", MEMBER, MODERATOR, OWNER)
 
 
 def _by_lowercase(users: Iterable[str], claimed: Mapping[str, str]) -> dict[str, list[str]]:
@@ -70,10 +69,13 @@ class Accounts:
     def is_active_person(self, name: str) -> bool:
         return not (self._people[name].owner or self._people[name].is_removed)
 
+    def owner_of(self, name: str) -> str:
+        return self._people[name].owner if name in self._people else ""
+
     def rank(self, name: str, roster: Mapping[str, str]) -> int:
         """Return the rank of a user's role in a roster. Administrators rank as owners."""
         person = self._people.get(name)
-        return _RANKS.index(OWNER if person and person.is_administrator else roster.get(name, ""))
+        return rank_of(OWNER if person and person.is_administrator else roster.get(name, ""))
 
     def is_untrusted_bot(self, name: str, roster: Mapping[str, str]) -> bool:
         """Return whether a user is a bot whose owner is not staff in this roster, or ranks below it.
@@ -81,9 +83,7 @@ class Accounts:
         Any member can name a bot after somebody who has yet to register.
         """
         owner = self._people[name].owner
-        return bool(owner) and self.rank(owner, roster) < max(
-            self.rank(name, roster), _RANKS.index(MODERATOR)
-        )
+        return bool(owner) and self.rank(owner, roster) < max(self.rank(name, roster), rank_of(MODERATOR))
 
 
 class NewSpaces:
@@ -149,7 +149,7 @@ class SpacePlan:
     resets: bool = False
 
     def compare(
-        self, accounts: Accounts, current: Mapping[str, str], bots: Container[str], *, removes: bool
+        self, accounts: Accounts, current: Mapping[str, str], bots: Collection[str], *, removes: bool
     ) -> None:
         self.current = current
         for user, listed in self.listed.items():
@@ -167,6 +167,11 @@ class SpacePlan:
                 self.skipped[user] = "bot"
                 if accounts.rank(user, roster) > accounts.rank(user, current):
                     del self.changes[user]
+        for bot in bots:  # The board demotes them with their owners, so the plan must show that.
+            owner = accounts.owner_of(bot)
+            new_role = self.changes.get(owner)
+            if new_role and rank_of(new_role) < min(rank_of(current.get(owner)), rank_of(current[bot])):
+                self.changes[bot] = new_role
 
     def _find_absent(self, accounts: Accounts, bots: Container[str]) -> None:
         has_unmatched = self.unknown or any(map(accounts.is_active_person, self.skipped))
@@ -231,7 +236,7 @@ def group_by_space(
         if user is None:
             plan.unknown.add(typed)
         else:
-            plan.listed[user] = max(role, plan.listed.get(user, ""), key=_RANKS.index)
+            plan.listed[user] = max(role, plan.listed.get(user, ""), key=rank_of)
             if typed.lower() != user.lower():
                 plan.aliases[user] = typed
     return list(plans.values())

@@ -106,3 +106,6 @@ class Gate:
 
     EXPIRY_NOTICE_KEPT: Final = 9
     """A login leaves the user's expired tokens whose devices have yet to be told so by a push."""
+
+    BOTS_DEMOTED_WITH_OWNERS: Final = 10
+    CLOSED_REPORTS_AUDITED: Final = 10

@@ -96,12 +96,14 @@ class People(Reply):
 
     :param unverified: for administrators, those whom the provider's name claim does not identify.
     :param claimed: for administrators, those whom it identifies by another name than their user name.
+    :param sso_only: for administrators, those who have no usable password despite ``has_password``.
     """
 
     people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]
     more: Annotated[bool, Field("mais more", FLAG)] = False
     unverified: Annotated[tuple[str, ...], Field("unverified", list_of(validation.name), ())] = ()
     claimed: Annotated[tuple[ClaimedName, ...], objects_field("claimed", ClaimedName, default=())] = ()
+    sso_only: Annotated[tuple[str, ...], Field("sso_only", list_of(validation.name), ())] = ()
 
 
 @value

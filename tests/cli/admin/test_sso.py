@@ -84,6 +84,22 @@ class SsoCommandTests(SynchronousTestCase):
         self.assertEqual(self.admin("users", "ana", "password")[0], 0)
         self.assertNotIn(b"single sign-on", self.err.getvalue())
 
+    def test_administrator_without_a_password_is_reported(self):
+        self.provider.now = lambda: self.cluster.now.wall
+        self.cluster.ask("sso_login", **self.provider.proof("1", hd="a"), user="ana", create=True)
+        self.assertTrue(self.admin("users", "ana", "admin")[1][0]["sso_only"])
+        self.assertEqual([each.code for each in self.diagnose()], ["sso_fallback"])
+        self.assertEqual(self.admin("sso", "require")[0], 0)
+        self.assertIn(b"ana password", self.err.getvalue())
+        self.admin("users", "ana", "password")
+        self.assertEqual(self.diagnose(), [])
+
+    def test_warning_needs_no_terminal_and_is_repeated_with_yes(self):
+        self.assertEqual(self.admin("sso", "off"), (1, []))
+        warning, _advice = self.err.getvalue().splitlines()
+        self.assertEqual(self.admin("sso", "off", "--yes")[0], 0)
+        self.assertEqual(self.err.getvalue().splitlines(), [warning])
+
     def test_another_issuer_keeps_the_namespace_only_on_request(self):
         self.admin("sso", "setup", f"{ISSUER}/moved", CLIENT, "--namespace", ISSUER, "--yes")
         self.admin("sso", "require")

@@ -5,17 +5,14 @@ Commands that reach a user privately call `check_reachable`. Posts in channels a
 """
 
 from collections.abc import Iterable, Set as AbstractSet
-from typing import Final
 
-from bulletin.core.board.access.permissions import has_admin_rights, may_read
+from bulletin.core.board.access.permissions import has_admin_rights, may_read, rank_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import BLOCKED, MEMBER, MODERATOR, OWNER
+from bulletin.core.board.settings import BLOCKED
 from bulletin.core.errors import Code, Reason, Refusal
-
-_RANKS: Final[tuple[object, ...]] = None, MEMBER, MODERATOR, OWNER
 
 
 def is_reachable(settings: BoardSettings, sender: str, recipient: str) -> bool:
@@ -40,7 +37,7 @@ def check_promotion(
     """Refuse a first or higher role for a user who has blocked the actor."""
     if may_enrol(settings, actor, user):
         return
-    if _RANKS.index(role) > _RANKS.index(settings.roles.role_in(channel, user)):
+    if rank_of(role) > rank_of(settings.roles.role_in(channel, user)):
         raise Refusal(Code.FORBIDDEN, field, Reason.UNREACHABLE)
 
 

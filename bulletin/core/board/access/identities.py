@@ -59,9 +59,14 @@ def is_sso_required(settings: BoardSettings, user: str) -> bool:
     return bool(provider and provider.required_since) and not settings.users.is_administrator(user)
 
 
-def can_log_in_with_password(settings: BoardSettings, user: str) -> bool:
+def is_sso_only(settings: BoardSettings, user: str) -> bool:
+    """Return whether an account is protected as if it had a password, but only the provider opens it."""
     verifier = settings.get(PASSWORD, user)
-    is_usable = verifier is not None and not verifier.startswith(UNUSABLE_VERIFIER_PREFIX)
+    return verifier is not None and verifier.startswith(UNUSABLE_VERIFIER_PREFIX)
+
+
+def can_log_in_with_password(settings: BoardSettings, user: str) -> bool:
+    is_usable = settings.users.has_password(user) and not is_sso_only(settings, user)
     return is_usable and not is_sso_required(settings, user)
 
 

@@ -20,6 +20,7 @@ from bulletin.core.board.settings import (
     CHANNEL_POLICY,
     CLOSURES,
     INVITE_ONLY,
+    MEMBER,
     MODERATOR,
     NO_ANNOUNCEMENT_CHANNELS,
     NO_PUBLIC_CHANNELS,
@@ -46,6 +47,11 @@ def has_admin_rights(settings: BoardSettings, user: str, auth: AuthMethod) -> bo
     if auth is _ADMINISTRATOR:
         return True
     return auth is not _UNAUTHENTICATED and settings.get(ADMINISTRATOR, "", user) is not None
+
+
+def rank_of(role: object) -> int:
+    """Return a number by which roles compare. Having none ranks lowest."""
+    return (None, MEMBER, MODERATOR, OWNER).index(role or None)
 
 
 def role_of(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> str | None:

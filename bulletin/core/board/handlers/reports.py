@@ -1,6 +1,6 @@
 """The commands that report a post, and that close a report.
 
-Neither a report nor its dismissal is audited: the accused may be an administrator, who reads the audit log.
+The audit log records who closed a report, but never the reporter or the reason.
 """
 
 from typing import Final
@@ -12,6 +12,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import remove_dependents
 from bulletin.core.board.handlers.uploads import release_held_files
 from bulletin.core.board.results import Routed
@@ -19,6 +20,7 @@ from bulletin.core.board.rows import EditRow
 from bulletin.core.board.setting_values import StoredReport
 from bulletin.core.board.settings import DELETED, REPORT
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.subjects.audit import STAFFING
 from bulletin.core.board.subjects.reports import OpenReport
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -122,6 +124,11 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
         and report.stored.seq > settings.posts.purged_seq(report.stored.stream)
     ):
         _delete_post(board, actor, report)
+    # An accused administrator would learn of the report from the audit log.
+    is_secret = any(map(settings.users.is_administrator, report.accused.split("\n")))
+    if actor.revision >= Gate.CLOSED_REPORTS_AUDITED and not is_secret:
+        # A command has one entry in each section, and the deletion has taken the usual one.
+        audit(settings, actor, REPORT, named_channel(board, report), "", True, section=STAFFING)
     release_held_files(board, [report.post])
     board.note_erasure(actor)
 

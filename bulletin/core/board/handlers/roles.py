@@ -3,9 +3,10 @@
 from collections.abc import Collection
 
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
-from bulletin.core.board.access.permissions import is_private, role_of
+from bulletin.core.board.access.permissions import is_private, rank_of, role_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.arrivals import record_arrivals
 from bulletin.core.board.settings import BARRED, BOT_JOINED, MEMBER, MODERATOR, OWNER, ROLE
 from bulletin.core.board.state import BoardState
@@ -50,6 +51,16 @@ def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str,
         elif not has_role and user != actor.user:
             # This includes non-members, or leaving first would evade a removal.
             settings.set(BARRED, channel, user, True)
+
+
+def demote_bots(settings: BoardSettings, actor: Actor, channel: str, user: str, previous: object) -> None:
+    """After a demotion, lower the user's bots to the new role. Otherwise one could promote the user again."""
+    role = settings.roles.role_in(channel, user)
+    if actor.revision >= Gate.BOTS_DEMOTED_WITH_OWNERS and rank_of(role) < rank_of(previous):
+        for bot in settings.bots.bots_of(user):
+            if rank_of(settings.roles.role_in(channel, bot)) > rank_of(role):
+                settings.set(ROLE, channel, bot, role)
+                revoke_unauthorized_links(settings, bot)
 
 
 def record_access(board: BoardState, actor: Actor, channel: str, users: Collection[str]) -> None:

@@ -17,7 +17,13 @@ from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.bot_membership import check_bots_may_join
-from bulletin.core.board.handlers.roles import assign_role, is_enrolment, may_assign_role, record_access
+from bulletin.core.board.handlers.roles import (
+    assign_role,
+    demote_bots,
+    is_enrolment,
+    may_assign_role,
+    record_access,
+)
 from bulletin.core.board.handlers.setting_changes import check_list_length
 from bulletin.core.board.handlers.space_settings import (
     check_not_archived,
@@ -252,6 +258,8 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     }
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
+    for user, old_role in previous.items():  # Only now, since the batch may repeat a bot's old role.
+        demote_bots(settings, actor, space, user, old_role)
     if change.adopts:
         settings.set(SPACE_CREATOR, space, "", actor.user)
     if change.resets:

@@ -7,6 +7,7 @@ import json
 from typing import Any, Final
 from urllib.parse import quote
 
+from bulletin.core.board.access.blocking import blocked_authors
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.settings import TITLE
@@ -67,7 +68,8 @@ def _channel_label(settings: BoardSettings, post: Post, user: str) -> str:
         label = f"\u2068#{_in_title(settings.get(TITLE, post.stream) or post.stream)}\u2069"
         space = settings.spaces.space_of(post.stream)
         return f"{label} · \u2068{_in_title(settings.spaces.space_label(space))}\u2069" if space else label
-    others = sorted(settings.roles.roles_in(post.stream).keys() - {user, post.user})
+    blocked = blocked_authors(settings, user)  # A display name can be an insult.
+    others = sorted(settings.roles.roles_in(post.stream).keys() - {user, post.user, *blocked})
     names = [
         f"\u2068{_in_title(settings.users.display_name(other))}\u2069" for other in others[:GROUP_NAMES_MAX]
     ]

@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from bulletin.core.board.access.identities import is_sso_only
 from bulletin.core.board.access.join_links import find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind, find_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
@@ -106,13 +107,15 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
     people = [name for name in names if not settings.webhooks.has_name(name)]
     listed = tuple(describe_person(board, name, request.time) for name in people[:PEOPLE_PER_PAGE])
     claimed = board.names.claimed
-    shows_claims = claimed.is_enabled and has_admin_rights(settings, request.user, request.auth_method)
+    is_administrator = has_admin_rights(settings, request.user, request.auth_method)
+    shows_claims = claimed.is_enabled and is_administrator
     verified = {person.name: claimed.verified_name(person.name) for person in listed} if shows_claims else {}
     return People(
         listed,
         more or len(people) > PEOPLE_PER_PAGE,
         tuple(user for user, name in verified.items() if not name),
         tuple(ClaimedName(user, name) for user, name in verified.items() if name not in ("", user)),
+        tuple(person.name for person in listed if is_administrator and is_sso_only(settings, person.name)),
     )
 
 

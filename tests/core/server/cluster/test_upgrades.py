@@ -71,6 +71,19 @@ class LevelTests(BoardTestCase):
         ask("publish", **owner, message="depois")
         self.assertEqual([ask("seen_by", **owner, seq=seq).get("seen") for seq in (1, 2)], [None, 0])
 
+    def test_bots_are_demoted_with_their_owner_only_after_the_upgrade(self):
+        self.form(20)
+        ask = self.board.ask
+        ana, bia = (ask("login", user=user, password="segredo")["token"] for user in ("ana", "bia"))
+        ask("add_bot", token=bia, name="robo", key="bib_" + "b" * 32)
+        ask("create_space", token=ana, space="7A")
+        for level, owners in (20, ["ana", "robo"]), (NEW, ["ana"]):
+            self.assert_level(level)
+            ask("set_roles", token=ana, space="7A", owners=["bia", "robo"])
+            ask("set_roles", token=ana, space="7A", owners=["robo"], members=["bia"])
+            self.restart(*self.board.servers)
+            self.assertEqual(ask("space_members", token=ana, space="7A")["owners"], owners)
+
     def test_one_server_holds_the_upgrade_until_the_operator_finishes_it(self):
         first, *others = self.board.servers
         self.restart(first, holds_upgrade=True)

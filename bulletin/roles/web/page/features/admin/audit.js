@@ -93,6 +93,9 @@ const ENGLISH = {
   fixado: '{by} pinned post {which} in {channel}',
   'fixado off': '{by} unpinned post {which} in {channel}',
   editar: '{by} edited post {value} by {whom} in {channel}',
+  denuncia: '{by} handled a report in {channel}',
+  'denuncia without channel': '{by} handled a report of a private message',
+  'apagar without channel': '{by} deleted a reported private message by {whom}',
   apagar: '{by} deleted post {value} by {whom} in {channel}',
   apagar_recentes: '{by} deleted the posts by {whom} of the last 24 hours: {value}',
   limite_ritmo: '{by} switched the rate limit on',
@@ -213,6 +216,9 @@ const say = sentenceTable(ENGLISH, {
   fixado: '{by} fixou a mensagem {which} em {channel}',
   'fixado off': '{by} desafixou a mensagem {which} em {channel}',
   editar: '{by} editou a mensagem {value} de {whom} em {channel}',
+  denuncia: '{by} tratou uma denúncia em {channel}',
+  'denuncia without channel': '{by} tratou a denúncia de uma mensagem privada',
+  'apagar without channel': '{by} apagou uma mensagem privada denunciada de {whom}',
   apagar: '{by} apagou a mensagem {value} de {whom} em {channel}',
   apagar_recentes: '{by} apagou as mensagens de {whom} das últimas 24 horas: {value}',
   limite_ritmo: '{by} ligou o limite de ritmo',
@@ -267,7 +273,8 @@ const say = sentenceTable(ENGLISH, {
 export function describeEntry({ user, ajuste: setting, canal, qual: which, valor: value }, shown) {
   const until = setting === 'silenciado' && typeof value === 'number' ? value : 0;
   const variant = !value ? 'off' : isPermanent(until) ? 'permanent' : `= ${value}`;
-  const key = /** @type {keyof ENGLISH} */ ([`${setting} ${variant}`, setting].find((each) => Object.hasOwn(ENGLISH, each)) ?? 'unknown');
+  const keys = [`${setting} ${variant}`, canal ? setting : `${setting} without channel`, setting];
+  const key = /** @type {keyof ENGLISH} */ (keys.find((each) => Object.hasOwn(ENGLISH, each)) ?? 'unknown');
   const channel = shown.channel(canal);
   const where = canal ? say('inChannel', { channel }) : say('onBoard');
   return say(key, { by: user ? shown.user(user) : say('operator'), whom: shown.user(which), which, channel, where, setting, value: `${value}`, until: time(until) });
