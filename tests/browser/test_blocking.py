@@ -53,6 +53,16 @@ class BlockingTests(BrowserCase):
         click("#me", "#open-blocked", "#unblock-0", close)
         ana.wait_for_posts(["ofensa", "pare", "outra"])
 
+        write("set", **logins["ana"], setting="bloqueado", which="bia", value=True)
+        ana.wait_until_gone("#people a")
+        write("set", **logins["bia"], setting="apelido", value="Insulto")
+        ana.open("/#@bia")
+        ana.wait_until_gone("#text")
+        self.check_screen(ana, "unblock")
+        ana.expect(ana.page_text).not_to_contain("Insulto")
+        click("#unblock", "#text")
+        ana.expect_text("#title").to_equal("Insulto")
+
         click('#people a[href*="bia"]', '#level-open[data-level="tudo"]', "#toggle-mute", close)
         ana.find('#level-open[data-level="nada"]')
         click("#me", "#open-quiet", "#quiet-save")

@@ -367,7 +367,13 @@ class WalkthroughTests(BrowserCase):
         bia.wait_until_gone("#muted li")
         ana.find("#text").send_keys(Keys.ENTER)  # the refused text is back in the field
         bia.wait_for_posts(["Posso?"])
+        bia.run("arguments[0].focus()", bia.find("#members select"))
+        bia.press(Keys.ARROW_DOWN, Keys.ARROW_DOWN, Keys.ENTER)
+        bia.wait_until_idle()
+        bia.expect_value("#members select").to_equal("membro")
         bia.find("#members select [value=moderador]").click()
+        self.check_screen(bia, "change-role")
+        bia.confirm()
         ana.wait_until(
             lambda: all("delete" in ana.post_actions(post) for post in ana.find_all(".post")),
             "buttons for the posts of both",

@@ -19,6 +19,13 @@ HOLD = """{
     };
 }"""
 """Delays an operation. ``release()`` lets the last one pass that was delayed in this way."""
+REPLACE_SETTINGS = """{
+    const send = fetch;
+    const isOwnSettings = (url) => String(url).includes('api/settings') && String(url).includes('mine');
+    let requests = 0;
+    window.fetch = async (url, options) => (isOwnSettings(url) && ++requests && %s) || send(url, options);
+}"""
+"""Replaces the reply to a request for the user's settings with an expression's value, unless that is false."""
 PLAIN_HTTP = "Object.defineProperty(window, 'isSecureContext', { value: false });"
 """Turns off the offline copy, as on a board without HTTPS."""
 
@@ -75,6 +82,25 @@ class EarlyReadTests(BrowserCase):
         # Posts don't need the counts, so those never come.
         self.come_back(PLAIN_HTTP + WATCH_FOR_INSULT + HOLD % "unread" + HOLD % "settings")
         self.release_after("history")
+        self.ana.find(".folded-post")
+        self.assertIs(self.ana.run("return window.sawInsult"), False)
+
+    def test_stalled_settings_do_not_withhold_posts(self):
+        self.visit()
+        self.block()
+        stall = "requests <= 2 && new Promise(() => {})"
+        self.come_back(PLAIN_HTTP + WATCH_FOR_INSULT + REPLACE_SETTINGS % stall)
+        self.ana.find(".folded-post")
+        self.assertIs(self.ana.run("return window.sawInsult"), False)
+
+    def test_refused_settings_do_not_unfold_posts(self):
+        self.visit()
+        self.block()
+        self.ana.inject(PLAIN_HTTP + WATCH_FOR_INSULT)
+        refusal = "!window.works && Response.json({ status: 'erro', erro: 'sem_permissao' }, { status: 403 })"
+        self.come_back("window.release = () => (window.works = true);" + REPLACE_SETTINGS % refusal)
+        self.release_after("history")
+        self.write("caio", "publish", channel="geral", message="de novo")
         self.ana.find(".folded-post")
         self.assertIs(self.ana.run("return window.sawInsult"), False)
 

@@ -15,6 +15,8 @@ const ENGLISH = {
   needsPassword: 'This board requires a password. If you are new here, choose one.',
   needsCookies: 'This browser blocks cookies, which are needed to log in. Allow cookies for this page, then reload it.',
   invitation: 'Invitation link or code',
+  forgotPassword: 'Forgot your password? Ask an administrator of this board for a reset link.',
+  unblockToWrite: 'Unblock to write',
   haveInvitation: 'I have an invitation',
   browser: 'Browser',
   // the password
@@ -291,6 +293,8 @@ const PORTUGUESE = {
   needsPassword: 'Este mural exige senha. Se esta é sua primeira vez aqui, escolha uma.',
   needsCookies: 'Este navegador bloqueia cookies, que são necessários para entrar. Permita cookies nesta página e recarregue-a.',
   invitation: 'Link ou código de convite',
+  forgotPassword: 'Esqueceu a senha? Peça um link de redefinição a um administrador deste mural.',
+  unblockToWrite: 'Desbloquear para escrever',
   haveInvitation: 'Tenho um convite',
   browser: 'Navegador',
   choosePassword: 'Escolha uma senha',

@@ -15,11 +15,21 @@ import { NameLookup, loadNearPeople } from './people-requests.js';
 import { fetchUnread } from './unread/requests.js';
 
 const FIRST_CURSOR_WAIT_MS = 1000;
+const HEDGE_AFTER_MS = 2000;
 const STALE_MS_MIN = 500;
 const STALE_MS_MAX = 8000;
 
 /** @type {(operation: string, fields?: object) => Promise<any>} */
 const ask = (operation, fields) => insist(() => read(operation, fields));
+
+/** Reads the user's settings. If the request stalls, a second one races it. */
+function hedgedSettings() {
+  const first = ask('settings');
+  let timer = 0;
+  const second = new Promise((resolve) => (timer = setTimeout(resolve, HEDGE_AFTER_MS)))
+    .then(() => read('settings')).catch(() => first); // only the first retries, which spares a busy board
+  return Promise.race([first, second]).finally(() => clearTimeout(timer));
+}
 
 export class Loader {
   /** @type {Set<string>} The channels with unknown posts; an empty name stands for the private messages. */
@@ -30,8 +40,9 @@ export class Loader {
   #hasOwnGap = false;
   /** @type {(() => void) | undefined} Set while reads wait for the first cursor. */
   #releaseReads;
-  /** Lets through the replies with posts, which wait for the user's blocks. */
-  #releasePosts = () => {};
+  /** @type {(() => void) | undefined} Set while the replies with posts wait for the user's blocks. */
+  #releasePosts;
+  #settingsReads = 0;
   #hasTriedLocalLoad = false;
 
   /**
@@ -114,14 +125,21 @@ export class Loader {
     this.store.signal({ event: 'loaded' });
   }
 
-  /** Returns the user's settings. The first reply also takes effect at once, since posts wait for it. */
+  /** Returns the user's settings. Posts wait meanwhile, since another device may have blocked somebody. */
   async #readSettings() {
+    const { store } = this;
+    const number = ++this.#settingsReads;
+    this.#releasePosts ??= holdPosts();
     try {
-      const { settings } = await ask('settings');
-      if (!this.store.hasSettings) this.store.setSettings(settings);
+      const { settings } = await hedgedSettings();
+      if (!store.hasSettings) store.setSettings(settings);
+      else if (number === this.#settingsReads) store.setBlocks(settings);
       return settings;
     } finally {
-      this.#releasePosts(); // after a refusal, unfolded posts are better than none
+      if (store.hasSettings) { // after a refused first load, posts wait for the next one
+        this.#releasePosts?.();
+        this.#releasePosts = undefined;
+      }
     }
   }
 

@@ -7,7 +7,7 @@ import { local } from '../basics/storage.js';
 import { moderatorsIn } from '../model/channel-settings.js';
 import { NAME_MAX, channelLabels, withSpace } from '../model/formatting/channel-links.js';
 import { EVERYTHING, MENTIONS, MUTED, NEW_THREADS } from '../model/levels.js';
-import { displayName } from '../model/names/directory.js';
+import { displayName, hideDisplayNames } from '../model/names/directory.js';
 import { ERASED_CONVERSATION } from '../model/names/erased.js';
 import { groupTitler, hasGroupName } from '../model/names/group-title.js';
 import { readable } from '../model/names/readable.js';
@@ -120,12 +120,19 @@ export class Store {
 
   // Replies
 
+  /** @param {AccountSettings} settings Only their blocks are taken. */
+  setBlocks({ autores_bloqueados: authors = [], ganchos_bloqueados: webhooks = [] }) {
+    const { autores_bloqueados: oldAuthors = [], ganchos_bloqueados: oldWebhooks = [] } = this.settings;
+    hideDisplayNames(authors);
+    if (`${authors} ${webhooks}` === `${oldAuthors} ${oldWebhooks}`) return;
+    Object.assign(this.settings, { autores_bloqueados: authors, ganchos_bloqueados: webhooks });
+    if (this.ready) for (const event of /** @type {const} */ (['recount', 'names'])) this.signal({ event });
+  }
+
   /** @param {AccountSettings} settings */
   setSettings(settings) {
     const kinds = this.#kinds();
-    const [before, after] = [this.settings, settings]
-      .map((each) => `${each.autores_bloqueados} ${each.ganchos_bloqueados}`);
-    const blocksDiffer = before !== after;
+    this.setBlocks(settings);
     this.settings = settings;
     this.hasSettings = true;
     this.secret = new Set([...this.secret, ...(settings.privados ?? [])]); // the reply omits lost ones
@@ -140,7 +147,6 @@ export class Store {
     for (const channel of this.secret) if (!heads.has(channel)) this.#hide(channel);
     this.unread.setSettings(settings);
     if (this.ready && this.#kinds() !== kinds) this.signal({ event: 'recount', isShared: true });
-    if (this.ready && blocksDiffer) this.signal({ event: 'recount' });
     this.signal({ event: 'settings' });
   }
 
@@ -217,6 +223,7 @@ export class Store {
   restore({ fields, people, unread }) {
     const { settings, latest } = this;
     Object.assign(this, fields);
+    this.setBlocks(this.settings);
     if (!this.people.size) this.directory.put(people);
     if (this.#isCounted) this.latest = latest;
     else this.unread.restore(unread);
@@ -487,6 +494,10 @@ export class Store {
   isBlocked = ({ src, user, channel = '' }) => !this.announcements.has(channel) && Boolean(
     this.settings.autores_bloqueados?.includes(src ?? user) ||
     this.settings.ganchos_bloqueados?.some(([place, name]) => place === channel && name === (src ?? user)));
+
+  /** Whether a conversation is a private one with a blocked person, or with their bot. */
+  isWithBlocked = (name = '') =>
+    name[0] === '@' && Boolean(this.settings.autores_bloqueados?.includes(name.slice(1)));
 
   isMuted = (/** @type {string} */ channel) => this.level(channel) === MUTED;
 }

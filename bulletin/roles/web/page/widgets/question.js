@@ -17,7 +17,7 @@ export function reason(error) {
  * the dialog stays and says why. `user` is for password managers. `details` come after the help.
  */
 export function question({ title, help = /** @type {string | Node} */ (''), user = '',
-  details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send }) {
+  details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send, focusesCancel = false }) {
   const dialog = find('question');
   const problem = element('p', { className: 'error', role: 'alert' });
   const inputs = fields.map(({ label, ...properties }) => element('input', { required: true, dir: 'auto', ...properties }));
@@ -50,5 +50,5 @@ export function question({ title, help = /** @type {string | Node} */ (''), user
   dialog.replaceChildren(form);
   dialog.onclose = () => dialog.open || dialog.replaceChildren(); // passwords don't stay in the page
   dialog.showModal();
-  (form.querySelector('input[required]') ?? inputs[0] ?? answer).focus();
+  (form.querySelector('input[required]') ?? inputs[0] ?? (focusesCancel ? cancel : answer)).focus();
 }

@@ -178,12 +178,25 @@ export class Roster {
     const select = element('select', { 'aria-label': say('roleOf', { name: displayName(user) }) },
       ...Object.entries(ROLES).map(([value, name]) =>
         element('option', { value, defaultSelected: value === role }, say(name))));
-    select.onchange = async () => {
-      await attempt(this.members, this.view, (channel) => this.#set(channel, 'papel', user, select.value));
-      select.value = role; // after a refusal; an accepted role has a new row
+    select.onchange = () => {
+      this.#askToChangeRole(user, role, select.value);
+      select.value = role; // an accepted role gets a new row
     };
     return personRow(user, '', select, remove);
   }
+
+  /** @type {(user: string, before: string, after: string) => void} A stray arrow key also changes a menu. */
+  #askToChangeRole = (user, before, after) => {
+    const { channel } = this.view.source;
+    const demotionHelp = before === 'membro' ? '' : sayOfModeration('demoteHelp');
+    question({
+      title: sayOfModeration('roleQuestion', { name: displayName(user), role: say(ROLES[after]) }),
+      help: after === 'dono' ? sayOfModeration('ownerHelp') : demotionHelp,
+      button: sayOfModeration('confirm'),
+      send: () => this.#set(channel, 'papel', user, after),
+      focusesCancel: true,
+    });
+  };
 
   /**
    * @param {string} user

@@ -18,6 +18,9 @@ export const say = sentenceTable({
   promote: 'Make moderator of {channel}', promoteQuestion: 'Make {name} a moderator of {channel}?',
   demote: 'Remove as moderator of {channel}', demoteQuestion: 'Remove {name} as a moderator of {channel}?',
   remove: 'Remove from {channel}', removeQuestion: 'Remove {name} from {channel}?',
+  roleQuestion: 'Change the role of {name} to “{role}”?',
+  ownerHelp: 'Owners can delete channels, and remove anybody, including you.',
+  demoteHelp: 'Any bots of theirs with a higher role here are demoted too.',
   manage: 'Manage on the whole board', confirm: 'Confirm', saved: 'Saved',
 }, {
   mute: 'Silenciar em {channel}', muteQuestion: 'Silenciar {name} em {channel}?',
@@ -25,6 +28,9 @@ export const say = sentenceTable({
   promote: 'Tornar moderador de {channel}', promoteQuestion: 'Dar a {name} a moderação de {channel}?',
   demote: 'Retirar a moderação de {channel}', demoteQuestion: 'Retirar de {name} a moderação de {channel}?',
   remove: 'Remover de {channel}', removeQuestion: 'Remover {name} de {channel}?',
+  roleQuestion: 'Mudar o papel de {name} para “{role}”?',
+  ownerHelp: 'Donos podem apagar canais e remover qualquer pessoa, inclusive você.',
+  demoteHelp: 'Os bots dessa pessoa com um papel mais alto aqui também são rebaixados.',
   manage: 'Gerenciar em todo o mural', confirm: 'Confirmar', saved: 'Salvo',
 });
 
@@ -60,7 +66,8 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
       toast(say('saved'));
     };
     const title = say(`${action}Question`, names);
-    return button(action, () => question({ title, details, button: say('confirm'), send }));
+    const help = action === 'demote' ? say('demoteHelp') : '';
+    return button(action, () => question({ title, help, details, button: say('confirm'), send }));
   };
   return name === board.user ? [] : [
     mayMute && !isMuted && change('mute', 'silenciado', () => Number(duration.value), duration),

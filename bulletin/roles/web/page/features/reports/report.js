@@ -38,6 +38,12 @@ export async function askToReport(board, post) {
   const choice = audience.to_moderators && administrators.reviewers.length
     ? [element('label', { className: 'tick' }, box, element('span', {}, say('bypassModerators')))]
     : [];
+  const blocks = element('input', { type: 'checkbox', id: 'also-block' });
+  const person = post.dono ?? origin.author;
+  if (board.proven && !post.anonymous && !origin.by_webhook && !board.isWithBlocked(`@${person}`)) {
+    const label = element('span', {}, say('alsoBlock', { name: displayName(person) }));
+    choice.push(element('label', { className: 'tick' }, blocks, label));
+  }
   question({
     title: say('question'),
     help: renderedExcerpt(post, 200),
@@ -50,6 +56,8 @@ export async function askToReport(board, post) {
       const fields = { ...place, seq: post.seq, reason, to_administrators: box.checked };
       const answer = await write('report', fields);
       toast(say(answer.to_moderators ? 'sentToModerators' : 'sentToAdministrators'));
+      if (!blocks.checked) return;
+      await write('set', { user: board.user, setting: 'bloqueado', which: person, value: true });
     },
   });
 }

@@ -2,6 +2,7 @@
 // Lists the open reports that the user reviews, with one card for each version of a post.
 
 import { read, write } from '../../api/ask.js';
+import { postAddress } from '../../basics/address.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { element } from '../../basics/dom.js';
 import { language, say as sayCommon } from '../../basics/sentences.js';
@@ -106,7 +107,7 @@ export class ReviewDialog {
         action === 'reveal' ? sayCommon(action) : say(action));
     return element('article', {},
       element('b', { dir: 'auto' }, report.by_webhook ? `${readable(author)} (webhook)` : fullName(author)),
-      element('p', { className: 'muted' }, element('bdi', {}, place), ` · ${time}`),
+      element('p', { className: 'muted' }, element('bdi', {}, place), ` · ${time}`, ...this.#contextLink(report)),
       ...(accused === author ? [] : [element('p', {}, say('responsible', { name: fullName(accused) }))]),
       // Unformatted, so that markup can't hide a link's target.
       element('blockquote', { dir: 'auto', tabIndex: 0 }, captionOf(report), ...files),
@@ -118,6 +119,14 @@ export class ReviewDialog {
           : button('mute', () => this.#mute(report, outcome)),
         button('dismiss', () => this.#close(report, 'dismiss')),
         button('delete', () => this.#close(report, 'delete'))));
+  }
+
+  /** @param {Report} report An administrator may review a post of a channel that they can't read. */
+  #contextLink({ channel, seq }) {
+    if (!this.board.channels.has(channel)) return [];
+    const href = postAddress({ name: `#${channel}`, post: seq }, (name) => this.board.exists(name));
+    const onclick = () => this.dialog.close();
+    return [' · ', element('a', { className: 'context', href, onclick }, say('context'))];
   }
 
   /** @param {Report} report A blocked person's reason is folded, like their posts. */

@@ -7,6 +7,8 @@ export const say = sentenceTable({
   toModerators: 'It goes to the moderators of this channel: {names}.',
   toAdministrators: 'It goes to the administrators: {names}.',
   bypassModerators: 'Send it to the administrators instead',
+  alsoBlock: 'Also block {name}',
+  context: 'Show in the channel',
   disclosure: 'The report has only this post with its attachments, your name and your reason. ' +
     'The author is not told, but may guess who reported it.',
   noReviewer: 'This board has no other administrator to review the report. Talk to somebody you trust.',
@@ -35,6 +37,8 @@ export const say = sentenceTable({
   toModerators: 'Ela vai para os moderadores deste canal: {names}.',
   toAdministrators: 'Ela vai para os administradores: {names}.',
   bypassModerators: 'Enviar aos administradores, e não aos moderadores',
+  alsoBlock: 'Também bloquear {name}',
+  context: 'Ver no canal',
   disclosure: 'A denúncia leva só esta mensagem com seus anexos, seu nome e seu motivo. ' +
     'O autor não é avisado, mas pode adivinhar quem denunciou.',
   noReviewer: 'Este mural não tem outro administrador para analisar a denúncia. ' +

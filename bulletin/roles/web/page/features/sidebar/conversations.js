@@ -35,7 +35,7 @@ export function recentConversations(board, current = '') {
     ...unread.positions.all.keys(),
     ...latest.keys(),
     ...drafted,
-  ].filter((name) => name[0] === '@');
+  ].filter((name) => name[0] === '@' && !board.isWithBlocked(name));
   const open = current[0] === '@' || board.isGroup(current) ? [current] : [];
   return [...new Set([...partners, ...groupsOf(board), ...open])]
     .filter((name) => board.mayExist(name) && name !== `@${board.user}`)

@@ -16,6 +16,14 @@ let removedUsers = new Set();
 /** @type {Map<string, string>} */
 let displayNames = new Map();
 
+/** @type {Set<string>} */
+let blockedUsers = new Set();
+
+/** @param {string[]} users They are shown by their user names, which they can't change into a message. */
+export function hideDisplayNames(users) {
+  blockedUsers = new Set(users);
+}
+
 /** @type {(() => void)[]} */
 const listeners = [];
 
@@ -70,6 +78,7 @@ export function hasName(user) {
 export function displayName(user) {
   if (user === ANONYMOUS_USER && !displayNames.has(user)) return say('anonymousName');
   if (!hasName(user)) loadNames([user]);
+  if (blockedUsers.has(user)) return readable(user);
   return readable(displayNames.get(user) ?? (user === ERASED_USER ? say('erasedName') : user));
 }
 
