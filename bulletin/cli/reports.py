@@ -14,6 +14,7 @@ from bulletin.cli.space_names import fetch_space_names
 from bulletin.client.connection import Refused
 from bulletin.client.downloads import save
 from bulletin.core.board.settings import MUTED
+from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CLOCK_MAX
@@ -75,6 +76,10 @@ async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
             show.record(type="report_closed", id=id_, deleted=deletes)
         case ["mute", typed, duration]:
             seconds, found = parse_duration(duration), await _find(host, typed)
+            if found.accused == ANONYMOUS_NAME and not await board.people_named(found.accused):
+                raise UserError(
+                    N_("This post is anonymous. To mute its author, open the report in the web UI.")
+                )
             channel = found.channel if found.to_moderators else ""
             await board.set(MUTED, seconds, channel=channel, which=found.accused)
             await _confirm_mute(host, found.accused, channel)

@@ -371,7 +371,7 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
     async def ask_anonymously(
         self, channel: str, text: str, *, reply: int = 0, **extras: Unpack[PostOptions]
     ) -> Posted:
-        """Like `publish`, but only the staff can learn who asked. With ``reply``, follow up in one's own thread."""
+        """Like `publish`, but only staff and administrators can learn who asked. ``reply`` follows up."""
         warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
         reject_posts(channel, reply)
         warn_of_invalid_reply(reply)

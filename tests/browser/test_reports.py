@@ -22,7 +22,7 @@ class ReportTests(BrowserCase):
         ana.log_in_with_password("segredo", "/#@bia")
         ana.wait_for_posts(["outro assunto", TEXT])
         ana.press_action(ana.find_all(".post")[-1], "report")
-        ana.find("#question input").send_keys("todo dia")
+        ana.find("#question input[maxlength]").send_keys("todo dia")
         ana.expect_text("#question").to_contain("diretora")
         ana.set_viewport(360, 740)
         self.check_screen(ana, "report")

@@ -55,7 +55,7 @@ ENTRY_POINTS = {
     "unanswered": ("unanswered", None, None),
     "ask_anonymously": ("ask_anonymously", None, None),
     "reveal_asker": ("reveal_asker", None, None),
-    "mark_unread": ("mark_thread_unread", None, None),
+    "mark_thread_unread": ("mark_thread_unread", None, None),
     "close_matches": ("search", None, None),
     "follow": ("follow_thread", "thread", "follow"),
     "mark_thread": ("mark_thread", "unread", "unread"),

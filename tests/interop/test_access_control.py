@@ -156,7 +156,10 @@ class AccessControlTests(BoardTestCase):
                     {"user": caio, "channel": private, **fields},
                 )
                 for operation, fields in {
-                    **{name: {"seq": 1} for name in ("follow", "accept", "mark_unread", "reveal_asker")},
+                    **{
+                        name: {"seq": 1}
+                        for name in ("follow", "accept", "mark_thread_unread", "reveal_asker")
+                    },
                     "ask_anonymously": {"message": "falso"},
                     "mark_thread": {"thread": 1, "seq": 1},
                     "poll": {"question": "falso", "options": ["sim", "não"]},

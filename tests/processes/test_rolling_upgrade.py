@@ -37,7 +37,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 LOG_ADDITIONS = {
     **dict.fromkeys(("64", "65"), "anonymous questions need level 21"),
     "66": "accept needs level 21",
-    "67": "mark_unread needs level 21",
+    "67": "mark_thread_unread needs level 21",
 }
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 

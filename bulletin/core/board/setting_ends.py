@@ -1,11 +1,11 @@
 """Removes the values whose declaration says that they end with a channel, a user's access or a post."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import post_key, split_post_key
 from bulletin.core.board.setting_rules import Ends, Key, Scope
-from bulletin.core.board.settings import DECLARED, ROLE, AnySetting
+from bulletin.core.board.settings import DECLARED, MARKED_UNREAD, ROLE, AnySetting
 
 
 def remove_with(settings: BoardSettings, event: Ends, name: str) -> None:
@@ -26,7 +26,7 @@ def remove_with(settings: BoardSettings, event: Ends, name: str) -> None:
 def remove_with_posts(settings: BoardSettings, stream: str, seqs: range) -> None:
     """Remove the values that are declared to end with these posts."""
 
-    def posts_among(keys: Mapping[str, object]) -> list[str]:
+    def posts_among(keys: Collection[str]) -> list[str]:
         if len(seqs) <= len(keys):  # scanning all reactions of a large board is slow
             return [key for seq in seqs if (key := post_key(stream, seq)) in keys]
         split = [(key, *split_post_key(key)) for key in keys]
@@ -44,6 +44,10 @@ def remove_with_posts(settings: BoardSettings, stream: str, seqs: range) -> None
             _remove(settings, setting, posts_among(settings.by_subject(setting)), list)
         elif rule.key is Key.SEQ:
             _remove(settings, setting, [stream], seqs_among)
+        elif setting == MARKED_UNREAD:
+            index = settings.posts.marked_unread_by
+            users = {user for key in posts_among(index.keys()) for user in index[key]}
+            _remove(settings, setting, users, posts_among)
         else:
             _remove(settings, setting, settings.by_subject(setting), posts_among)
 

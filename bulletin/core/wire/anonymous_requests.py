@@ -36,7 +36,7 @@ def _neutral_name(name: str, number: int) -> str:
 @operation("perguntar anonimamente", "ask_anonymously", result=Posted, budget=budgets.WRITE, first_level=21)
 @value
 class AskAnonymously(Write):
-    """A request to begin a thread under a pseudonym or, with ``reply``, to follow up in one's own.
+    """A request to begin a thread under a pseudonym. With ``reply``, its asker follows up.
 
     :param files: they are renamed, so ``Ana Souza.pdf`` becomes ``1.pdf``. Their ids must be random.
     :param public_id: 32 random hexadecimal digits, by which the client can recognize its post.
@@ -71,7 +71,7 @@ class AskerRevealed(Reply):
 @operation("revelar autor", "reveal_asker", result=AskerRevealed, budget=budgets.WRITE, first_level=21)
 @value
 class RevealAsker(Write):
-    """A request by the staff for who wrote an anonymous post. The audit log records it, without that name."""
+    """A request to look up the author of an anonymous post, as staff. The audit log omits that name."""
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, CHANNEL]

@@ -100,7 +100,7 @@ class UnreadChannels(Reply):
     :param latest: for the same request, an excerpt of the last post of recent private and group
         conversations.
     :param has_generations: whether the board's level lets it store the generations of read positions.
-    :param has_questions: whether that level has the operations ``unanswered``, ``accept`` and ``mark_unread``.
+    :param has_questions: whether that level has the operations ``unanswered``, ``accept`` and ``mark_thread_unread``.
     """
 
     channels: Annotated[tuple[Unread, ...], objects_field("canais channels", Unread)]

@@ -76,7 +76,7 @@ class ListThreads(ChannelQuery):
 @operation("listar sem resposta", "unanswered", result=ThreadList, budget=budgets.CANDIDATES, first_level=21)
 @value
 class ListUnanswered(ChannelQuery):
-    """A request for the open threads that wait for the staff, the longest wait first. With ``more``, it is cut."""
+    """A request for the open threads that wait for the staff, the longest wait first."""
 
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
@@ -103,7 +103,7 @@ class AcceptAnswer(ResolveThread):
         return threads.ACCEPT.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("marcar nao lido", "mark_unread", result=Amended, budget=budgets.WRITE, first_level=21)
+@operation("marcar fio nao lido", "mark_thread_unread", result=Amended, budget=budgets.WRITE, first_level=21)
 @value
 class MarkThreadUnread(PostMark):
     """A request to count the thread of a post as one unread post, until the mark is removed."""

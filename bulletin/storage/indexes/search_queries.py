@@ -74,6 +74,9 @@ from bulletin.storage.sql.tables import (
 )
 from bulletin.storage.sql.uncounted import own_or_deleted
 
+OPEN_THREADS_MAX: Final = 2000
+"""About a year of a large class's questions, if nobody resolves any."""
+
 _CLOCK: Final = attrgetter("clock")
 _LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
 
@@ -224,15 +227,20 @@ def _close_matches(
     index: SearchIndex, tables: apsw.Connection, query: SearchQuery, readable: frozenset[int]
 ) -> HistoryPage:
     required, candidates = close_matches.quotations(query.text), dict[int, Post]()
+    weights: dict[int, float] = {}
     lookup = attrs.evolve(query, limit=close_matches.CANDIDATES_PER_WORD)
     for spellings in close_matches.sought_words(query.text):
         matches = [
             _matching_posts(index, tables, lookup, readable, (*required, Phrase((word,), is_prefix=False)))
             for word in spellings
         ]
-        newest = islice(heapq.merge(*matches, key=_CLOCK, reverse=True), lookup.limit)
-        candidates |= {post.clock: post for post in newest}
-    posts = sorted(candidates.values(), key=_CLOCK, reverse=True)
+        merged = islice(heapq.merge(*matches, key=_CLOCK, reverse=True), lookup.limit)
+        newest = {post.clock: post for post in merged}
+        candidates |= newest
+        for clock in newest:  # A rare word weighs more.
+            weights[clock] = weights.get(clock, 0.0) + 1 / len(newest)
+    likeliest = heapq.nlargest(close_matches.RANKED_MAX, weights, key=weights.__getitem__)
+    posts = [candidates[clock] for clock in sorted(likeliest, reverse=True)]
     ranked = close_matches.rank(query.text, [read_searchable_text(tables, post) for post in posts])
     return HistoryPage(build_search_page((posts[each] for each in ranked), query).posts, more=False)
 
@@ -307,12 +315,12 @@ def _threads(
 def _unanswered(
     index: SearchIndex, tables: apsw.Connection, selection: Unanswered, query: SearchQuery
 ) -> ThreadPage:
-    """Examine as many open threads as the query's limit allows. If there are more, the page says so."""
+    """Examine the newest `OPEN_THREADS_MAX` open threads. If there are more, the page says so."""
     threads = _threads(index, tables, selection.open_threads, query.limit + 1)
     by_wait = {
         since: (post, replies)
-        for post, replies in islice(threads, query.limit)
-        if (since := replies.waiting_since(post, selection.staff))
+        for post, replies in islice(threads, OPEN_THREADS_MAX)
+        if (since := replies.waiting_since(post, selection.answerers))
     }
     queue = [by_wait[since] for since in sorted(by_wait)]
     page = build_search_page((post for post, _ in queue), query)

@@ -117,16 +117,16 @@ def roots_by_last_reply(connection: apsw.Connection, after: int, before: int, li
 
 
 def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
-    statement = """SELECT author, count(*), max(key), max(authenticated), max(badge)
+    statement = """SELECT author, group_concat(key), max(authenticated), max(badge)
         FROM replies INDEXED BY undeleted_replies
         WHERE root = ? AND NOT deleted GROUP BY author ORDER BY min(key)"""
     rows: Any = connection.execute(statement, (root,)).fetchall()
     if not rows:
         return ThreadReplies()
-    authors, counts, lasts, authenticated, badges = zip(*rows, strict=True)
+    authors, keys, authenticated, badges = zip(*rows, strict=True)
     proven = tuple(author for author, is_proven in zip(authors, authenticated, strict=True) if is_proven)
-    last_seqs = tuple(key & SEQ_MAX for key in lasts)
-    return ThreadReplies(sum(counts), max(last_seqs), authors, proven, any(badges), last_seqs)
+    seqs = tuple(tuple(int(key) & SEQ_MAX for key in each.split(",")) for each in keys)
+    return ThreadReplies(sum(map(len, seqs)), max(map(max, seqs)), authors, proven, any(badges), seqs)
 
 
 def replies_of_others(

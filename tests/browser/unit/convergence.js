@@ -94,7 +94,7 @@ class Page {
     const { store, store: { unread } } = this;
     const sorted = (items) => [...items].sort();
     const post = ({ id, message, resolved = false, reacoes = {} }) => [id, message, resolved, sorted(Object.entries(reacoes).map(([emoji, users]) => [emoji, sorted(users)]))];
-    const thread = ({ post: { seq, message, resolved = false }, replies, last, participants, answered }) => [seq, message, resolved, replies, last, participants, answered];
+    const thread = ({ post: { seq, message, resolved = false }, replies, last, answered }) => [seq, message, resolved, replies, last, answered];
     return {
       ...Object.fromEntries(['channels', 'titles', 'archived', 'announcements', 'threaded',
         'spaces', 'spaceTitles', 'levels', 'people', 'removed', 'profiles']

@@ -24,7 +24,7 @@ async function openList(t, count) {
   const asked = mockBoard(t, (operation, { before = count + 1, limit }) => {
     if (operation === 'settings') return { settings: { papel: { marta: 'dono', caio: 'membro' } } };
     const messages = Array.from({ length: Math.min(limit, before - 1) }, (_, index) => post(before - 1 - index));
-    return { messages, threads: messages.map(() => ({ replies: 0, last: 0, participants: [], answered: false })), more: messages.at(-1).seq > 1 };
+    return { messages, threads: messages.map(() => ({ replies: 0, last: 0, answered: false })), more: messages.at(-1).seq > 1 };
   });
   const list = new ThreadList(newStore(count), 'geral', 'all', () => {});
   const after = async (...changes) => {
@@ -46,14 +46,14 @@ test('a list of 10,000 threads opens with two requests, and new threads, replies
   const edits = [post(10000, { resolved: true }), post(7, { resolved: true }), post(7), reply(10002, 10001)];
   assert.deepEqual(await after(...posts.map((each) => ({ event: 'post', post: each })), ...edits.map((each) => ({ event: 'edit', post: each }))), []);
   assert.deepEqual(list.threads.slice(0, 2), [
-    { post: post(10001), replies: 1, last: 10002, participants: ['caio'], answered: false, waiting_since: 10001 },
-    { post: post(10000, { resolved: true }), replies: 1, last: 10004, participants: ['marta'], answered: true, waiting_since: 0 },
+    { post: post(10001), replies: 1, last: 10002, answered: false, waiting_since: 10001 },
+    { post: post(10000, { resolved: true }), replies: 1, last: 10004, answered: true, waiting_since: 0 },
   ]);
 });
 
 test('a deleted reply that comes with the summary of its thread causes no request', async (t) => {
   const { list, after } = await openList(t, 3);
-  const summary = { replies: 1, last: 4, participants: ['caio'], answered: false, waiting_since: 10001 };
+  const summary = { replies: 1, last: 4, answered: false, waiting_since: 10001 };
   assert.deepEqual(await after({ event: 'edit', post: reply(5, 3, { deleted: true }), summary }), []);
   assert.deepEqual(list.threads[0], { ...summary, post: post(3) });
 });

@@ -26,6 +26,7 @@ class Reviewers:
         """Return ``queue``, or the administrators' if it has no other moderators or the accused is staff.
 
         A bot's role counts for its owner, who could otherwise appoint their own reviewers through it.
+        An anonymous asker's role doesn't count, since moving the report would identify them.
         """
         if not queue:
             return queue

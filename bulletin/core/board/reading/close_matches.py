@@ -23,6 +23,8 @@ from bulletin.core.board.reading.search import (
 
 WORDS_MAX: Final = 8
 CANDIDATES_PER_WORD: Final = 50
+RANKED_MAX: Final = 100
+"""Ranking runs in Python, where the CPU limit of a search can't interrupt it."""
 _RANKED_CHARACTERS: Final = 1000
 """Of a longer text, half as many are taken from each end. The names of its attachments come last."""
 

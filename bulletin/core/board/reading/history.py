@@ -152,7 +152,7 @@ class ThreadReplies:
     :param authors: in the order of their first reply.
     :param authenticated: those of them who have replied with a login.
     :param has_badge: whether a reply has an administrator's badge.
-    :param last_seqs: the last reply of each of the ``authors``.
+    :param seqs: the replies of each of the ``authors``.
     """
 
     count: int = 0
@@ -160,21 +160,20 @@ class ThreadReplies:
     authors: tuple[str, ...] = ()
     authenticated: tuple[str, ...] = ()
     has_badge: bool = False
-    last_seqs: tuple[int, ...] = ()
+    seqs: tuple[tuple[int, ...], ...] = ()
 
     def waiting_since(self, question: Post, staff: AbstractSet[str]) -> int:
         """Return the ``seq`` of the post since which a question has waited for the staff, or 0.
 
-        That is the question itself until the staff reply. Later it is the asker's last post, if that follows theirs.
+        That is the question itself until the staff reply. Later it is the asker's first post after their last.
         """
         if question.user in staff or question.bot or question.imported:
             return 0
-        last_of = dict(zip(self.authors, self.last_seqs, strict=True))
-        answered = max((last_of[user] for user in self.authenticated if user in staff), default=0)
+        seqs_of = dict(zip(self.authors, self.seqs, strict=True))
+        answered = max((max(seqs_of[user]) for user in self.authenticated if user in staff), default=0)
         if not answered:
             return question.seq
-        asked = last_of.get(question.user, 0)
-        return asked if asked > answered else 0
+        return min((seq for seq in seqs_of.get(question.user, ()) if seq > answered), default=0)
 
 
 @value

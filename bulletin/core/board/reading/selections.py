@@ -82,10 +82,10 @@ class ThreadRoots:
 
 @value
 class Unanswered:
-    """Selects those of the newest open threads that wait for a reply by the ``staff``, the longest wait first."""
+    """Selects those of the newest open threads that wait for a reply by the ``answerers``, the longest wait first."""
 
     open_threads: ThreadRoots
-    staff: frozenset[str]
+    answerers: frozenset[str]
 
 
 @value

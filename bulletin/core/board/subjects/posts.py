@@ -3,8 +3,9 @@
 from typing import Final
 
 from bulletin.core.board.reading.seq_ranges import Ranges
-from bulletin.core.board.settings import BULK_DELETED, PINNED, PURGED, RESOLVED
+from bulletin.core.board.settings import BULK_DELETED, MARKED_UNREAD, PINNED, PURGED, RESOLVED
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.multimap import Multimap
 
 
 class Posts:
@@ -18,6 +19,9 @@ class Posts:
         self.accepted_in: Final[dict[tuple[str, int], int]] = {}
         """The thread of each accepted answer, by the answer's channel and ``seq``."""
         store.watch(RESOLVED, self._index_answer)
+        self.marked_unread_by: Final[Multimap[str, str]] = Multimap()
+        """The users who have marked a thread as unread, by its first post's key."""
+        store.watch(MARKED_UNREAD, self._index_mark)
 
     def purged_seq(self, channel: str) -> int:
         """Return the ``seq`` of the last post that was purged from a channel, or 0."""
@@ -43,6 +47,12 @@ class Posts:
         self.accepted_in.pop((channel, _answer_in(old)), None)
         if answer := _answer_in(new):
             self.accepted_in[channel, answer] = int(root)
+
+    def _index_mark(self, user: str, post: str, old: object, new: object) -> None:
+        if old:
+            self.marked_unread_by.remove(post, user)
+        if new:
+            self.marked_unread_by.add(post, user)
 
     def _note_reopening(self, _channel: str, _root: str, _old: object, new: object) -> None:
         if new is None:

@@ -10,7 +10,7 @@ from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECEN
 from bulletin.core.board.handlers.marks import REACT, Pin
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.reports import REPORT_POST
-from bulletin.core.board.handlers.threads import ACCEPT, FOLLOW, MARK_THREAD_UNREAD, RESOLVE
+from bulletin.core.board.handlers.threads import ACCEPT, FOLLOW, MARK_THREAD_UNREAD, RESOLVE, ThreadFlag
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
@@ -90,9 +90,12 @@ async def require_post(request: Request, draft: Draft, *, may_be_deleted: bool =
     return post
 
 
+def _removes(draft: Draft) -> bool:
+    return isinstance(draft.payload, Pin | ThreadFlag) and draft.payload.removes
+
+
 async def _inspect_post(context: RequestContext, draft: Draft) -> Findings:
-    is_unpinning = isinstance(draft.payload, Pin) and draft.payload.removes
-    await require_post(context.request, draft, may_be_deleted=is_unpinning)
+    await require_post(context.request, draft, may_be_deleted=_removes(draft))
     return NO_FINDINGS
 
 
@@ -105,7 +108,9 @@ async def _copy_reported_post(context: RequestContext, draft: Draft) -> Findings
 
 async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
     """Find the thread of a post. Unless the command only follows it, require its first post, and add the author."""
-    request, needs_first_post = context.request, draft.rule is not FOLLOW
+    # A mark that has raced with the first post's deletion must stay removable.
+    is_unmarking = draft.rule is MARK_THREAD_UNREAD and _removes(draft)
+    request, needs_first_post = context.request, not (draft.rule is FOLLOW or is_unmarking)
     post = await _read_target(request, draft)
     root = 0 if post is None else (await _find_thread(request, post)).thread
     if root and not needs_first_post:
@@ -119,7 +124,7 @@ async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
 
 
 async def _inspect_answer(context: RequestContext, draft: Draft) -> Findings:
-    await require_post(context.request, draft)
+    await require_post(context.request, draft, may_be_deleted=_removes(draft))
     return await _inspect_thread(context, draft)
 
 

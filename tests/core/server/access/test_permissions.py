@@ -227,7 +227,7 @@ TABLE = (
     Row("accept", {"seq": 4} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
     *(
         Row(name, {"seq": 1} | HERE, {state: READ[state] & named(PEOPLE)[state] for state in STATES})
-        for name in ("follow", "mark_unread")
+        for name in ("follow", "mark_thread_unread")
     ),
     Row(
         "ask_anonymously",

@@ -68,7 +68,7 @@ REQUESTS = (
     ("download", {"file": PHOTO}),
     ("files", PAGE),
     ("message", {"dst": "bia", "message": "oi"}),
-    *((name, FIRST) for name in ("pin", "resolve", "follow", "mark_unread")),
+    *((name, FIRST) for name in ("pin", "resolve", "follow", "mark_thread_unread")),
     ("accept", HERE | {"seq": 4}),
     ("pins", HERE | {"summary_for": "ana"}),
     ("mark_thread", FIRST | {"thread": 1}),

@@ -22,6 +22,9 @@ class QueueTests(QuestionsTestCase):
         self.assertEqual(self.queue(), [second])
         self.ask_anonymously(self.bia, reply=first)
         self.assertEqual(self.queue(), [second, first])
+        third = self.write(self.rui)
+        self.ask_anonymously(self.bia, "Alguém?", reply=first)
+        self.assertEqual(self.queue(), [second, first, third])
 
     def test_the_queue_follows_roles_deletions_and_resolutions(self):
         answer = self.write(self.rui, reply=self.write(self.bia))
@@ -32,6 +35,12 @@ class QueueTests(QuestionsTestCase):
         self.done("resolve", **self.bia, **HERE, seq=1)
         self.write(self.bia, "Obrigada", reply=1)
         self.assertEqual(self.queue(), [])
+
+    def test_answered_threads_do_not_push_an_old_question_out(self):
+        self.patch(thread_queries, "PAGE_POSTS_MAX", 1)
+        self.write(self.bia)
+        self.write(self.marta, reply=self.write(self.eva))
+        self.assertEqual(self.queue(), [1])
 
     def test_a_cut_queue_says_so(self):
         self.patch(thread_queries, "PAGE_POSTS_MAX", 2)
@@ -68,12 +77,12 @@ class AnswerTests(QuestionsTestCase):
         self.refused("campo_invalido", "accept", **self.marta, **HERE, seq=1)
 
     def test_a_marked_thread_counts_once_until_it_is_unmarked_or_deleted(self):
-        self.done("mark_unread", **self.eva, **HERE, seq=2)
+        self.done("mark_thread_unread", **self.eva, **HERE, seq=2)
         self.assertEqual(self.unread_count(self.eva), 3)
         self.change(self.eva, "lido", 3, which="duvidas")
         self.assertEqual([each["unread"] for each in self.done("unread", **self.eva)["channels"]], [1])
         for remove in True, False:
-            self.done("mark_unread", **self.eva, **HERE, seq=1, remove=remove)
+            self.done("mark_thread_unread", **self.eva, **HERE, seq=1, remove=remove)
             self.assertEqual(self.unread_count(self.eva), 0 if remove else 1)
         self.done("delete", **self.bia, **HERE, seq=1)
         self.assertEqual(self.unread_count(self.eva), 0)

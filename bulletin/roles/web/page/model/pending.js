@@ -7,7 +7,7 @@ import { withVotes } from './votes.js';
 /**
  * @typedef {object} PostChange An entry of the outbox that concerns an existing post.
  * @property {string} id
- * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve' | 'accept' | 'mark_unread'} operation
+ * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve' | 'accept' | 'mark_thread_unread'} operation
  * @property {Target} target
  * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[], seq?: number}} fields
  *   The request's other fields. The target of `accept` is the question, and `seq` is the answer.

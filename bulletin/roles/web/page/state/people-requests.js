@@ -13,7 +13,7 @@ const LOOKUP_NAMES_MAX = 500;
 const LOOKUP_WAIT_MS = 1500;
 /** The fields of replies that have user names to show. Those of reactions and votes are loaded on demand. */
 const USER_FIELDS = new Set([
-  'user', 'dst', 'creator', 'owner', 'mencoes', 'participants', 'unreachable',
+  'user', 'dst', 'creator', 'owner', 'mencoes', 'unreachable',
   'author', 'reporter', 'reviewers',
 ]);
 

@@ -10,7 +10,6 @@ import { LIST, placeKey } from '../model/places.js';
 const PAGE = 50;
 const PAGE_MAX = 500;
 const GROWTH_MAX = 200; // new threads that are added before old ones are dropped, since the page may be open for weeks
-const PARTICIPANTS_MAX = 5; // as in the board's summaries
 const RELOAD_SECONDS = 3; // the mean delay of a reload, which every page that shows the list makes
 const RELOAD_REQUESTS = 2;
 
@@ -18,7 +17,6 @@ const RELOAD_REQUESTS = 2;
  * @typedef {object} Summary
  * @property {number} replies
  * @property {number} last
- * @property {string[]} participants
  * @property {boolean} answered
  * @property {number} [waiting_since] The asker's post that the staff have yet to reply to.
  *
@@ -28,7 +26,7 @@ const RELOAD_REQUESTS = 2;
  */
 
 /** @type {Summary} */
-const NO_REPLIES = { replies: 0, last: 0, participants: [], answered: false };
+const NO_REPLIES = { replies: 0, last: 0, answered: false };
 
 export class ThreadList {
   /** @type {Thread[]} Newest first. */
@@ -40,6 +38,8 @@ export class ThreadList {
   /** @type {string[]} */
   #administrators = [];
   #wanted;
+  /** @type {(root?: number) => Post | undefined} Finds a first post in another list, to save a reload. */
+  findElsewhere = () => undefined;
   /** The channel's last imported post, as far as the list has it. */
   #imported = 0;
   #isExpired = false;
@@ -240,12 +240,17 @@ export class ThreadList {
     return !(bot || imported || administrator || this.#moderators.includes(user));
   }
 
+  /** @param {Post} reply The asker's follow-up returns an open question to the queue. */
+  #mayBeFollowUp(reply) {
+    const question = this.findElsewhere(reply.thread);
+    return this.#isByMember(reply) && (!question || (question.user === reply.user && !question.resolved));
+  }
+
   /** @param {Post} reply */
   #count(reply) {
     const { seq, thread: root, user, deleted, administrator, bot } = reply;
     const thread = this.#find(root);
-    // It may be a follow-up, which returns a question to the queue.
-    if (!thread && this.view === 'unanswered' && this.#isByMember(reply)) return this.#expire();
+    if (!thread && this.view === 'unanswered' && this.#mayBeFollowUp(reply)) return this.#expire();
     // A thread whose first post is deleted is listed again once it has a reply.
     if (!root || (!thread && !this.onlyOpen && this.#isInRange(root))) return this.#expire();
     if (!thread || deleted || seq <= thread.last) return;
@@ -256,11 +261,10 @@ export class ThreadList {
     }
     thread.replies += 1;
     thread.last = seq;
-    thread.participants = [...new Set([...thread.participants, user])].slice(0, PARTICIPANTS_MAX);
     if (administrator || (!bot && this.#moderators.includes(user))) {
       Object.assign(thread, { answered: true, waiting_since: 0 });
     } else if (thread.answered && user === thread.post.user && this.#isByMember(reply)) {
-      thread.waiting_since = seq;
+      thread.waiting_since ||= seq;
     }
   }
 

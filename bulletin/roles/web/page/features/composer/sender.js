@@ -76,14 +76,14 @@ export class Sender {
   }
 
   /** @type {(name: string, root: number, isMarked: boolean) => void} Marks a thread as unread, or undoes that. */
-  markThread = (name, root, isMarked) => {
+  setThreadUnread = (name, root, isMarked) => {
     this.board.unread.setMarked(name, root, isMarked);
-    this.change('mark_unread', { channel: name.slice(1), seq: root }, { remove: !isMarked });
+    this.change('mark_thread_unread', { channel: name.slice(1), seq: root }, { remove: !isMarked });
   };
 
   /** @param {string} name Removes the marks of all its threads. */
   unmarkThreads(name) {
-    for (const root of this.board.unread.marked(name)) this.markThread(name, root, false);
+    for (const root of this.board.unread.marked(name)) this.setThreadUnread(name, root, false);
   }
 
   /** @param {Edit} edit */

@@ -86,6 +86,7 @@ export class AskForm {
   /** @param {boolean} isUnfolded */
   #unfold(isUnfolded) {
     this.#isUnfolded = isUnfolded;
+    if (!isUnfolded) this.#similar.close();
     this.#problem.textContent = '';
     this.show();
   }

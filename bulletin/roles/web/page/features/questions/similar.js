@@ -9,6 +9,7 @@ import { newCard, threadAddress, updateCard } from '../threads/card.js';
 import { say } from './sentences.js';
 
 const SUGGESTIONS_MAX = 3;
+const TITLE_LENGTH_MIN = 5;
 const QUESTIONS_MAX = 500;
 const INDEXED_AT_ONCE = 25; // all at once would hold up typing on a phone
 
@@ -46,7 +47,7 @@ export class SimilarQuestions {
   show(title = this.#title) {
     const { board } = this;
     this.#title = title;
-    const cards = (title.trim() ? this.#find(title) : []).map((thread) =>
+    const cards = (title.trim().length >= TITLE_LENGTH_MIN ? this.#find(title) : []).map((thread) =>
       ({ key: `${thread.post.clock}`, thread, href: threadAddress(board, thread.post) }));
     /** @type {(item: HTMLElement, card: import('../threads/card.js').Card) => void} */
     const update = (item, card) => updateCard(item, card, board);

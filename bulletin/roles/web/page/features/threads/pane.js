@@ -127,9 +127,10 @@ export class ThreadPane {
     const { board, queue } = this;
     const channel = this.list?.channel ?? '';
     const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
-    queue.show(moderates && board.hasQuestions ? channel : '', current);
+    queue.show(moderates && board.supportsQuestions ? channel : '', current);
     const [filter, label] = [this.#filters[VIEWS.indexOf('unanswered')], say('queue', { count: queue.count })];
     filter.hidden = !queue.list;
+    if (queue.list) queue.list.findElsewhere = (root) => this.rootAt(root);
     if (filter.textContent !== label) filter.textContent = label;
     if (this.#view === 'unanswered' && !queue.list) this.#filter('all');
   }
@@ -155,7 +156,7 @@ export class ThreadPane {
     const list = this.#view === 'unanswered' ? queue.list : this.list;
     if (!list) return;
     if (current && current !== this.#current && board.unread.marked(`#${list.channel}`).includes(current)) {
-      this.sender.markThread(`#${list.channel}`, current, false);
+      this.sender.setThreadUnread(`#${list.channel}`, current, false);
     }
     if (board.ready) this.#listedBefore ??= board.unread.readTo(`#${list.channel}`, LIST);
     const forUser = [...board.unread.mentions(`#${list.channel}`).values()];
@@ -170,9 +171,10 @@ export class ThreadPane {
     for (const link of links) link.tabIndex = link === entry ? 0 : -1;
     if (current !== this.#current && current !== 0) this.#moveTo(current);
     this.#older.hidden = !list.hasOlder || list === queue.list;
-    this.#empty.hidden = !list.isLoaded || list.hasOlder || cards.length > 0;
+    this.#empty.hidden = !list.isLoaded || !this.#older.hidden || cards.length > 0;
     const [, heading, help] = this.#empty.children;
     [heading.textContent, help.textContent] = EMPTY[this.#view].map((sentence) => say(sentence));
+    if (list.hasOlder) help.textContent = say('olderUnchecked');
     const hasNews = cards.some(({ news }) => news) || board.unread.count(`#${list.channel}`) > 0;
     this.#allRead.hidden = !hasNews && this.#dot.hidden;
     this.#see();
@@ -228,7 +230,7 @@ export class ThreadPane {
         type: 'channel', channel: list.channel, id, seq: -1, clock: 0, message: text,
         user: isAnonymous ? ANONYMOUS_USER : this.board.user, recebido: time / 1000, timestamp: time / 1000,
       };
-      const thread = { post, replies: 0, last: 0, participants: [], answered: false };
+      const thread = { post, replies: 0, last: 0, answered: false };
       return { key: `waiting ${id}`, thread, cancel: () => this.sender.cancel(entry) };
     });
   }

@@ -268,7 +268,7 @@ export class Unread {
 
   /**
    * Makes a thread of a threaded channel unread, with the later posts that were seen only in its list.
-   * This stands in for `mark_unread` below level 21.
+   * This stands in for `mark_thread_unread` below level 21.
    * @param {string} name
    * @param {Post} post The thread's first post.
    */

@@ -5,7 +5,7 @@ import { element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { say } from '../../model/names/sentences.js';
 
-export const SHIELD = 'M10 2 3.5 4.5v5c0 4 2.7 7 6.5 8.5 3.8-1.5 6.5-4.5 6.5-8.5v-5z';
+const SHIELD = 'M10 2 3.5 4.5v5c0 4 2.7 7 6.5 8.5 3.8-1.5 6.5-4.5 6.5-8.5v-5z';
 
 export const badge = () => element('span', { className: 'admin-badge' }, icon(SHIELD), say('administrator'));
 
