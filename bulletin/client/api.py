@@ -13,7 +13,7 @@ from functools import partial
 from itertools import chain, zip_longest
 from math import inf
 from pathlib import Path
-from secrets import token_urlsafe
+from secrets import token_hex, token_urlsafe
 from typing import Any, Final, TypedDict, Unpack, overload
 from urllib.parse import quote
 
@@ -444,6 +444,7 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         if isinstance(request, AskAnonymously):
             # Without a secret in them, classmates could compute the ids of each person's files.
             file_secret = self.link.caller.token or ""
+            id_ = id_ or token_hex(16)  # The session's counter would show a gap between named posts.
         else:
             request, file_secret = attrs.evolve(request, secret=self._secret_for(id_)), ""
         if not (sources := sources_of(extras.get("files"))):

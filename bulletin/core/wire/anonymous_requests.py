@@ -24,8 +24,12 @@ from bulletin.core.wire.replies import Posted, Reply
 from bulletin.core.wire.request_fields import CHANNEL, MESSAGE, OPTIONAL_USER, SEQ
 from bulletin.core.wire.requests import REPLY
 
-_EXTENSION: Final = re.compile(r"\.(?:[a-z0-9]{1,4}|ipynb)$")
-"""A longer ending may be a surname, as in ``ana.souza``."""
+_EXTENSION: Final = re.compile(
+    r"\.(?:pdf|png|jpe?g|gif|webp|avif|heic|svg|txt|md|tex|log|[ct]sv|json|xml|ya?ml|html|css|rtf|od[tsp]"
+    r"|(?:doc|xls|ppt)x?|zip|rar|7z|t?gz|tar|mp[34]|m4a|mov|webm|ogg|wav|py|ipynb|java|[jt]s|[ch](?:pp)?|cs|rs"
+    r"|go|sh|sql|r|m)$"
+)
+"""Any other ending may be a surname, as in ``bia.lima``."""
 
 
 def _neutral_name(name: str, number: int) -> str:
@@ -52,7 +56,7 @@ class AskAnonymously(Write):
     def draft(self) -> Draft:
         names = {file.id: _neutral_name(file.name, number) for number, file in enumerate(self.files, 1)}
         files = tuple((file.id, names[file.id], file.type, file.width, file.height) for file in self.files)
-        caption, lines = split_attachment_lines(self.message, self.files)
+        caption, lines = split_attachment_lines(self.message.rstrip(), self.files)
         message = "\n".join(filter(None, [caption, *(names[id_] for id_ in names if id_ in lines)]))
         post = anonymous_posts.AnonymousPost(self.public_id, self.reply, files)
         return anonymous_posts.POST_ANONYMOUSLY.draft(self.channel, post, message)

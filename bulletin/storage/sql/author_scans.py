@@ -25,7 +25,9 @@ _KEY_MAX: Final = 2**63 - 1
 
 
 def _is_by_authors(post: Post, selection: ByAuthors | ReceivedSince) -> bool:
-    return post.user in selection.authors or (post.stream, post.seq) in selection.anonymous_posts
+    if post.anonymous:
+        return (post.stream, post.seq) in selection.anonymous_posts
+    return post.user in selection.authors
 
 
 def _candidates(

@@ -78,4 +78,6 @@ test('an anonymous post is hidden from older tabs, and its public id does not na
   assert.match(outbox.entries()[0].id, /^[0-9a-f]{32}$/);
   await outbox.flush();
   assert.deepEqual([sent, outbox.entries()], [['why?'], []]);
+  outbox.add({ operation: 'accept' });
+  assert.match(outbox.newId(), /:1$/);
 });

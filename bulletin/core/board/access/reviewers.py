@@ -26,15 +26,15 @@ class Reviewers:
         """Return ``queue``, or the administrators' if it has no other moderators or the accused is staff.
 
         A bot's role counts for its owner, who could otherwise appoint their own reviewers through it.
-        An anonymous asker's role doesn't count, since moving the report would identify them.
         """
         if not queue:
             return queue
+        accused = accused.removeprefix(f"{ANONYMOUS_NAME}\n")  # The asker's name follows the pseudonym.
         settings, moderators = self._settings, self._staff(queue)
         is_staff = settings.users.is_administrator(accused) or any(
             settings.roles.role_in(queue, name) in _STAFF_ROLES for name in settings.bots.with_bots(accused)
         )
-        return queue if moderators.difference(accused.split("\n")) and not is_staff else ""
+        return queue if moderators and not is_staff else ""
 
     def of(self, queue: str, accused: str) -> frozenset[str]:
         """Return who reviews a queue's reports with this `OpenReport.accused`."""

@@ -110,5 +110,5 @@ def _reveal(board: BoardState, actor: Actor, command: Command, lookup: AskerLook
 
 REVEAL_ASKER: Final = CommandRule(
     kind=65, payload=AskerLookup, handler=_reveal,
-    applies_to=CHANNEL, needs=Access.READ, who=_may_reveal, when_muted=False,
+    applies_to=CHANNEL, needs=Access.NONE, who=_may_reveal, when_muted=False,
 )  # fmt: skip

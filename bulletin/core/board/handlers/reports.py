@@ -63,8 +63,9 @@ def _check_report(board: BoardState, actor: Actor, command: Command, post: Repor
         raise Refusal(Code.NO_SUCH_USER, "user")
     if settings.users.is_erased(report.stored.author):  # the erasure has overtaken this command
         raise Refusal(Code.NO_SUCH_POST, "seq")
-    author = settings.anonymous.author_of(*report.post) or report.accused
-    if author == settings.bots.account_of(report.stored.reporter):
+    # Anybody can claim a name that has lost its password, and must not learn from the refusal who asked.
+    asker = settings.anonymous.author_of(*report.post) if actor.owner else None
+    if (asker or report.accused) == settings.bots.account_of(report.stored.reporter):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST)
     if not Reviewers(settings).of(report.queue, report.accused):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.NO_REVIEWER)

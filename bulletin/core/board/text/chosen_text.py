@@ -29,6 +29,8 @@ _BADGE_WORDS: Final = frozenset(
 )
 _BRACKETED: Final = re.compile(r"[(\[{<（［｛〈-〛⟦⟨«]([^)\]}>）］｝〈-〛⟧⟩»]+)")
 
+_PSEUDONYMS: Final = frozenset(map(search_form, (ANONYMOUS_NAME, "(anônimo)")))
+"""The labels of an anonymous asker, in each of the page's languages."""
 _BOARD_VOICES: Final = frozenset(
     map(search_form, ("BulletInBoard", "bulletin-admin", "the operator", "quem opera o servidor"))
 )
@@ -80,7 +82,8 @@ def _tallest_stack(name: str) -> int:
 
 def is_board_voice(name: str) -> bool:
     """Return whether the board itself speaks under this name."""
-    return name in (ERASED_NAME, ANONYMOUS_NAME) or search_form(name) in _BOARD_VOICES
+    is_pseudonym = name.startswith("(") and search_form(name) in _PSEUDONYMS
+    return name == ERASED_NAME or is_pseudonym or search_form(name) in _BOARD_VOICES
 
 
 def claims_authority(display_name: str, board_name: str) -> bool:

@@ -154,17 +154,22 @@ class AnonymousQuestionTests(QuestionsTestCase):
                 list(self.done("settings", **who, channel="turma")["settings"]["silenciado"]), expected
             )
 
-    def test_a_report_goes_to_the_other_moderators_or_else_the_administrators(self):
+    def test_a_report_goes_to_the_administrators_once_the_asker_is_staff(self):
         def accused():
             reviewers = self.marta, self.bia, self.ana
             return [[each["accused"] for each in self.done("reports", **who)["reports"]] for who in reviewers]
 
         self.refused_for(Reason.OWN_POST, "report", self.bia, seq=1)
         self.done("report", **self.rui, **HERE, seq=1)
-        self.give_role("bia", "moderador")
         self.assertEqual(accused(), [["(anonymous)"], [], []])
-        self.give_role("marta", None)
+        self.give_role("bia", "moderador")
         self.assertEqual(accused(), [[], [], ["(anonymous)"]])
+        self.change(self.marta, "privado", True, **HERE)
+        self.assertEqual(self.done("reveal_asker", **self.ana, **HERE, seq=1)["asker"], "bia")
+
+    def test_the_pseudonym_is_no_display_name_in_any_language(self):
+        for name in "(Anonymous)", "(anônimo)":
+            self.refused("nome_reservado", "set", **self.rui, setting="apelido", value=name)
 
     def test_the_asker_is_known_until_the_whole_thread_has_expired(self):
         reply = self.write(self.marta, reply=1)

@@ -112,7 +112,7 @@ export class Sender {
   withdrawAll() {
     /** @type {Entry[]} */
     const edits = this.hooks.composer().forgetPosts().map((edit) => ({
-      id: this.outbox.newId(), time: Date.now(), name: placeOf(edit.target, this.board.user),
+      id: this.outbox.newUnpublishedId(), time: Date.now(), name: placeOf(edit.target, this.board.user),
       operation: 'edit', target: edit.target, fields: {}, edit,
     }));
     for (const entry of [...this.outbox.withdraw(this.hooks.boardId()), ...edits]) {
@@ -187,6 +187,8 @@ export class Sender {
     const [{ board }, name] = [this, conversationOf(entry)];
     if ('operation' in entry && !entry.edit) return false;
     if ('to' in entry && entry.chain && code === 'mensagem_inexistente') return true;
+    // The composer of a channel that is no longer threaded would send it under the user's name.
+    if ('to' in entry && entry.isAnonymous && !board.isThreaded(name)) return true;
     return NO_ACCESS.includes(code) || board.isArchived(name) || (board.isLoaded && !board.mayExist(name));
   };
 

@@ -68,6 +68,10 @@ export class Outbox {
   /** Returns an id for a request that takes effect once, however often it is sent. */
   newId = () => `${this.session}:${++this.#count}`;
 
+  #unpublished = { session: random(8), count: 0 };
+  /** A gap in the ids of the user's named posts would show that they wrote or changed an anonymous one. */
+  newUnpublishedId = () => `${this.#unpublished.session}:${++this.#unpublished.count}`;
+
   /** @type {(entry: {id: string, isAnonymous?: boolean}) => string} */
   #keyOf = ({ id, isAnonymous }) => this.prefixes[isAnonymous ? 1 : 0] + id;
 
@@ -106,7 +110,8 @@ export class Outbox {
   /** @param {(NewPost | Omit<ChangeEntry, keyof Stamp>) & {board?: string}} content */
   add(content) {
     const time = Math.max(Date.now(), (this.entries().at(-1)?.time ?? 0) + 1); // the clock may be set back
-    const entry = { id: this.newId(), time, ...content };
+    const isNamedPost = 'to' in content && !content.isAnonymous;
+    const entry = { id: isNamedPost ? this.newId() : this.newUnpublishedId(), time, ...content };
     if ('to' in entry && entry.isAnonymous) Object.assign(entry, { id: random(16), requestId: entry.id });
     local.set(this.#keyOf(entry), JSON.stringify(entry));
     if ('uploads' in entry) for (const key of entry.uploads ?? []) this.uploads.persist(key);
