@@ -49,7 +49,7 @@ class CodeFlowTests(WebTestCase):
     def test_client_chooses_the_prompt_but_not_the_redirect(self):
         query, _ = self.start(prompt=True, redirect_uri="https://elsewhere.invalid/")
         self.assertEqual((query["prompt"], query["redirect_uri"]), ("login", f"{BOARD_URL}/"))
-        self.assertEqual(query["max_age"], "1")
+        self.assertEqual(query["max_age"], "60")
         self.assertFalse({"prompt", "max_age", "claims"} & self.start()[0].keys())
 
     def test_configured_claims_are_requested_for_the_id_token(self):

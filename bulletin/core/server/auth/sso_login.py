@@ -72,6 +72,9 @@ class SsoLogins:
         # With a name claim, a link gives the account the identity's place in the registrar's lists.
         needs_new_session = login.shared or login.key or (login.password and provider.name_claim)
         if needs_new_session:
+            if claims.get("auth_time") == 0:
+                text = "The provider sends auth_time 0, so shared computers and reset links cannot use it."
+                self._notices.add_rate_limited("auth_time", text, context.now())
             check_fresh_login(claims)
         holder = account_of_identity(settings, identity_hash(provider, claims["sub"]))
         # Only the name claim matters at later logins.

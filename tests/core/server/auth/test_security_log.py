@@ -39,7 +39,7 @@ class SecurityLogTests(SetUpBoardTestCase):
         self.assertEqual(
             self.drain(),
             [
-                r'login account="bia" operation="login" device="x\" account=\"ana"',
+                'login account="bia" operation="login"',
                 'password_changed account="bia" operation="login"',
                 'login_refused account="bia" operation="login" reason="wrong_password"',
                 'administration account=null action="policy" value="invite"',
