@@ -132,10 +132,13 @@ class QuestionTests(BrowserCase):
         teacher.driver.refresh()
         wait_for_texts(teacher, counts, ["1"])
         teacher.set_viewport(360, 640)
+        teacher.driver.execute_cdp_cmd("Emulation.setTouchEmulationEnabled", {"enabled": True})
         self.check_screen(teacher, "staff-list")
-        teacher.find(f"{card(2)} .dot").click()
+        teacher.find(f"{card(2)} .dot")
+        teacher.find("#threads-marked").click()
         teacher.expect(lambda: self.act("marta", "unread")["channels"]).to_be_absent()
         self.check_screen(teacher, "staff-thread")
+        self.assertEqual(teacher.run("return document.documentElement.scrollWidth"), 360)
 
     def test_a_pupil_reads_the_announcements_searches_and_asks_only_the_staff(self):
         self.act("marta", "upload", file="f" * 32, size=0, part=1)

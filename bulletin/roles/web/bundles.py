@@ -24,8 +24,8 @@ _LAZY_IMPORT: Final = re.compile(r"import\('(\.[^']+)'\)(?!\.[A-Z])")
 """A capital after it marks a type in a JSDoc comment."""
 _COMMENT: Final = re.compile(r"\n */(?:\*\*[^*]*(?:\*(?!/)[^*]*)*\*/|/ .*)(?=\n)")
 """A comment on lines of its own, which bundles omit. No line of a template literal may look like one."""
-_INDENTATION: Final = re.compile(r"\n +")
-"""Bundles omit it too, even in a template literal. That saves 3 % after compression."""
+_PADDING: Final = re.compile(r"\n +|(?<=;) // [^\n]*\n *")
+"""Indentation, and a comment after a statement. Bundles omit these too, even in a template literal."""
 _UNSUPPORTED: Final = re.compile(r"\n(?:import|export)[ {].*")
 
 _REGISTRY: Final = "const $modules = (globalThis[Symbol.for('modules')] ??= {});\n"
@@ -105,5 +105,5 @@ class _Bundler:
         body = _LAZY_IMPORT.sub(lazy, _EXPORT.sub(r"\n\1", _IMPORT.sub(static, code)))
         if unsupported := _UNSUPPORTED.search(body):
             raise ValueError(f"{path} cannot be bundled, because of: {unsupported[0].strip()}")
-        body = _INDENTATION.sub("\n", body)
+        body = _PADDING.sub("\n", body)
         return f"$modules['{path}'] ??= (() => {{{body}\nreturn {{ {self._exports(path)} }};\n}})();\n"

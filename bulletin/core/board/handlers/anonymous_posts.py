@@ -11,15 +11,16 @@ import attrs
 
 from bulletin.core.board.access.anonymity import keep_asker_until
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.permissions import is_moderator
+from bulletin.core.board.access.permissions import is_moderator, may_read
+from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.command_rules import CHANNEL, Access, CommandRule, authenticated
+from bulletin.core.board.command_rules import BOARD, CHANNEL, Access, CommandRule, authenticated
 from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
 from bulletin.core.board.handlers.posts import PostExtras, attach_files, check_extras, with_parent_author
 from bulletin.core.board.handlers.threads import follow_as_asker
-from bulletin.core.board.model import Post
+from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.setting_values import Asker
 from bulletin.core.board.settings import ANONYMOUS_QUESTIONS, ASKER, ASKER_REVEALED, CREATED, THREADED
@@ -97,12 +98,18 @@ class AskerLookup(Payload):
     seq: int
 
 
-def _may_reveal(settings: BoardSettings, actor: Actor, command: Command, _lookup: AskerLookup) -> bool:
-    is_bot = bool(settings.bots.owner_of(actor.user))
-    return not is_bot and is_moderator(settings, actor.user, actor.auth, command.target)
+def _may_reveal(settings: BoardSettings, actor: Actor, command: Command, lookup: AskerLookup) -> bool:
+    """An administrator outside a private channel may look up only the asker of a post that they review."""
+    user, channel = actor.user, command.target
+    is_barred = bool(settings.bots.owner_of(user)) or settings.roles.is_muted(user, channel, actor.time)
+    if is_barred or not is_moderator(settings, user, actor.auth, channel):
+        return False
+    reviews = Reviewers(settings).visible_to(user, settings.reports.of_post(channel, lookup.seq))
+    return bool(reviews) or may_read(settings, user, actor.auth, StreamKind.CHANNEL, channel)
 
 
 def _reveal(board: BoardState, actor: Actor, command: Command, lookup: AskerLookup) -> None:
+    CHANNEL.check(board, actor, command, lookup)
     if board.settings.anonymous.author_of(command.target, lookup.seq) is None:
         raise Refusal(Code.NO_SUCH_POST, "seq", Reason.NOT_ANONYMOUS)
     audit(board.settings, actor, ASKER_REVEALED, command.target, "", lookup.seq)
@@ -110,5 +117,5 @@ def _reveal(board: BoardState, actor: Actor, command: Command, lookup: AskerLook
 
 REVEAL_ASKER: Final = CommandRule(
     kind=65, payload=AskerLookup, handler=_reveal,
-    applies_to=CHANNEL, needs=Access.NONE, who=_may_reveal, when_muted=False,
+    applies_to=BOARD, needs=Access.NONE, who=_may_reveal, when_muted=False,
 )  # fmt: skip

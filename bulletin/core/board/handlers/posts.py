@@ -7,7 +7,7 @@ import attrs
 from bulletin.core.board.access.anonymity import check_named_reply, forget_expired_askers, keep_asker_until
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_reachable
-from bulletin.core.board.access.permissions import may_edit, may_mention_all
+from bulletin.core.board.access.permissions import is_moderator, may_edit, may_mention_all
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -236,6 +236,8 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
     if board.settings.anonymous.author_of(stream.name, seq):
         to_all = False  # The permission would tell the asker's role.
     board.rows.append(EditRow(stream.number, seq, message, actor.user, actor.time, mentions, to_all))
+    if not is_moderator(board.settings, actor.user, actor.auth, stream.name):
+        _withdraw_acceptance(board.settings, stream.name, seq)  # Nobody has accepted the new text.
     if not message:
         remove_dependents(board, stream.name, seq - 1, seq)
     author = actor.findings.author or edit.author
@@ -269,13 +271,18 @@ def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
     forget_expired_askers(board.settings, stream.name, last)
 
 
+def _withdraw_acceptance(settings: BoardSettings, channel: str, seq: int) -> None:
+    """Reopen the question whose accepted answer is this post, if any."""
+    if root := settings.posts.accepted_in.get((channel, seq)):
+        settings.set(RESOLVED, channel, str(root), None)
+
+
 def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> None:
     """Remove the files and settings, such as reactions and pins, of the posts with ``after < seq <= last``."""
     for id_ in board.settings.files.between(stream, after, last):
         drop_attachment(board, id_)
     remove_with_posts(board.settings, stream, range(after + 1, last + 1))
-    if root := board.settings.posts.accepted_in.get((stream, last)):
-        board.settings.set(RESOLVED, stream, str(root), None)  # The question needs an answer again.
+    _withdraw_acceptance(board.settings, stream, last)
     # Only a purge removes several posts, and `purged_seq` records that.
     for report in board.settings.reports.of_post(stream, last):
         board.settings.set(REPORT, report.queue, report.key, report.stored._replace(is_deleted=True))

@@ -207,6 +207,6 @@ class AnonymousQuestionTests(QuestionsTestCase):
 
     def test_the_pseudonym_is_reserved_and_an_old_user_of_it_prevents_the_feature(self):
         self.refused("nome_reservado", "login", user="(anonymous)")
-        self.patch(chosen_text, "ANONYMOUS_NAME", "")
+        self.patch(chosen_text, "_PSEUDONYMS", ())
         self.done("login", user="(anonymous)")
         self.refused_for(Reason.PSEUDONYM_TAKEN, "set", self.marta, setting="anonimas", value=True)

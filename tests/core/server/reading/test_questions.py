@@ -56,6 +56,12 @@ class AnswerTests(QuestionsTestCase):
         for who in self.rui, self.marta:
             self.write(who, reply=1)
 
+    def test_a_pupils_edit_withdraws_the_acceptance(self):
+        for who, seq, accepted in (self.marta, 3, 3), (self.rui, 2, None):
+            self.done("accept", **self.marta, **HERE, seq=seq)
+            self.done("edit", **who, **HERE, seq=seq, message="A prova foi cancelada")
+            self.assertEqual(self.post_at(1).get("accepted"), accepted)
+
     def test_an_answer_stays_accepted_until_it_is_replaced_or_the_thread_reopens(self):
         for operation, seq, remove, expected in (
             ("resolve", 2, False, (True, None)),

@@ -14,6 +14,9 @@ const UNKNOWN_WEIGHT = 0.5;
 /** The lowest score of a question that is worth suggesting. */
 export const SIMILAR = 0.78;
 
+/** Words that introduce a question, and say nothing of its topic. */
+const FILLERS = /\b(duvidas?|pergunta|sobre|ajuda|alguem|sabe|como|prof|question|about|help|anyone|how)\b/g;
+
 /**
  * Counts a text's trigrams. 'Lista3' has ' li', 'lis', 'ist', 'sta', 'ta ' and ' 3 '.
  * @param {string} text
@@ -56,7 +59,7 @@ class TextIndex {
     const rarityOf = (/** @type {number} */ texts) => Math.log(1 + lengths.length / Math.max(1, texts));
     const scores = lengths.map(() => 0);
     let highest = UNMATCHED_TRIGRAMS * rarityOf(0);
-    for (const trigram of trigramsOf(query).keys()) {
+    for (const trigram of trigramsOf(fold(query).replace(FILLERS, '')).keys()) {
       const postings = this.#postings.get(trigram) ?? [];
       const rarity = rarityOf(postings.length);
       highest += postings.length ? rarity : rarity * UNKNOWN_WEIGHT;

@@ -183,12 +183,13 @@ export class Sender {
    * says so.
    * @type {(entry: Entry, error: Refused) => boolean}
    */
-  #mayLackComposer = (entry, { code }) => {
+  #mayLackComposer = (entry, { code, reason }) => {
     const [{ board }, name] = [this, conversationOf(entry)];
     if ('operation' in entry && !entry.edit) return false;
     if ('to' in entry && entry.chain && code === 'mensagem_inexistente') return true;
     // The composer of a channel that is no longer threaded would send it under the user's name.
     if ('to' in entry && entry.isAnonymous && !board.isThreaded(name)) return true;
+    if (reason === 'sem_anonimas') return false;
     return NO_ACCESS.includes(code) || board.isArchived(name) || (board.isLoaded && !board.mayExist(name));
   };
 

@@ -62,7 +62,9 @@ export class AskForm {
       else this.#details.focus();
     };
     this.#audience.onchange = () => {
-      local.set(this.#audienceKey(this.name), this.#audience.value);
+      const [key, { value }] = [this.#audienceKey(this.name), this.#audience];
+      // 'staff' is for one question, so the earlier choice is kept behind it.
+      local.set(key, value === 'staff' ? `staff ${local.get(key) ?? ''}` : value);
       this.#unfold(true);
     };
   }
@@ -77,7 +79,7 @@ export class AskForm {
   open(name, thread) {
     this.name = this.board.isThreaded(name) && !thread ? name : '';
     this.title.value = this.name && this.drafts.get(placeKey(name, LIST));
-    this.#audience.value = (this.name && local.get(this.#audienceKey(name))) || 'named';
+    this.#audience.value = (this.name && local.get(this.#audienceKey(name))?.split(' ')[0]) || 'named';
     this.#similar.open(name.slice(1));
     this.#isUnfolded = undefined;
     this.#problem.textContent = '';
@@ -178,7 +180,8 @@ export class AskForm {
   clear(name) {
     this.#similar.close();
     this.drafts.set(placeKey(name, LIST), '');
-    if (local.get(this.#audienceKey(name)) === 'staff') local.remove(this.#audienceKey(name));
+    const key = this.#audienceKey(name);
+    local.set(key, local.get(key)?.replace('staff ', '') ?? '');
     if (name === this.name) this.open(name);
   }
 

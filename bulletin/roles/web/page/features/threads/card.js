@@ -30,7 +30,7 @@ const EXCERPT_LENGTH = 200;
  * @property {number} [calls] How many of its unread posts are for the user.
  */
 
-/** @type {(board: Store, root: Post) => string} */
+/** @type {(board: Store, root: Pick<Post, 'channel' | 'seq'>) => string} */
 export const threadAddress = (board, { channel, seq }) =>
   postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
 

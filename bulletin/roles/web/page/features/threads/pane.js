@@ -57,6 +57,8 @@ export class ThreadPane {
     type: 'button', id: 'threads-read', className: 'plain icon', hidden: true,
     title: say('markRead'), 'aria-label': say('markRead'), onclick: () => this.#markAllRead(),
   }, icon(CHECKS));
+  /** A thread that is marked as unread may be far down the list. */
+  #marked = element('a', { id: 'threads-marked', hidden: true });
   #items = element('ol', { className: 'cards' });
   #empty = element('div', { className: 'empty', hidden: true }, icon(THREADS_SIGN), element('h2'), element('p', { className: 'muted' }));
   #older = element('button', { type: 'button', id: 'threads-older', className: 'plain', hidden: true, onclick: () => this.#showOlder() }, say('older'));
@@ -65,7 +67,7 @@ export class ThreadPane {
   #anchor = new ScrollAnchor(this.#scroller, () => (this.#scroller.scrollTop > 0 ? [...this.#items.children] : []));
   #section = element('section', { id: 'threads', 'aria-label': say('threads'), hidden: true },
     element('header', {}, element('div', { role: 'group', 'aria-label': say('filter') }, ...this.#filters),
-      this.#allRead, this.#start), this.#scroller);
+      this.#allRead, this.#start), this.#marked, this.#scroller);
 
   /**
    * @param {import('../../state/store.js').Store} board
@@ -175,6 +177,7 @@ export class ThreadPane {
     const [, heading, help] = this.#empty.children;
     [heading.textContent, help.textContent] = EMPTY[this.#view].map((sentence) => say(sentence));
     if (list.hasOlder) help.textContent = say('olderUnchecked');
+    this.#showMarked(list.channel);
     const hasNews = cards.some(({ news }) => news) || board.unread.count(`#${list.channel}`) > 0;
     this.#allRead.hidden = !hasNews && this.#dot.hidden;
     this.#see();
@@ -250,6 +253,15 @@ export class ThreadPane {
     const href = threadAddress(board, thread.post);
     const calls = forUser.filter((root) => root === seq).length;
     return { key: `thread ${seq}`, thread, href, calls, news: isNew ? 'newThread' : thread.last > readTo ? 'newReplies' : '' };
+  }
+
+  /** @param {string} channel */
+  #showMarked(channel) {
+    const roots = this.board.unread.marked(`#${channel}`);
+    this.#marked.hidden = !roots.length;
+    if (!roots.length) return;
+    this.#marked.textContent = say('marked', { count: roots.length });
+    this.#marked.href = threadAddress(this.board, { channel, seq: roots[0] });
   }
 
   /** Seeing the top of the list clears the channel's count, except for what is meant for the user. */
