@@ -103,6 +103,9 @@ GROUPS: Final = {
         Entry(
             "limits", "admin.settings", N_("show or set the limits of attachments, accounts and the board")
         ),
+        Entry(
+            "storage", "admin.storage", N_("show the largest spaces and accounts, and the database's size")
+        ),
         Entry("import", "admin.imports", N_("import the history of Slack or WhatsApp")),
         Entry("log", "admin.audit_log", N_("show the audit log")),
     ),

@@ -52,6 +52,9 @@ A placeholder such as ``{users}`` is replaced by the full command line of that c
 """
 
 
+_PATH_HINT: Final = N_("To list a space's channels, run: {space} show SPACE")
+"""Creating a channel of that name would make it public, and the real channel's path ambiguous."""
+
 _CHANNEL_PARAMETERS: Final = ("channel", "channels", "names")
 
 
@@ -120,7 +123,12 @@ class CommandRunner(Job):
         has_path = not self.options["exact"] and any("/" in "".join(each) for each in typed.values())
         if self.link.caller.token is None or not (has_path or (command and command.lists_channels)):
             return
-        names = self.show.spaces = await fetch_space_names(self.board, local=bool(parameters.get("local")))
+        paths = [
+            each for value in typed.values() for each in (value if isinstance(value, tuple) else [value])
+        ]
+        names = self.show.spaces = await fetch_space_names(
+            self.board, *(paths if has_path else ()), local=bool(parameters.get("local"))
+        )
         for key, value in typed.items() if has_path else ():
             if isinstance(value, tuple):
                 parameters[key] = tuple(names.resolve(each) or each for each in value)
@@ -196,7 +204,8 @@ class CommandRunner(Job):
         elif advice := board_advice(self.link, show.language, refusal):
             show.console.print_error(advice)
         elif suggestion is None and refusal.code in HINTS and not has_advice:
-            self._show_hint(HINTS[refusal.code], refused)
+            is_path = refusal.code is Code.NO_SUCH_CHANNEL and "/" in (refused.name or "")
+            self._show_hint(_PATH_HINT if is_path else HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))
 
@@ -204,7 +213,12 @@ class CommandRunner(Job):
         """Return the channels of the user's spaces that an unknown name may mean."""
         if refused.refusal.code is Code.NO_SUCH_CHANNEL and refused.name and self.link.caller.token:
             with suppress(Refused, NoAnswer):  # a suggestion is optional
-                return (await fetch_space_names(self.board, local=True)).suggest(refused.name)
+                names = (
+                    self.show.spaces
+                    if self.show.spaces.channels
+                    else await fetch_space_names(self.board, local=True)
+                )
+                return names.suggest(refused.name)
         return None
 
     def _show_hint(self, template: str, refused: Refused) -> None:

@@ -12,6 +12,7 @@ from bulletin.cli.space_names import title_with_space
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ChannelKind
+from bulletin.client.directory import if_supported
 from bulletin.core.board.commands import Value
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -158,6 +159,13 @@ async def apply_subcommand(
             await set_roles(board, channel, value, users)
     else:
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
+    if setting not in (KEEP_DAYS, KEEP_POSTS):
+        return
+    if await if_supported(board.spaces([board.spelled(channel)])):
+        message = N_(
+            "This covers only the first channel of the space {space}. For all, use 'space {change}'."
+        )
+        host.show.notice(message, space=board.spelled(channel), change=change)
 
 
 async def author_to_delete(board: Board, change: str, users: Sequence[str]) -> str:

@@ -3,13 +3,15 @@
 import math
 import os
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from typing import Final, Self
+from typing import Final, Self, TypeVar
 
-from bulletin.cli.output import Console
+from bulletin.cli.output import Console, Printer
 from bulletin.client.attachments import format_size
 from bulletin.runtime.escape import escape_controls
+
+T = TypeVar("T")
 
 INTERVAL_SECONDS: Final = 0.1
 """The minimum time between two updates."""
@@ -59,3 +61,11 @@ class Progress:
         with suppress(OSError):
             return os.get_terminal_size(self._console.err.fileno()).columns or _DEFAULT_COLUMNS
         return _DEFAULT_COLUMNS
+
+
+def with_progress(show: Printer, label: str, items: Sequence[T]) -> Iterator[T]:
+    """Yield the items, and show a bar meanwhile. ``label`` is marked for translation."""
+    with Progress(show.console) as progress:
+        for done, item in enumerate(items):
+            progress.bar(show.translate(label), done, len(items), f"{done} / {len(items)}")
+            yield item

@@ -9,12 +9,14 @@ import attrs
 
 from bulletin.client import api
 from bulletin.client.api import Board
+from bulletin.client.directory import if_supported
 from bulletin.client.suggestions import closest_match
-from bulletin.core.board.settings import SPACE, SPACE_TITLE, TITLE
+from bulletin.core.board.settings import ADMINISTRATOR, SPACE, SPACE_TITLE, TITLE
 from bulletin.core.errors import N_
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import ListChannels
+from bulletin.core.wire.space_replies import Space
 from bulletin.i18n import UserError
 
 SUGGESTIONS_MAX: Final = 5
@@ -49,6 +51,10 @@ class SpaceNames:
 
     channels: dict[str, SpaceChannel] = attrs.Factory(dict)
     readable: list[str] = attrs.Factory(list)
+
+    def add(self, space: Space) -> None:
+        for channel, title in zip(space.channels, space.titles, strict=False):
+            self.channels[channel] = SpaceChannel(space.name, space.title or space.name, title)
 
     def label(self, channel: str) -> str:
         """Return a channel's path if it is in a space, and otherwise its name."""
@@ -90,7 +96,8 @@ class SpaceNames:
                 yield name
 
 
-async def fetch_space_names(board: Board, *, local: bool = False) -> SpaceNames:
+async def fetch_space_names(board: Board, *paths: str, local: bool = False) -> SpaceNames:
+    """Load the user's own spaces. An administrator also gets any other that one of ``paths`` begins with."""
     names, level = SpaceNames(), ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE
     while len(names.readable) < api.LISTED_CHANNELS_MAX:  # A broker might always report more.
         after = names.readable[-1] if names.readable else None
@@ -101,4 +108,10 @@ async def fetch_space_names(board: Board, *, local: bool = False) -> SpaceNames:
             names.channels[channel] = SpaceChannel(space, label, page.titles.get(channel, channel))
         if not (page.more and page.names):
             break
+    unresolved = [folded(path.removeprefix("#")) for path in paths if "/" in path and not names.resolve(path)]
+    if unresolved and not local and (await board.settings(mine=True))[ADMINISTRATOR]:
+        for each in await if_supported(board.spaces(everything=True)) or ():
+            prefixes = f"{folded(each.name)}/", f"{folded(each.title or each.name)}/"
+            if any(path.startswith(prefixes) for path in unresolved):
+                names.add(each)
     return names

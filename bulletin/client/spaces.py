@@ -144,8 +144,10 @@ class SpaceOperations(DirectoryOperations):
         """Return the names of a space's channels by title. Other methods take those names."""
         if not (found := await self.spaces([space])):
             raise Refused(Refusal(Code.NO_SUCH_CHANNEL, "espaco", Reason.NOT_A_SPACE), "", space)
+        if found[0].titles:
+            return dict(zip(found[0].titles, found[0].channels, strict=False))
         names = {}
-        for channel in found[0].channels:
+        for channel in found[0].channels:  # Servers before 1.1 send no titles.
             shown = await self.ask(ShowSettings(_LEVEL, self.user, channel), SettingsShown)
             names[shown.settings.get(TITLE) or channel] = channel
         return names

@@ -193,8 +193,14 @@ class Code(Enum):
     )
     NO_SPACE = _Definition(
         "sem_espaco",
-        "O espaço para arquivos acabou. Apague mensagens com arquivos, ou fale com quem administra o mural.",
-        "There is no space left for files. Delete posts with files, or ask the board's administrator.",
+        (
+            "Não há espaço para este arquivo{cota}. Busque de:mim tem:arquivo e apague o que não precisar, "
+            "ou fale com quem administra o mural."
+        ),
+        (
+            "There is no space left for this file{cota}. Search for from:me has:file and delete what you "
+            "don't need, or ask the board's administrator."
+        ),
     )
     OVERLOADED = _Definition(
         "sobrecarregado",
@@ -674,6 +680,11 @@ class Reason(Enum):
         "A lista é longa demais. O limite é de 5.000 pessoas e 768 KiB. Divida-a, ou tire algumas colunas.",
         "The list is too long. The limit is 5,000 people and 768 KiB. Split it, or remove some columns.",
     )
+    SLOW_LIST = (
+        "lista_demorada",
+        "O mural está ocupado, e não leu a lista a tempo. Tente de novo, ou envie-a em duas partes.",
+        "The board is busy, and did not read the list in time. Try again, or send it in two parts.",
+    )
     SLOW_SEARCH = (
         "busca_demorada",
         "A busca demorou demais. Use menos palavras ou palavras mais raras, ou busque em um só canal.",
@@ -970,6 +981,7 @@ class Refusal(Exception):
         bytes, so the number depends on the text.
     :param space: the name of the space that the reason refers to, or None.
     :param member: the user at fault in a list of members, or None.
+    :param quota: the bytes in use and the limit of the attachment quota that was exceeded, or None.
     """
 
     code: Code
@@ -984,6 +996,7 @@ class Refusal(Exception):
     fits: int = attrs.field(default=0, eq=False)
     space: str | None = attrs.field(default=None, eq=False)
     member: str | None = attrs.field(default=None, eq=False)
+    quota: tuple[int, int] | None = attrs.field(default=None, eq=False)
 
     @property
     def word(self) -> str:
@@ -1018,6 +1031,7 @@ class Refusal(Exception):
             coisa=english_name if english else portuguese_name,
             cabem=fits if self.fits > 1 else "",
             onde=where,
+            cota=_describe_quota(self.quota, english=english) if self.quota else "",
             espaco=f" {_printable(self.space)}" if self.space else "",
         )
         if self.similar is None:
@@ -1036,6 +1050,15 @@ class Refusal(Exception):
 
     def __str__(self) -> str:
         return f"{self.word}: {self.sentence(ENGLISH)}"
+
+
+def _describe_quota(quota: tuple[int, int], *, english: bool) -> str:
+    used, limit = (f"{round(size / 2**20, 1):.10g}" for size in quota)
+    return (
+        f": {used} of {limit} MiB are in use"
+        if english
+        else f": {used} de {limit} MiB estão em uso".replace(".", ",")
+    )
 
 
 def _printable(name: str) -> str:

@@ -187,7 +187,7 @@ class Accounts:
             return None
         reveals = command.kind == CommandKind.REVEAL_ASKER
         if reveals and self._muted(requester.user, command.target, command.time):
-            return Code.MUTED
+            return Code.MUTED if self._muted(requester.user, "", command.time) else Code.FORBIDDEN
         if reveals or command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD, CommandKind.REPORT):
             reader = requester.user if requester.is_authenticated else ""
             return None if self.can_read_channel(reader, command.target) else Code.FORBIDDEN

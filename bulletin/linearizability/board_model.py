@@ -440,10 +440,10 @@ class BoardModel:
         return WriteOutcome(seq=seq)
 
     def _reveal_asker(self, requester: Requester, command: Command) -> WriteOutcome:
-        if self._kind_of(command.target) is not StreamKind.CHANNEL:
-            return WriteOutcome(Code.NO_SUCH_CHANNEL)
         if not self.accounts.moderates(requester, command.target):
             return WriteOutcome(Code.FORBIDDEN)
+        if self._kind_of(command.target) is not StreamKind.CHANNEL:
+            return WriteOutcome(Code.NO_SUCH_CHANNEL)
         asker = self._anonymity.asker_of((command.target, AskerLookup.unpack(command.payload).seq))
         return WriteOutcome(asker=asker) if asker else WriteOutcome(Code.NO_SUCH_POST)
 
@@ -769,6 +769,8 @@ class BoardModel:
             return WriteOutcome(Code.TIMED_OUT)
         if not command.message:
             self._drop_dependents(command.target, range(post.seq, post.seq + 1))
+        elif not self.accounts.moderates(requester, channel):
+            self.threads.withdraw((channel, post.seq))
         if post.message is not None:
             self._former_texts.add((command.target, post.seq, post.message))
             message, edited = (command.message, command.time) if command.message else (None, None)
@@ -811,6 +813,7 @@ class BoardModel:
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)
         elif change.setting == "removido" and change.value:
+            self._forget_positions(change.subject, command.revision)
             self._delete_channel(change.subject)
         elif change.setting == "apagado_ate":
             self._drop_dependents(change.subject, range(self._removed_through(change.subject) + 1))
@@ -820,6 +823,13 @@ class BoardModel:
             if not self.accounts.of("papel", group) or (self._is_orphaned(group) and not self._posts[group]):
                 self._delete_channel(group)
         return WriteOutcome()
+
+    def _forget_positions(self, channel: str, revision: int) -> None:
+        for user in self.accounts.of("papel", channel) if revision >= Gate.POSITIONS_END_WITH_CHANNEL else ():
+            self.accounts.values.pop(("lido", user, channel), None)
+            for marks in self.threads.following, self.threads.positions:
+                own = marks.get(user, {})
+                marks[user] = {key: own[key] for key in own if key.rpartition(" ")[0] != channel}
 
     def _delete_channel(self, channel: str) -> None:
         last = len(self._posts[channel])

@@ -86,6 +86,10 @@ class Threads:
         elif self._resolved.get(thread) == answer:
             del self._resolved[thread]
 
+    def withdraw(self, answer: Place) -> None:
+        """Reopen the thread that has this accepted answer."""
+        self._resolved = {thread: seq for thread, seq in self._resolved.items() if (thread[0], seq) != answer}
+
     def add_poll(self, post: Place, text: str, *, multiple: bool) -> None:
         self._polls[post] = _ModelPoll(text, multiple)
 

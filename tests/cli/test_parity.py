@@ -91,7 +91,9 @@ ENTRY_POINTS = {
     # Only `bulletin import` sends these, through the control socket.
     **dict.fromkeys(("import_user", "import_channel", "import_post", "imports"), (None, None, None)),
     # Only `bulletin user NAME export` and `erase` send these, in the same way.
-    **dict.fromkeys(("user_posts", "user_data", "audit_export", "erase_user"), (None, None, None)),
+    **dict.fromkeys(
+        ("user_posts", "user_data", "accounts", "audit_export", "erase_user"), (None, None, None)
+    ),
     # Single sign-on needs a browser, and `bulletin sso` uses the control socket.
     **dict.fromkeys(("sso", "sso_login", "terminal_token"), (None, None, None)),
     **dict.fromkeys(("sso_set", "sso_check", "sso_unlinked", "sso_release"), (None, None, None)),

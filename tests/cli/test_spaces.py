@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.cli.moderation import RECEIPTS_NOTICE
-from bulletin.cli.spaces.enrolment_file import parse_enrolments
+from bulletin.cli.spaces.enrolment_file import Enrolment, parse_enrolments
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, SPACE_RESET
 from bulletin.i18n import UserError
@@ -49,6 +49,30 @@ class SpaceTests(SpaceCase):
         for action, status in (("archive", 1), ("unarchive", 0)):
             self.run_as("ana", f"space {action} 7A")
             self.run_as("caio", "publish 7A/conversa oi", status=status)
+
+    def test_a_pattern_limits_and_deletes_only_archived_spaces_and_asks_first(self):
+        self.run_as("ana", "space archive *a --yes")
+        self.run_as("ana", "space keep-days 7* 30 --yes")
+        for channel, days in ("7A", 30), ("7A/Conversa", 30), ("7B", None):
+            self.assertEqual(self.records("ana", "channel", channel)[0].get("guardar_dias") or None, days)
+        for options, status, left in ("", 1, ["7A", "7B"]), ("--yes", 0, ["7B"]), ("--yes", 1, ["7B"]):
+            self.run_as("ana", f"space delete 7* {options}", status=status)
+            self.assertEqual(self.values("space", "ana", "space list"), left)
+
+    def test_deleting_a_space_removes_its_read_positions(self):
+        for space in "7A", "7B":
+            self.run_as("ana", f"publish {space} oi")
+            here = {"token": self.tokens["ana"], "channel": space, "seq": 1}
+            self.board.do("follow", **here)
+            self.board.do("set", token=here["token"], setting="lido", which=space, value=1)
+        self.run_as("ana", "space delete 7A --yes")
+        own = self.board.do("settings", user="ana", token=self.tokens["ana"])["settings"]
+        self.assertEqual([*own["lido"], *own["seguindo"]], ["7B", "7B 1"])
+
+    def test_class_list_omits_those_who_have_left(self):
+        self.run_as("ana", "space member 7A", "user,status\nbia,active\ncaio,on leave", status=1)
+        self.run_as("ana", "space member 7A", "user,status\nbia,deleted\nbia,active\ncaio,deleted")
+        self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
 
     def test_bots_are_demoted_with_their_owner(self):
         self.run_as("bia", "bot add robo")
@@ -136,9 +160,9 @@ class SyncTests(SpaceCase):
         super().setUp()
         self.board.configure("administrador", True, "ana")
 
-    def sync(self, rows, options="--yes", user="ana", status=0):
+    def sync(self, rows, options="--yes", user="ana", status=0, header="space,user,role"):
         file = Path(self.mktemp())
-        file.write_text("\n".join(("space,user,role", *rows.split())), encoding="utf-16")
+        file.write_text("\n".join((header, *rows.split())), encoding="utf-16")
         lines = self.run_as(user, f"--json space sync {options}", str(file), status=status)
         return [json.loads(line) for line in lines]
 
@@ -154,6 +178,48 @@ class SyncTests(SpaceCase):
         self.assertEqual(self.roster("7A"), {"bia": "owner"})
         self.run_as("bia", "space rename 7A Sétimo")
         self.assertNotIn("plan", [each["type"] for each in self.sync(rows, "")])
+
+    def test_exports_of_other_systems_enrol_only_those_who_are_still_there(self):
+        exports = {
+            "course_id,user_id,role,section_id,status": "{},bia,teacher,1B,active {},caio,ta,1B,active {},ana,teacher,1B,deleted",
+            "sourcedId,status,classSourcedId,userSourcedId,role,endDate": "1,,{},bia,teacher, 2,,{},caio,aide,2999-01-01 3,,{},ana,student,1969-01-01",
+            "username,course1,type1,enrolstatus1,course2,role2": "bia,{},2,0,, caio,Old,1,1,{},ta ana,{},1,1,,",
+            "EXTERNAL_COURSE_KEY|EXTERNAL_PERSON_KEY|ROLE|AVAILABLE_IND": "{}|bia|Instructor|Y {}|caio|teaching_assistant|Y {}|ana|Student|N",
+            "course_id,user_id,space,user,role": "X,ana,{},bia,owner X,ana,{},caio,ta X,ana,{},ana,observer",
+        }
+        for space, (header, rows) in zip("ABCDE", exports.items(), strict=True):
+            self.sync(rows.replace("{}", space), header=header)
+            self.assertEqual(self.roster(space), {"bia": "owner", "caio": "moderator"}, header)
+        self.assertEqual(self.values("space", "ana", "space list --all"), list("ABCDE"))
+
+    def test_leaving_counts_as_absence_and_an_unknown_status_as_nothing(self):
+        self.sync("7A,ana, 7A,bia, 7A,caio,")
+        rows, named = (
+            "7A,ana,trancada 7A,ana,ativa 7A,bia,trancada 7A,caio,férias",
+            "space=Turma,user=RA,status=Fase",
+        )
+        for option, expected in ("", ["ana", "bia", "caio"]), ("--remove-missing", ["ana", "caio"]):
+            records = self.sync(rows, f"--yes {option} --columns {named}", header="Turma,RA,Fase")
+            self.assertIn(
+                {"type": "skipped", "reason": "status", "value": "férias", "users": ["caio"]}, records
+            )
+            self.assertEqual(list(self.roster("7A")), expected)
+
+    def test_internal_ids_enrol_nobody_by_chance(self):
+        rows, header = "7A,bia, 7A,u17, 7A,u18,", "classSourcedId,userSourcedId,role"
+        self.assertEqual(self.sync(rows, header=header, status=1), [])
+        self.sync(rows, "--yes --columns user=userSourcedId", header=header)
+        self.assertEqual(list(self.roster("7A")), ["bia"])
+
+    def test_any_administrator_manages_a_synced_space_without_reading_it(self):
+        self.sync("Física,caio,owner")
+        self.board.configure("administrador", True, "bia")
+        self.sync("Física,caio,owner", user="bia")
+        self.run_as("bia", "channel fisica/chat topic Ondas")
+        self.assertEqual(self.values("topico", "caio", "channel Física/Chat"), ["Ondas"])
+        self.run_as("bia", "history Física/Chat", status=1)
+        self.board.configure("administrador", None, "ana")
+        self.sync("Física,caio,owner", user="bia", status=1)
 
     def test_a_title_does_not_capture_another_class(self):
         self.sync("7A,caio,owner")
@@ -310,10 +376,10 @@ class EnrolmentFileTests(SynchronousTestCase):
             "sep=;\nMatrículas\n\nPapel;Nota;Usuário;Espaço\n;;;\nAluno;9,5; 007 ;Física,\xa01;\n",
             '"SPACE"\t"User name"\t"Role"\nFi\u0301sica, 1\t007\tMember\n',
         ):
-            self.assertEqual(parse_enrolments(text), [("Física, 1", "007", "membro")], text)
+            self.assertEqual(parse_enrolments(text).rows, [Enrolment("Física, 1", "007", "membro")], text)
 
     def test_teacher_from_moodle_is_an_owner(self):
-        self.assertEqual(parse_enrolments("space,user,role\n7A,bia,editingteacher")[0].role, OWNER)
+        self.assertEqual(parse_enrolments("space,user,role\n7A,bia,editingteacher").rows[0].role, OWNER)
 
     def test_number_that_a_spreadsheet_rounded_is_refused(self):
         for user in ("2,02412E+11", "2.02412e+11", "2E+11"):

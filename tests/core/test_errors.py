@@ -54,7 +54,7 @@ class ErrorCodeTests(SynchronousTestCase):
                 for text in (code.value.portuguese, code.value.english)
             ]
             self.assertEqual(names[0], names[1])
-            self.assertLessEqual(names[0], {"campo"})
+            self.assertLessEqual(names[0], {"campo", "cota"})
 
     def test_error_messages_are_complete_sentences(self):
         refusals = [Refusal(code, "canal") for code in Code]

@@ -183,7 +183,9 @@ class AccessControlTests(BoardTestCase):
             "import_channel": ({"channel": "antiga", "source": "s", "total": 1},),
             "import_post": ({"user": ana, "channel": public, "source": "s", "number": 1, "message": "oi"},),
             "imports": ({"source": "s"},),
-            **dict.fromkeys(("user_posts", "user_data", "audit_export", "erase_user"), ({"which": ana},)),
+            **dict.fromkeys(
+                ("user_posts", "user_data", "accounts", "audit_export", "erase_user"), ({"which": ana},)
+            ),
             "left_posts": ({"user": ana},),
             "add_bot": ({"user": ana, "name": "falso", "key": "bib_" + "k" * 32},),
             "report": ({"user": ana, "seq": 1},),

@@ -10,6 +10,7 @@ from bulletin.cli.admin.backup_status import INTERVAL_SECONDS, read_status, upda
 from bulletin.cli.admin.cluster_view import explain_outage, host_name
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import has_current_tables
+from bulletin.cli.admin.old_copies import remember_backup
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument, command
@@ -75,6 +76,7 @@ async def backup(
     try:
         path = parse_path(str(to) if file is None else file)
         path, status = await _back_up_best_server(admin, path, keep, is_incremental=to is not None)
+        remember_backup(admin, admin.options["data"], path)
     finally:
         if status == EXIT_OK:
             update_status(admin, succeeded=admin.now().wall, file=str(path), failed=None, **next_run)

@@ -19,6 +19,7 @@ from bulletin.client.directory import closest_user
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
 from bulletin.core.server.reading.table_barriers import BARRIER_TIMEOUT_SECONDS
+from bulletin.core.wire.account_requests import Account, AccountList, ListAccounts
 from bulletin.core.wire.directory_requests import FindPeople, PeopleFound, Profile
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.operations import Query, ReadLevel, Write
@@ -273,6 +274,19 @@ async def fetch_people_pages(admin: Admin, which: str = "") -> list[People]:
 
 async def fetch_people(admin: Admin) -> list[Person]:
     return [person for page in await fetch_people_pages(admin) for person in page.people]
+
+
+async def fetch_accounts(admin: Admin) -> AccountList:
+    """Return all accounts in one list."""
+    accounts: list[Account] = []
+    while True:
+        page = await send_request(
+            admin, ListAccounts(ReadLevel.LINEARIZABLE, accounts[-1].name if accounts else None)
+        )
+        assert isinstance(page, AccountList)
+        accounts += page.accounts
+        if not page.more:
+            return attrs.evolve(page, accounts=tuple(accounts))
 
 
 async def fetch_administrators(admin: Admin) -> list[str]:

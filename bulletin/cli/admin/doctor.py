@@ -22,6 +22,7 @@ from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
 from bulletin.cli.admin.lockouts import say_lockouts
+from bulletin.cli.admin.old_copies import say_old_copies
 from bulletin.cli.admin.sso import diagnose_provider
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
@@ -117,6 +118,7 @@ async def doctor(
         await say_busiest(admin)
         await say_lockouts(admin)
     _suggest_room(admin, cluster, findings)
+    say_old_copies(admin)
     await leftovers.say_leftovers(admin, cluster.local_servers[0]["directory"])
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))

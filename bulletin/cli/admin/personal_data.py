@@ -2,26 +2,28 @@
 
 import json
 from base64 import b64decode
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Container, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Any
+
+import attrs
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
     UnsupportedError,
-    fetch_administrators,
     send_request,
 )
 from bulletin.cli.export.directory import INDEX, PERSONAL_DATA, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
-from bulletin.cli.progress import Progress
+from bulletin.cli.progress import Progress, with_progress
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_
 from bulletin.core.wire.english import english_export_entry
 from bulletin.core.wire.erasure_requests import (
+    AUTHORS_PER_SCAN_MAX,
     AuditExport,
     EraseUser,
     ListUserData,
@@ -37,54 +39,58 @@ from bulletin.core.wire.replies import FileRead
 from bulletin.i18n import UserError
 
 
-async def _fetch_page(admin: Admin, name: str, cursor: int = 0, *, masks_erased: bool = False) -> UserPosts:
-    page = await send_request(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name, cursor, masks_erased))
+async def fetch_posts(admin: Admin, query: ListUserPosts) -> UserPosts:
+    page = await send_request(admin, query)
     assert isinstance(page, UserPosts)
     return page
 
 
 async def _batches(
-    admin: Admin, name: str, progress: Progress, *, masks_erased: bool = False
+    admin: Admin, query: ListUserPosts, progress: Progress
 ) -> AsyncIterator[tuple[Published, ...]]:
-    """Yield all posts of a user and their bots. Those of one stream are consecutive, and oldest first."""
+    """Yield all posts that a scan finds. Those of one stream are consecutive, and oldest first."""
     page, count = UserPosts((), more=True), 0
     while page.more:
-        page = await _fetch_page(admin, name, page.cursor, masks_erased=masks_erased)
+        page = await fetch_posts(admin, attrs.evolve(query, cursor=page.cursor))
         if page.posts:
             yield page.posts
         count += len(page.posts)
         progress.update(admin.show.language.count("{number} post", "{number} posts", count))
 
 
-async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
-    async def step(*posts: Published) -> PostsDeleted:
+async def erase_accounts(admin: Admin, names: Sequence[str], locked_out: Container[str] = ()) -> int:
+    """Erase users with their bots, and return the number of deleted posts.
+
+    Their passwords go last, so an erased account that has one is unfinished.
+
+    :param locked_out: those whose erasure has begun earlier.
+    """
+
+    async def step(name: str, *posts: Published) -> PostsDeleted:
         reply = await send_request(admin, EraseUser("", name, tuple((one.stream, one.seq) for one in posts)))
         assert isinstance(reply, PostsDeleted)
         return reply
 
-    await _fetch_page(admin, name)  # An unknown name is refused before the question.
-    if await fetch_administrators(admin) == [name]:
-        warning = N_("{name} is the last administrator. Appoint another with: {command}")
-        admin.show.notice(warning, name=name, command=admin.command("users", "NAME", "admin"))
-    warning = N_(
-        "This permanently deletes the account {name} with all its posts, sent messages, attachments, "
-        "reactions, votes, bots and settings."
-    )
-    await admin.warn_and_confirm(warning, yes=yes, name=name)
     count, is_complete = 0, False
     try:
-        with Progress(admin.show.console) as progress:
-            while (await step()).more:
-                progress.update(admin.show.translate(N_("Erasing the account's data…")))
-            async for posts in _batches(admin, name, progress):
-                count += (await step(*posts)).count
+        for name in with_progress(
+            admin.show, N_("Removing"), [each for each in names if each not in locked_out]
+        ):
+            await step(name)
+        for start in range(0, len(names), AUTHORS_PER_SCAN_MAX):
+            first, *others = names[start : start + AUTHORS_PER_SCAN_MAX]
+            scan = ListUserPosts(ReadLevel.LINEARIZABLE, first, others=tuple(others))
+            with Progress(admin.show.console) as progress:
+                async for posts in _batches(admin, scan, progress):
+                    count += (await step(first, *posts)).count
+        for name in with_progress(admin.show, N_("Erasing the account's data…"), names):
+            while (await step(name)).more:
+                pass
         is_complete = True
     finally:
         if not is_complete:
             admin.show.notice(N_("The erasure is not complete. Run the same command again to finish it."))
-    message = N_("Erased {name}. Deleted posts: {number}. Earlier backups still contain them.")
-    admin.show.say(message, name=name, number=count)
-    admin.show.record(user=name, erased=True, deleted=count)
+    return count
 
 
 async def export_user(admin: Admin, name: str, to: Path) -> None:
@@ -122,7 +128,9 @@ async def export_user(admin: Admin, name: str, to: Path) -> None:
 async def _exported_posts(admin: Admin, name: str, progress: Progress) -> AsyncIterator[Published]:
     """Yield the posts by conversation. Messages to erased users are in several streams, so they come last."""
     to_erased = []
-    async for batch in _batches(admin, name, progress, masks_erased=True):
+    async for batch in _batches(
+        admin, ListUserPosts(ReadLevel.LINEARIZABLE, name, masks_erased=True), progress
+    ):
         for post in batch:
             if post.stream == ERASED_NAME:
                 to_erased.append(post)

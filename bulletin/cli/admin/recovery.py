@@ -17,6 +17,7 @@ from bulletin.cli.admin.backup import (
     skip_template,
 )
 from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.old_copies import remember_backup
 from bulletin.cli.admin.recovery_steps import print_next_steps, warn_of_old_address
 from bulletin.cli.admin.restore_checks import (
     check_attachments,
@@ -158,6 +159,7 @@ async def restore(
     else:
         create = partial(restore_backup, path, directory, name, bucket=_bucket(files))
         contents, aside = await admin.run_in_thread(create), []
+    remember_backup(admin, data, path)
     show.say(N_("The new board has {contents}."), contents=describe_contents(admin, contents))
     _print_moved(admin, aside)
     print_next_steps(admin, directory, name, files, uses_etcd=uses_etcd)

@@ -5,14 +5,16 @@ from collections.abc import Container, Iterable
 from secrets import token_bytes
 from typing import Any, Final
 
+from bulletin.cli.admin import departures
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_people_pages, fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
-from bulletin.cli.admin.personal_data import erase_user, export_user
+from bulletin.cli.admin.personal_data import export_user
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.progress import Progress
+from bulletin.client.options import TEXT
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import Value
@@ -98,11 +100,41 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
     options=(
         YES,
         Option("keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")),
+        Option("names-from", TEXT, N_("remove or erase the people in this file, instead of NAME")),
+        Option("latest-space", FLAG, N_("list everybody with their latest space, to help write that file")),
         DELETE_RECENT,
         Option("everything", FLAG, N_("with --delete-recent: also their private messages and new channels")),
     ),
 )
 async def users(
+    admin: Admin,
+    name: str | None,
+    action: str | None,
+    *,
+    names_from: str | None,
+    latest_space: bool,
+    **options: Any,
+) -> None:
+    if latest_space:
+        if name or names_from:
+            raise UsageError(N_("--latest-space only lists people. Use it alone"))
+        await departures.list_latest_spaces(admin)
+    elif names_from is not None:
+        if name not in {"remove", "erase"} or action or options["delete_recent"]:
+            raise UsageError(N_("type --names-from FILE, followed only by remove or erase"))
+        admin.require_unambiguous_board()
+        await departures.apply_to_file(
+            admin,
+            names_from,
+            erases=name == "erase",
+            yes=options["yes"],
+            keep_webhooks=options["keep_webhooks"],
+        )
+    else:
+        await _manage_user(admin, name, action, **options)
+
+
+async def _manage_user(
     admin: Admin,
     name: str | None,
     action: str | None,
@@ -122,7 +154,7 @@ async def users(
     if not name:
         await _list_users(admin)
     elif action == "erase":
-        await erase_user(admin, name, yes=options["yes"])
+        await departures.erase_user(admin, name, yes=options["yes"])
     elif action == "export":
         await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
         await export_user(admin, name, DIRECTORY.parse(str(value)))
@@ -180,6 +212,8 @@ async def _apply_action(
         case "free":
             warning = N_("Anybody will be able to claim the name {name} and read its private messages.")
             await admin.warn_and_confirm(warning, yes=yes, name=name)
+        case "remove":
+            await departures.warn_of_lost_roles(admin, [name])
         case "admin" if value and not user["password"]:
             template = N_("{name} has no password, so anybody can use the name. First run: {command}")
             raise UserError(template, name=name, command=admin.command("users", name, "password"))

@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.members import (
@@ -14,6 +14,7 @@ from bulletin.cli.members import (
 from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import format_time, name_list, shown_name
 from bulletin.cli.space_names import fetch_space_names, folded
+from bulletin.cli.spaces import clearing
 from bulletin.cli.spaces.sync import Sync
 from bulletin.client.conversations import check_members
 from bulletin.client.suggestions import closest_match
@@ -39,13 +40,13 @@ async def resolve_argument(client: CommandRunner, placeholder: str, typed: str) 
         return typed
     typed = normalize_name(typed)
     if placeholder == "CHANNEL":
-        return (await fetch_space_names(client.board)).resolve(typed) or typed
+        return (await fetch_space_names(client.board, typed)).resolve(typed) or typed
     return await _resolve_space(client, typed) if placeholder == "SPACE" else typed
 
 
 async def _resolve_space(client: CommandRunner, typed: str) -> str:
     board = client.board
-    if await board.spaces([typed]):
+    if "*" in typed or await board.spaces([typed]):
         return typed
     spaces = await board.spaces(everything=(await board.settings(mine=True))[ADMINISTRATOR])
     found = [each.name for each in spaces if folded(typed) in (folded(each.name), folded(each.title))]
@@ -85,6 +86,7 @@ async def _show(client: CommandRunner, space: str) -> None:
     board, show = client.board, client.show
     roster, names = await board.space_members(space), await fetch_space_names(board)
     for found in await board.spaces([space]):
+        names.add(found)
         show.say(
             N_("Channels: {channels}"),
             channels=name_list([*map(names.label, found.channels)], len(found.channels)),
@@ -224,18 +226,6 @@ async def _rename(client: CommandRunner, space: str, title: str) -> None:
     await _show(client, space)
 
 
-async def _archive(client: CommandRunner, *spaces: str, archived: bool) -> None:
-    message = (
-        N_("{space} is archived. Its members can still read and search it.")
-        if archived
-        else N_("{space} is active again.")
-    )
-    for space in spaces:
-        await client.board.archive_space(space, archived=archived)
-        client.show.say(message, space=space)
-        client.show.record(space=space, archived=archived)
-
-
 async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> None:
     for person in await _people(client, words):
         await client.board.allow_inviting(person.name, allowed=allowed)
@@ -247,7 +237,7 @@ async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> N
 
 
 async def _sync(
-    client: CommandRunner, file: str, *, adopt: bool, reset: bool, remove_missing: bool, **flags: bool
+    client: CommandRunner, file: str, *, adopt: bool, reset: bool, remove_missing: bool, **flags: Any
 ) -> int:
     return await Sync(client, adopts=adopt, resets=reset, removes=remove_missing).run(file, **flags)
 
@@ -268,8 +258,11 @@ ACTIONS: Final[dict[str, Callable[..., Awaitable[int | None]]]] = {
     "move-in": _move_in,
     "move-out": _move_out,
     "rename": _rename,
-    "archive": partial(_archive, archived=True),
-    "unarchive": partial(_archive, archived=False),
+    "archive": partial(clearing.archive, archived=True),
+    "unarchive": partial(clearing.archive, archived=False),
+    "keep-days": partial(clearing.set_retention, "keep-days"),
+    "keep-posts": partial(clearing.set_retention, "keep-posts"),
+    "delete": clearing.delete,
     "allow-invites": partial(_allow_invites, allowed=True),
     "deny-invites": partial(_allow_invites, allowed=False),
     "sync": _sync,

@@ -6,11 +6,12 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.moderation import USERS
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.spaces.actions import ACTIONS, resolve_argument
+from bulletin.cli.spaces.enrolment_columns import parse_columns_option
 from bulletin.core.errors import N_
 from bulletin.core.wire.people_requests import LINK_DAYS_MAX
 from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import FLAG, Option, integer
+from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
 
 
 class Subcommand(NamedTuple):
@@ -40,15 +41,26 @@ SUBCOMMANDS: Final = {
     "move-out": Subcommand((N_("CHANNEL"),), N_("take a channel out; it keeps the roster")),
     "rename": Subcommand((SPACE, N_("TITLE")), N_("change the space's title")),
     "archive": Subcommand(
-        (N_("SPACE…"),), N_("end the term: all channels become read-only, and the links stop")
+        (N_("SPACE…"),), N_("end the term: all channels become read-only, and the links stop"), ("yes",)
     ),
-    "unarchive": Subcommand((N_("SPACE…"),), N_("undo that")),
+    "unarchive": Subcommand((N_("SPACE…"),), N_("undo that"), ("yes",)),
+    "keep-days": Subcommand(
+        (N_("SPACE…"), N_("NUMBER")),
+        N_("permanently delete posts after this many days; 0 keeps all posts"),
+        ("yes",),
+    ),
+    "keep-posts": Subcommand(
+        (N_("SPACE…"), N_("NUMBER")),
+        N_("keep only this many posts in each channel; 0 keeps all posts"),
+        ("yes",),
+    ),
+    "delete": Subcommand((N_("SPACE…"),), N_("delete all channels, posts and attachments"), ("yes",)),
     "allow-invites": Subcommand(USERS, N_("let these users' links create accounts (administrators)")),
     "deny-invites": Subcommand(USERS, N_("undo that")),
     "sync": Subcommand(
         (N_("FILE"),),
         N_("update rosters from a CSV file with the columns space, user and role (administrators)"),
-        ("yes", "dry-run", "adopt", "reset", "remove-missing"),
+        ("yes", "dry-run", "adopt", "reset", "remove-missing", "columns"),
     ),
 }
 
@@ -59,6 +71,9 @@ OPTIONS: Final = (
     Option("announcements", FLAG, N_("add-channel: only owners, moderators and webhooks can post")),
     Option("threads", FLAG, N_("add-channel: each post begins a thread")),
     Option("dry-run", FLAG, N_("sync: only show what would change")),
+    Option(
+        "columns", OptionType(parse_columns_option), N_("sync: the headings, as in space=Class,user=Login")
+    ),
     Option("adopt", FLAG, N_("sync: take over the spaces that somebody else created")),
     Option("reset", FLAG, N_("sync: remove the spaces' mutes, retention limits and non-owners' webhooks")),
     Option("remove-missing", FLAG, N_("sync: remove the ordinary members whom the file omits, except bots")),
@@ -76,7 +91,10 @@ def subcommand_help(language: Language) -> list[tuple[str, str]]:
 
 @command(
     "space",
-    N_("A space is a set of private channels with one roster. Other commands name them as SPACE/TITLE."),
+    N_(
+        "A space is a set of private channels with one roster. Other commands name them as SPACE/TITLE. "
+        "SPACE… may be a pattern such as '*2026-1'. Except with archive, it matches only archived spaces."
+    ),
     Argument(N_("COMMAND"), "words", optional=True, many=True),
     options=OPTIONS,
     subcommands=subcommand_help,
@@ -88,8 +106,9 @@ async def space(client: CommandRunner, words: tuple[str, ...], **values: Any) ->
         raise program.unknown_command_error(name, SUBCOMMANDS)
     placeholders, _, accepted = SUBCOMMANDS[name]
     kinds = [each.removesuffix("…") for each in placeholders]
-    if placeholders and placeholders[-1].endswith("…"):
-        kinds += kinds[-1:] * (len(given) - len(kinds))
+    for index, placeholder in enumerate(placeholders):
+        if placeholder.endswith("…"):
+            kinds[index:index] = [kinds[index]] * (len(given) - len(kinds))
     if len(given) != len(kinds):
         usage = " ".join((program.runnable_command, name, *map(program.language.translate, placeholders)))
         raise UsageError(N_("type it like this, with quotes around a name with blanks: {usage}"), usage=usage)

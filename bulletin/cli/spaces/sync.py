@@ -4,6 +4,7 @@ It keeps no state, so an interrupted run is simply repeated. It has one request 
 people's posts wait for at most one space.
 """
 
+import time
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
@@ -11,14 +12,16 @@ from typing import Final
 import attrs
 
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.list_file import read_list_file
 from bulletin.cli.output import Printer, describe_refusal, name_list, shown_name
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
-from bulletin.cli.progress import Progress
-from bulletin.cli.spaces.enrolment_file import Enrolment, read_enrolments
+from bulletin.cli.progress import with_progress
+from bulletin.cli.spaces.enrolment_file import Enrolment, parse_enrolments
 from bulletin.cli.spaces.sync_plan import Accounts, NewSpaces, SpacePlan, group_by_space
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
+from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.wire.english import VALUES
@@ -68,16 +71,20 @@ class Sync:
     removes: bool
     refused: int = 0
 
-    async def run(self, file: str, *, yes: bool, dry_run: bool) -> int:
-        board, show, enrolments = self.client.board, self.client.show, read_enrolments(file)
+    async def run(self, file: str, *, columns: Mapping[str, str] | None, yes: bool, dry_run: bool) -> int:
+        board, show = self.client.board, self.client.show
+        today = time.strftime("%Y-%m-%d", time.localtime(self.client.now().wall))
+        enrolments, id_heading = parse_enrolments(read_list_file(file), columns, today)
         if not (await board.settings(mine=True))[ADMINISTRATOR]:
             raise UserError(N_("Only administrators can sync spaces. Log in as one."))
         accounts = await _load_accounts(board)
+        _check_ids(enrolments, id_heading, accounts)
         plans, refusals = await self._plan(enrolments, accounts)
         pending = [plan for plan in plans if plan.creates or plan.adopts or plan.resets or plan.changes]
         for plan in pending:
             _show_plan(show, plan)
         _show_skipped_users(show, plans)
+        _show_inactive_rows(show, enrolments)
         if self.removes:
             _show_omitted_staff(show, plans)
         for refusal in refusals:
@@ -100,7 +107,9 @@ class Sync:
         limits = await board.ask(ListSpaces(ReadLevel.LINEARIZABLE, board.user, ()), SpaceList)
         new = NewSpaces(await board.channels(), accounts, spaces.values(), limits.channel_room or 0)
         accepted, refusals = [], []
-        for plan in self._with_progress(N_("Comparing"), group_by_space(enrolments, accounts, spaces)):
+        for plan in with_progress(
+            self.client.show, N_("Comparing"), group_by_space(enrolments, accounts, spaces)
+        ):
             if plan.creates:
                 plan.compare(accounts, {}, (), removes=False)
                 reason = new.reserve(plan.name)
@@ -119,7 +128,7 @@ class Sync:
 
     async def _compare(self, plan: SpacePlan, space: Space, accounts: Accounts) -> str:
         """Complete the plan of an existing space, or return why it is refused."""
-        plan.adopts = space.creator != self.client.board.user
+        plan.adopts = not accounts.is_administrator(space.creator)
         if space.archived:
             return "archived"
         if plan.adopts and not self.adopts:
@@ -133,7 +142,7 @@ class Sync:
     async def _apply(self, plans: Sequence[SpacePlan]) -> None:
         board, show, done = self.client.board, self.client.show, 0
         try:
-            for plan in self._with_progress(N_("Syncing"), plans):
+            for plan in with_progress(self.client.show, N_("Syncing"), plans):
                 try:
                     if plan.creates:
                         await board.create_space(
@@ -161,13 +170,6 @@ class Sync:
             show.say(N_("Spaces updated: {number} of {total}."), number=done, total=len(plans))
             show.record(type="applied", spaces=done)
 
-    def _with_progress(self, label: str, plans: Sequence[SpacePlan]) -> Iterator[SpacePlan]:
-        show = self.client.show
-        with Progress(show.console) as progress:
-            for done, plan in enumerate(plans):
-                progress.bar(show.translate(label), done, len(plans), f"{done} / {len(plans)}")
-                yield plan
-
     def _refuse(self, space: str, reason: str, explanation: str) -> None:
         self.refused += 1
         self.client.show.notice(N_("{space} was refused: {why}"), space=space, why=explanation)
@@ -187,6 +189,17 @@ async def _load_accounts(board: Board) -> Accounts:
         claimed.update((each.user, each.name) for each in page.claimed)
         if not (page.more and page.people):
             return Accounts(people, unverified, claimed)
+
+
+def _check_ids(enrolments: Sequence[Enrolment], id_heading: str, accounts: Accounts) -> None:
+    """Refuse a column of ids that mostly match nobody. The few that match may do so by chance."""
+    ids = {each.user for each in enrolments if each.status is Status.ACTIVE}
+    if id_heading and (matches := sum(bool(accounts.find(each)) for each in ids)) < len(ids) / 2:
+        message = N_(
+            "The column {heading} seems to hold internal ids: only {number} of {total} match an account. Add a "
+            "column username to the file. If these are the user names, add --columns user={heading}"
+        )
+        raise UserError(message, heading=id_heading, number=matches, total=len(ids))
 
 
 def _all_names(users: Sequence[str]) -> str:
@@ -253,6 +266,22 @@ def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan]) -> None:
     for reason, users in skipped.items():
         show.say(_SKIPPED_USERS[reason], number=len(users), users=_all_names(users))
         show.record(type="skipped", reason=reason, users=users)
+
+
+def _show_inactive_rows(show: Printer, enrolments: Sequence[Enrolment]) -> None:
+    if left := [each.user for each in enrolments if each.status is Status.LEFT]:
+        show.say(N_("Rows that say somebody has left, and so count as absent: {number}"), number=len(left))
+        show.record(type="skipped", reason="left", users=sorted(set(left)))
+    users_by_cell: defaultdict[str, set[str]] = defaultdict(set)
+    for each in enrolments:
+        if each.status is Status.UNKNOWN:
+            users_by_cell[each.doubt].add(each.user)
+    for cell, users in users_by_cell.items():
+        message = N_(
+            "Rows with the status, role or end date '{cell}' neither enrol nor remove anybody: {users}"
+        )
+        show.say(message, cell=cell, users=_all_names(sorted(users)))
+        show.record(type="skipped", reason="status", value=cell, users=sorted(users))
 
 
 def _show_omitted_staff(show: Printer, plans: Sequence[SpacePlan]) -> None:

@@ -10,6 +10,7 @@ from bulletin.cli.space_names import folded
 from bulletin.cli.spaces.enrolment_file import Enrolment
 from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
+from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.space_replies import Space
@@ -69,13 +70,15 @@ class Accounts:
     def is_active_person(self, name: str) -> bool:
         return not (self._people[name].owner or self._people[name].is_removed)
 
+    def is_administrator(self, name: str) -> bool:
+        return name in self._people and self._people[name].is_administrator
+
     def owner_of(self, name: str) -> str:
         return self._people[name].owner if name in self._people else ""
 
     def rank(self, name: str, roster: Mapping[str, str]) -> int:
         """Return the rank of a user's role in a roster. Administrators rank as owners."""
-        person = self._people.get(name)
-        return rank_of(OWNER if person and person.is_administrator else roster.get(name, ""))
+        return rank_of(OWNER if self.is_administrator(name) else roster.get(name, ""))
 
     def is_untrusted_bot(self, name: str, roster: Mapping[str, str]) -> bool:
         """Return whether a user is a bot whose owner is not staff in this roster, or ranks below it.
@@ -125,6 +128,7 @@ class SpacePlan:
     :param listed: the role of each user in the file, including those who can't be enrolled.
     :param aliases: the file's name for each user whom it lists by a claim other than the user name.
     :param unknown: the file's names that mean no account, though one may have them as its user name.
+    :param doubtful: the users who have a row of unknown status, and so don't count as absent.
     :param current: the roster on the board.
     :param changes: the new roles. None removes a member.
     :param absent: the ordinary members whom the file omits. Bots don't count.
@@ -138,6 +142,7 @@ class SpacePlan:
     listed: dict[str, str] = attrs.Factory(dict)
     aliases: dict[str, str] = attrs.Factory(dict)
     unknown: set[str] = attrs.Factory(set)
+    doubtful: set[str] = attrs.Factory(set)
     current: Mapping[str, str] = attrs.Factory(dict)
     changes: dict[str, str | None] = attrs.Factory(dict)
     absent: list[str] = attrs.Factory(list)
@@ -177,7 +182,7 @@ class SpacePlan:
         has_unmatched = self.unknown or any(map(accounts.is_active_person, self.skipped))
         unknown_stems = set(map(_stem, self.unknown))
         for user, role in self.current.items():
-            if role != MEMBER or user in self.listed or user in bots:
+            if role != MEMBER or user in self.listed or user in self.doubtful or user in bots:
                 continue
             if has_unmatched and user in accounts.unverified:
                 self.kept[user] = "unidentified"
@@ -228,13 +233,17 @@ def group_by_space(
     """
     names = {folded(name): name for name in existing}
     plans: dict[str, SpacePlan] = {}
-    for space, typed, role in enrolments:
+    for space, typed, role, status, _ in enrolments:
         name = space if space in existing else names.setdefault(folded(space), space)
-        if name not in plans:
+        if name not in plans and (name in existing or status is Status.ACTIVE):
             plans[name] = SpacePlan(name, creates=name not in existing)
+        if status is Status.LEFT or name not in plans:
+            continue
         plan, user = plans[name], accounts.find(typed)
         if user is None:
             plan.unknown.add(typed)
+        elif status is Status.UNKNOWN:
+            plan.doubtful.add(user)
         else:
             plan.listed[user] = max(role, plan.listed.get(user, ""), key=rank_of)
             if typed.lower() != user.lower():

@@ -109,3 +109,5 @@ class Gate:
 
     BOTS_DEMOTED_WITH_OWNERS: Final = 10
     CLOSED_REPORTS_AUDITED: Final = 10
+    POSITIONS_END_WITH_CHANNEL: Final = 10
+    """Deleting a channel removes its members' read positions and followed threads there."""

@@ -5,7 +5,16 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import post_key, split_post_key
 from bulletin.core.board.setting_rules import Ends, Key, Scope
-from bulletin.core.board.settings import DECLARED, MARKED_UNREAD, ROLE, AnySetting
+from bulletin.core.board.settings import (
+    DECLARED,
+    FOLLOWING,
+    MARKED_UNREAD,
+    READ_GENERATION,
+    READ_POSITION,
+    ROLE,
+    THREAD_READ,
+    AnySetting,
+)
 
 
 def remove_with(settings: BoardSettings, event: Ends, name: str) -> None:
@@ -50,6 +59,22 @@ def remove_with_posts(settings: BoardSettings, stream: str, seqs: range) -> None
             _remove(settings, setting, users, posts_among)
         else:
             _remove(settings, setting, settings.by_subject(setting), posts_among)
+
+
+def remove_positions(settings: BoardSettings, channel: str) -> None:
+    """Remove the members' read positions and followed threads in a channel, which are most of a term's items.
+
+    Those of other readers stay, since finding them would scan every user's.
+    """
+
+    def threads_among(keys: Mapping[str, object]) -> list[str]:
+        return sorted(key for key in keys if key.startswith(channel) and split_post_key(key)[0] == channel)
+
+    members = settings.roles.roles_in(channel)
+    for position in READ_POSITION, READ_GENERATION:
+        _remove(settings, position, members, lambda keys: [channel] if channel in keys else [])
+    for mark in FOLLOWING, THREAD_READ:
+        _remove(settings, mark, members, threads_among)
 
 
 def _remove(

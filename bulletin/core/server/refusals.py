@@ -6,6 +6,7 @@ import attrs
 
 from bulletin.core.board.access.permissions import closures_of, may_read, role_of
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.capacity import quota_usage
 from bulletin.core.board.commands import (
     AuthMethod,
 )
@@ -37,6 +38,10 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) 
     def is_readable(channel: str) -> bool:
         return may_read(settings, request.user, auth, StreamKind.CHANNEL, channel)
 
+    if refusal.code is Code.NO_SPACE:
+        return attrs.evolve(
+            refusal, quota=quota_usage(settings, request.user if auth is AuthMethod.TOKEN else "")
+        )
     if refusal.reason in _NAMING_A_SPACE:
         space = _refusing_space(settings, request.operation, refusal)
         return attrs.evolve(refusal, space=space) if role_of(settings, request.user, auth, space) else refusal

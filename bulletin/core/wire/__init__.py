@@ -37,6 +37,7 @@ Pitfalls:
 
 # The table of operations must be complete, whichever module is imported first.
 from bulletin.core.wire import (  # noqa: F401
+    account_requests,
     anonymous_requests,
     bot_requests,
     channel_requests,

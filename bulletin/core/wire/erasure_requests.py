@@ -22,6 +22,8 @@ from bulletin.core.wire.people_replies import PostsDeleted
 from bulletin.core.wire.replies import Noted, PublishedPage, Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, number_field
 
+AUTHORS_PER_SCAN_MAX: Final = 500
+
 _AUTHOR: Final = Field("qual which", validation.name)
 _CURSOR: Final = number_field("cursor", 0, 2**63 - 1, 0)
 
@@ -43,11 +45,17 @@ class UserPosts(PublishedPage):
 @operation("listar do usuario", "user_posts", result=UserPosts, budget=budgets.SCAN, first_level=19)
 @value
 class ListUserPosts(Query):
-    """A request for the undeleted posts and private messages by a user and their bots, stream by stream."""
+    """A request for the undeleted posts and private messages by a user and their bots, stream by stream.
+
+    :param others: further users, whose posts the same scan finds. Servers before 1.1 ignore them.
+    """
 
     author: Annotated[str, _AUTHOR]
     cursor: Annotated[int, _CURSOR] = 0
     masks_erased: Annotated[bool, Field("mask_erased", FLAG, False)] = False
+    others: Annotated[
+        tuple[str, ...], Field("others", list_of(validation.name, AUTHORS_PER_SCAN_MAX), ())
+    ] = ()
 
 
 def _address(raw: object, field: str) -> tuple[str, str, str]:

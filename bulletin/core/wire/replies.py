@@ -428,6 +428,8 @@ def fields_of_refusal(header: Header, refusal: Refusal, message: str) -> dict[st
         inner["sobre"] = refusal.subject.word
     if refusal.fits:
         inner["cabem"] = refusal.fits
+    if refusal.quota:
+        inner["quota_used"], inner["quota"] = refusal.quota
     names = {"parecido": refusal.similar, "espaco": refusal.space, "member": refusal.member}
     inner |= {key: name for key, name in names.items() if name is not None}
     if header.dialect is Dialect.NATIVE:
@@ -487,6 +489,7 @@ def read_refusal(fields: dict[str, Any]) -> Refusal:
     that the request certainly had no effect, is kept as the server sent it.
     """
     word, reason, fits = fields.get("erro"), fields.get("motivo"), fields.get("cabem")
+    used, quota = fields.get("quota_used"), fields.get("quota")
     return Refusal(
         CODE_BY_WIRE_NAME.get(word, Code.UNSPECIFIED) if isinstance(word, str) else Code.UNSPECIFIED,
         _printable_text(fields, "campo") or None,
@@ -497,6 +500,9 @@ def read_refusal(fields: dict[str, Any]) -> Refusal:
         fits=fits if type(fits) is int else 0,
         space=_suggested_name(fields.get("espaco")),
         member=_suggested_name(fields.get("member")),
+        quota=(used, quota)
+        if type(used) is int and type(quota) is int and 0 <= used | quota < 2**64
+        else None,
     )
 
 

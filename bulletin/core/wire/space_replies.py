@@ -56,6 +56,9 @@ class Space:
     :param title: empty unless the space was renamed.
     :param role: the user's role (``owner``, ``moderator`` or ``member``), or empty.
     :param creator: who created or adopted it; empty for a server's machine, and ``(erased)`` after an erasure.
+    :param titles: the title of each of the ``channels``. Servers before 1.1 omit this and the sizes.
+    :param posts: how many posts its channels store, including deleted ones.
+    :param file_bytes: the size of their attachments.
     """
 
     name: Annotated[str, Field("name", validation.name)]
@@ -65,6 +68,9 @@ class Space:
     member_count: Annotated[int, Field("member_count", _COUNT)]
     role: Annotated[str, Field("role", validation.name, "", always=True)]
     creator: Annotated[str, Field("creator", validation.name, "", always=True)]
+    titles: Annotated[tuple[str, ...], Field("titles", _NAMES, ())] = ()
+    posts: Annotated[int, Field("posts", _COUNT, 0)] = 0
+    file_bytes: Annotated[int, Field("file_bytes", _COUNT, 0)] = 0
 
 
 @value

@@ -194,6 +194,17 @@ def read_recovery(directory: Path) -> tuple[float, list[str]]:
         return read_provenance(connection, b"").recovered / 1e9, stored_prefixes(connection)
 
 
+def read_database_size(directory: Path) -> tuple[int, int]:
+    """Return the bytes of a running server's database, and how many of them are free for reuse."""
+    with (
+        report_io_errors(directory),
+        report_damage(directory, DAMAGED_SERVER_MESSAGE),
+        closing(_open_tables(directory, is_running=True)) as connection,
+    ):
+        page_size = connection.pragma("page_size")
+        return connection.pragma("page_count") * page_size, connection.pragma("freelist_count") * page_size
+
+
 def read_membership(data: OfflineData) -> Membership:
     """Return the membership as of the last entry that was applied to the tables."""
     return Membership.from_stored(data.document, read_applied_state(data.connection).membership)

@@ -21,6 +21,9 @@ from bulletin.storage.sql.tables import read_posts, read_stream
 SCAN_ROWS: Final = 2000
 """One request examines this many posts for `ByAuthors`."""
 
+_FILTERED_AUTHORS_MAX: Final = 50
+"""For more authors, decoding every row is cheaper than searching it for each name."""
+
 _KEY_MAX: Final = 2**63 - 1
 
 
@@ -35,10 +38,11 @@ def _candidates(
 ) -> Any:
     """Return a cursor over rows that contain an author's encoded name. That saves decoding most others."""
     authors = selection.authors | {ANONYMOUS_NAME} if selection.anonymous_posts else selection.authors
+    names = [*map(msgpack.packb, authors)] if len(authors) <= _FILTERED_AUTHORS_MAX else []
     statement = f"""
         SELECT key, body FROM posts WHERE key BETWEEN ? AND ?
-        AND ({" OR ".join(["instr(body, ?)"] * len(authors))}) ORDER BY key {order}"""
-    return tables.execute(statement, (first, last, *map(msgpack.packb, authors)))
+        AND ({" OR ".join(["instr(body, ?)"] * len(names)) or "TRUE"}) ORDER BY key {order}"""
+    return tables.execute(statement, (first, last, *names))
 
 
 def scan_posts(tables: apsw.Connection, selection: ByAuthors, query: SearchQuery) -> ScanPage:

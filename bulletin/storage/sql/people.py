@@ -7,7 +7,7 @@ import apsw
 
 from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
-from bulletin.core.board.text.class_lists.people import ListTooLong
+from bulletin.core.board.text.class_lists.people import ListTooLong, ListTooSlow
 from bulletin.core.board.text.class_lists.reader import read_class_list
 
 CLASS_LIST_CPU_SECONDS_MAX: Final = 1.5
@@ -36,8 +36,8 @@ def class_list_page(selection: ClassList) -> ClassListPage:
             lambda: time.thread_time() >= deadline,
             reveals_claims=selection.reveals_claims,
         )
-    except ListTooLong:
-        return ClassListPage((), more=False, entries=None)
+    except (ListTooLong, ListTooSlow) as error:
+        return ClassListPage((), more=False, is_overdue=isinstance(error, ListTooSlow))
     return ClassListPage((), more=False, entries=tuple(entries))
 
 

@@ -18,6 +18,7 @@ from twisted.trial.unittest import TestCase
 from bulletin.cli.admin import Options, backup
 from bulletin.cli.admin.backup_status import read_status
 from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.old_copies import say_old_copies
 from bulletin.cli.output import Console, Printer
 from bulletin.core.board.gates import REVISION
 from bulletin.core.board.handlers.setting_changes import SettingChange
@@ -70,6 +71,17 @@ class BackupCommandTests(TestCase):
         """Run a command, and return its exit status and the JSON objects that it printed."""
         status = await self.start(*words)[1]
         return status, [json.loads(line) for line in self.out.getvalue().splitlines()]
+
+    async def test_copies_from_before_a_restore_are_named_but_rotating_backups_are_not(self):
+        nightly, here = Path(self.mktemp()), ("--data", self.data)
+        await self.run_command(*here, "backup", self.file)
+        _, (old,) = await self.run_command(*here, "backup", "--to", nightly)
+        _, (restored,) = await self.run_command(*here, "restore", nightly, "--yes")
+        admin, done = self.start(*here, "backup", "--to", nightly, "--keep", 1)
+        self.assertEqual(await done, 0)
+        say_old_copies(admin)
+        named = [line[2:] for line in self.err.getvalue().decode().splitlines() if line.startswith("- ")]
+        self.assertCountEqual(named, [old["file"], str(self.file.absolute()), *restored["aside"]])
 
     async def test_restore_creates_server1_under_the_data_directory_or_with_name_option_writes_directly_into_it(
         self,

@@ -65,6 +65,27 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
     def erase(self):
         self.assertEqual(self.run_command("users", NAME, "erase", "--yes"), 0, self.err)
 
+    def test_people_from_a_file_are_erased_in_one_scan(self):
+        self.patch(author_scans, "_FILTERED_AUTHORS_MAX", 1)
+        self.change(self.ana, "silenciado", None, which=NAME)
+        self.done("create_space", **self.she, space="7A")
+        self.say({"token": self.token("rui")}, "zzz rui")
+        words = "users", "--names-from", self.write("left.txt", f"\ufeffrui\t7A\r\n {NAME} \r\nBia\r\n")
+        self.assertEqual(self.run_command(*words, "erase"), 1)
+        self.assertIn("7A", str(self.err))
+        self.done("login", **self.she)
+        for action in "remove", "erase", "erase":
+            self.assertEqual(self.run_command(*words, action, "--yes"), 0, self.err)
+            self.refused("usuario_removido", "login", user="rui", password="segredo")
+        self.assert_nothing_is_left()
+        self.done("login", **self.bia)
+
+    def test_full_quota_gives_its_figures(self):
+        self.change(self.ana, "silenciado", None, which=NAME)
+        self.change(self.ana, "espaco_conta", 1000)
+        reply = self.ask("upload", **self.piece("9" * 32, 1, **self.she))
+        self.assertEqual((reply["quota_used"], reply["quota"]), (2 * len(BYTES), 1000))
+
     def assert_nothing_is_left(self):
         self.cluster.run(1)
         for server in self.cluster.servers:
@@ -141,11 +162,11 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
                 raise UserError("interrupted")
 
         self.before_request = interrupt
-        for requests in range(3, 30):
+        for requests in range(4, 30):
             left = requests
             if self.run_command("users", NAME, "erase", "--yes") == 0:
                 break
-            if requests == 3:
+            if requests == 4:
                 self.refused("usuario_removido", "login", user=NAME)  # the erasure has begun
                 for server in self.cluster.servers:
                     server.kill()

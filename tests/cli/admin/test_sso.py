@@ -2,12 +2,13 @@
 
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
-from twisted.internet.defer import execute, succeed
+from twisted.internet.defer import CancelledError, execute, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli import foreground_job
-from bulletin.cli.admin import control_client, sso
+from bulletin.cli.admin import control_client, personal_data, sso
 from bulletin.cli.admin.health_check import check_roles
 from bulletin.core.errors import Reason
 from bulletin.monitoring import http_client
@@ -99,6 +100,26 @@ class SsoCommandTests(SynchronousTestCase):
         warning, _advice = self.err.getvalue().splitlines()
         self.assertEqual(self.admin("sso", "off", "--yes")[0], 0)
         self.assertEqual(self.err.getvalue().splitlines(), [warning])
+
+    def test_file_of_claims_refuses_ambiguity_and_finishes_an_interrupted_erasure(self):
+        self.provider.now = lambda: self.cluster.now.wall
+        for user in "ana", "a2", "bia":
+            self.cluster.ask("login", user=user, password="segredo")
+        self.admin("sso", "setup", "--name-claim", "uid")
+        for user, uid in ("ana", "a1"), ("bia", "a2"):
+            self.cluster.ask(
+                "sso_login", **self.provider.proof(uid, hd="a", uid=uid), user=user, password="segredo"
+            )
+
+        def erase(text):
+            (file := Path(self.mktemp())).write_text(text, encoding="utf-16")
+            return self.admin("users", "--names-from", str(file), "erase", "--yes")
+
+        self.assertEqual(erase("a1\na2"), (1, []))
+        with mock.patch.object(personal_data, "fetch_posts", side_effect=CancelledError):
+            self.assertEqual(erase("Name;Login\nAna;a1")[0], 130)
+        self.assertEqual(erase("a1")[1][-1], {"type": "erased", "users": ["ana"], "deleted": 0})
+        self.assertEqual([each["user"] for each in self.admin("users", "--latest-space")[1]], ["a2", "bia"])
 
     def test_another_issuer_keeps_the_namespace_only_on_request(self):
         self.admin("sso", "setup", f"{ISSUER}/moved", CLIENT, "--namespace", ISSUER, "--yes")

@@ -18,6 +18,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, request_codec, requests
+from bulletin.core.wire.account_requests import Account, AccountList
 from bulletin.core.wire.anonymous_requests import AskerRevealed
 from bulletin.core.wire.bot_requests import Bot, BotList, Updates
 from bulletin.core.wire.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
@@ -120,6 +121,9 @@ EXAMPLES = {
     UnreadChannels: UnreadChannels((Unread("geral", 89, (7, 12)),)),
     GroupOpened: GroupOpened("grupo-0f1e2d3c4b5a", existing=False),
     PostsDeleted: PostsDeleted(3, more=True),
+    AccountList: AccountList(
+        (Account(Person("bia", "Bia", True, False, False, 0.0), claim="a1", owned_spaces=("7A",)),)
+    ),
     UserData: UserData(({"setting": "apelido", "user": "bia", "value": "Bia"},), ("apelido", "bia", "")),
     UserPosts: UserPosts((published(post()),), more=True, cursor=2**60),
     ThreadList: ThreadList(

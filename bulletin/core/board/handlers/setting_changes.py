@@ -45,7 +45,7 @@ from bulletin.core.board.handlers.space_settings import (
 )
 from bulletin.core.board.handlers.uploads import drop_file
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
-from bulletin.core.board.setting_ends import remove_with
+from bulletin.core.board.setting_ends import remove_positions, remove_with
 from bulletin.core.board.setting_rules import Audit, Ends, Key, Writer
 from bulletin.core.board.setting_values import AuthoredTopic
 from bulletin.core.board.settings import (
@@ -354,6 +354,8 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
         board.settings.set(TOPIC_AUTHOR, change.subject, "", authorship)
     if change.setting == TOKEN and actor.revision >= Gate.BOT_LOGOUT_REVOKES and previous is not None:
         _finish_logout(board.settings, change.subject)
+    if change.setting == REMOVED and actor.revision >= Gate.POSITIONS_END_WITH_CHANNEL:
+        remove_positions(board.settings, change.subject)
     _apply_consequences(board, change)
     if (
         is_audited

@@ -7,7 +7,7 @@ import attrs
 
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.capacity import file_usage
+from bulletin.core.board.capacity import file_usage, quota_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.content.attachments import (
@@ -20,7 +20,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.setting_values import StoredFile
-from bulletin.core.board.settings import FILE, FILE_SIZE_LIMIT, SHARED_QUOTA, USER_QUOTA
+from bulletin.core.board.settings import FILE, FILE_SIZE_LIMIT
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -85,9 +85,7 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
     if piece.size > settings.get_or_default(FILE_SIZE_LIMIT):
         raise Refusal(Code.TOO_LARGE, "tamanho", Reason.FILE_TOO_LARGE)
-    space = settings.get_or_default(USER_QUOTA if actor.owner else SHARED_QUOTA)
-    account = settings.bots.account_of(actor.owner)
-    used = sum(settings.files.bytes_used[each] for each in (account, *settings.bots.bots_of(account)))
+    used, space = quota_usage(settings, actor.owner)
     shortfall = used + piece.size - space
     evicted = (
         _choose_evictions(board, actor, shortfall)

@@ -15,6 +15,7 @@ class PartnerPage(HistoryPage):
 
 @value
 class ClassListPage(HistoryPage):
-    """The entries of a class list, or None if it is too long."""
+    """The entries of a class list, or None if it is too long or ``is_overdue``."""
 
     entries: tuple[Entry, ...] | None = None
+    is_overdue: bool = False

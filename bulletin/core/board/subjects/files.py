@@ -16,6 +16,8 @@ class Files:
         self._store: Final = store
         self.bytes_used: Final[Counter[str]] = Counter()
         """The total size of each owner's files, in bytes."""
+        self.bytes_in: Final[Counter[str]] = Counter()
+        """The same for the attachments of each channel or inbox."""
         self.unattached: Final[dict[str, float]] = {}
         """The files that are not yet attached to a post, with the start times of their uploads."""
         self.evictable: Final[dict[str, set[str]]] = {}
@@ -49,6 +51,7 @@ class Files:
     def _index(self, id_: str, _which: str, old: StoredFile | None, new: StoredFile | None) -> None:
         if old is not None:
             self.bytes_used[old.owner] -= old.size
+            self.bytes_in[old.stream] -= old.size
             self.unattached.pop(id_, None)
             self.evictable.get(old.owner, set()).discard(id_)
             post_files = self._by_post.get((old.stream, old.seq), [])
@@ -58,6 +61,7 @@ class Files:
                     del self._by_post[old.stream, old.seq]
         if new is not None:
             self.bytes_used[new.owner] += new.size
+            self.bytes_in[new.stream] += new.size
             if new.stream:
                 self._by_post.setdefault((new.stream, new.seq), []).append(id_)
             else:

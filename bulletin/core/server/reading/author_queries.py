@@ -41,7 +41,7 @@ def _list_user_data(board: StateMachine, _request: Request, query: ListUserData)
 def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPosts) -> SearchQuery:
     if not board.has_inbox(query.author):
         raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
-    authors = board.settings.bots.with_bots(query.author)
+    authors = frozenset[str]().union(*map(board.settings.bots.with_bots, (query.author, *query.others)))
     selection = ByAuthors(authors, query.cursor, board.settings.anonymous.posts_of(authors))
     return SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=selection)
 

@@ -157,6 +157,8 @@ def _read_class_list(board: StateMachine, request: Request, query: ReadClassList
 
 @builds_reply(ClassListPage)
 def _class_list_reply(board: StateMachine, request: Request, page: ClassListPage) -> ClassListRead | Refusal:
+    if page.is_overdue:
+        return Refusal(Code.INVALID_FIELD, "texto", Reason.SLOW_LIST)
     if page.entries is None:
         return _list_too_long()
     entries = tuple(

@@ -6,6 +6,7 @@ from bulletin.core.board.access.identities import is_sso_only
 from bulletin.core.board.access.join_links import find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind, find_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
+from bulletin.core.board.capacity import quota_usage
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.space_settings import check_space
 from bulletin.core.board.imitations import unknown_name_refusal
@@ -18,6 +19,7 @@ from bulletin.core.board.settings import (
     LINK,
     MAY_INVITE,
     MUTED,
+    OWNER,
     PAGE_URL,
 )
 from bulletin.core.board.state_machine import StateMachine
@@ -25,11 +27,13 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.account_requests import Account, AccountList, ListAccounts
 from bulletin.core.wire.people_replies import About, ClaimedName, Link, LinkChecked, LinkList, People, Person
 from bulletin.core.wire.people_requests import CheckLink, ListLinks, ListPeople, ShowAbout
 
 PEOPLE_BYTES_PER_PAGE: Final = 64 * KIB
 PEOPLE_PER_PAGE: Final = 1000
+ACCOUNTS_PER_PAGE: Final = 200
 
 
 @resolves(ShowAbout, Askers.ANYBODY)
@@ -116,6 +120,29 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
         tuple(user for user, name in verified.items() if not name),
         tuple(ClaimedName(user, name) for user, name in verified.items() if name not in ("", user)),
         tuple(person.name for person in listed if is_administrator and is_sso_only(settings, person.name)),
+    )
+
+
+@resolves(ListAccounts, Askers.OPERATOR)
+def _list_accounts(board: StateMachine, request: Request, query: ListAccounts) -> AccountList:
+    names, more = board.streams.names(StreamKind.INBOX, query.after, PEOPLE_BYTES_PER_PAGE, set())
+    accounts = tuple(_describe_account(board, name, request.time) for name in names[:ACCOUNTS_PER_PAGE])
+    settings = board.settings
+    return AccountList(
+        accounts, more or len(names) > len(accounts), settings.size, settings.files.bytes_used.total()
+    )
+
+
+def _describe_account(board: StateMachine, name: str, time: float) -> Account:
+    settings = board.settings
+    spaces = sorted(filter(settings.spaces.is_space, settings.roles.rosters[name]))
+    return Account(
+        describe_person(board, name, time),
+        settings.users.is_erased(name),
+        board.names.claimed.name_of(name),
+        max(spaces, key=lambda space: board.streams.by_name[space].number, default=""),
+        tuple(space for space in spaces if settings.roles.role_in(space, name) == OWNER),
+        0 if settings.bots.owner_of(name) else quota_usage(settings, name)[0],
     )
 
 

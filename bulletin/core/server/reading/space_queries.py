@@ -21,6 +21,7 @@ from bulletin.core.board.settings import (
     ROLE,
     SPACE_CREATOR,
     SPACE_TITLE,
+    TITLE,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
@@ -65,14 +66,18 @@ def _list_spaces(board: StateMachine, request: Request, query: ListSpaces) -> Sp
 
 def _describe(board: StateMachine, space: str, user: str) -> Space:
     settings, creator = board.settings, board.settings.get(SPACE_CREATOR, space)
+    channels = channels_in(board, space)
     return Space(
         space,
         settings.get_or_default(SPACE_TITLE, space),
-        channels_in(board, space),
+        channels,
         settings.spaces.is_archived(space),
         len(settings.roles.roles_in(space)),
         VALUES[ROLE].get(settings.roles.role_in(space, user) or "", ""),
         ERASED_NAME if creator is None else creator,
+        tuple(settings.get(TITLE, each) or each for each in channels),
+        sum(board.last_seq(each) - settings.posts.purged_seq(each) for each in channels),
+        sum(settings.files.bytes_in[each] for each in channels),
     )
 
 

@@ -208,7 +208,7 @@ TABLE = (
     Row("import_post", {"source": "s", "number": 1, "message": "oi"} | HERE, allow(NOBODY)),
     *(
         Row(name, {"which": "member"}, allow(NOBODY))
-        for name in ("user_posts", "user_data", "audit_export", "erase_user")
+        for name in ("user_posts", "user_data", "accounts", "audit_export", "erase_user")
     ),
     Row("check_report", {"author": "bystander"} | HERE, READ),
     Row("reports", {}, allow(ACCOUNTS)),

@@ -19,9 +19,9 @@ CLASS = {"space": "calc"}
 FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
 BY_OPERATOR |= {"user_posts", "user_data", "audit_export", "erase_user"}
-BY_OPERATOR |= {"sso_set", "sso_check"}
+BY_OPERATOR |= {"sso_set", "sso_check", "accounts"}
 
-WHOLE_BOARD = [(name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked")]
+WHOLE_BOARD = [(name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked", "accounts")]
 """Without a filter, these list other people's names."""
 
 SEARCH_EVERYWHERE = {"user_posts", "user_data", "delete_recent", "erase_user"}

@@ -85,7 +85,7 @@ class DirectoryTests(AccountsTestCase):
 
     def test_list_that_takes_too_much_cpu_time_is_refused(self):
         self.patch(people, "CLASS_LIST_CPU_SECONDS_MAX", 0)
-        self.assertEqual(self.ask("read_class_list", text="zl")["motivo"], "lista_longa")
+        self.assertEqual(self.ask("read_class_list", text="zl")["motivo"], "lista_demorada")
 
     def test_search_finds_an_author_by_a_prefix_on_a_large_board(self):
         self.patch(lookalikes, "SCANNED_NAMES_MAX", 1)

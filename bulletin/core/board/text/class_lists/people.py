@@ -19,7 +19,11 @@ _QUALIFIER_EDGE: Final = re.compile(r"[][(),|/\d]|\s[-\u2013\u2014]\s")
 
 
 class ListTooLong(Exception):
-    """A class list has more entries or cells, or takes more time, than one request may."""
+    """A class list has more entries or cells than one request may."""
+
+
+class ListTooSlow(Exception):
+    """Reading a class list has used up its CPU time, as can happen on a busy machine."""
 
 
 def unique(*groups: Iterable[str]) -> list[str]:
@@ -57,7 +61,7 @@ class People:
 
     Any member can give a bot any name, so a bot matches only by its exact user name.
 
-    :param is_overdue: once this returns true, lookups raise `ListTooLong`.
+    :param is_overdue: once this returns true, lookups raise `ListTooSlow`.
     :param reveals_claims: whether a name claim may match an account with another user name.
     :param is_one_line: whether the list is a single line, and so was typed and not exported.
     """
@@ -74,7 +78,7 @@ class People:
 
     def _check_deadline(self) -> None:
         if self._is_overdue():
-            raise ListTooLong
+            raise ListTooSlow
 
     def is_active(self, user: str) -> bool:
         return user not in self._names.removed and self._names.is_listed(user)

@@ -6,6 +6,7 @@ from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from bulletin.core.board.text.class_lists.people import CANDIDATES_MAX, ListTooLong, People, unique
+from bulletin.core.board.text.class_lists.status import Status, find_status_columns, status_of
 from bulletin.core.board.text.class_lists.table import (
     CELL_LENGTH_MAX,
     SEPARATOR,
@@ -58,7 +59,8 @@ def read_class_list(
 ) -> list[Entry]:
     """Return an entry for each person in a text. Any thread may call this.
 
-    :raises ListTooLong: ``is_overdue`` returned true; see also `ENTRIES_MAX` and `UNLABELLED_CELLS_MAX`.
+    :raises ListTooSlow: ``is_overdue`` returned true.
+    :raises ListTooLong: see `ENTRIES_MAX` and `UNLABELLED_CELLS_MAX`.
     """
     is_one_line = len(text.strip().splitlines()) == 1
     people, entries = People(names, is_overdue, reveals_claims=reveals_claims, is_one_line=is_one_line), []
@@ -104,7 +106,7 @@ class _Reader:
                 # The rows above a header are a title, which may name the teacher. A lone heading may instead
                 # be an unknown name in a plain list, so there they are reported.
                 skipped = [Entry(_label(above), []) for _, above in lines[:number] if len(cells) == 1]
-                return chain(skipped, self._table(lines[number + 1 :], columns, len(cells)))
+                return chain(skipped, self._table(lines[number + 1 :], columns, cells))
             if self._whole_row(row):
                 break
         rows = [self._row(*each) for each in lines]
@@ -229,14 +231,20 @@ class _Reader:
                 return Entry(_label(cells), [])
         return Entry(_label(row.names), [])
 
-    def _table(self, lines: list[tuple[str, list[str]]], columns: Columns, width: int) -> Iterator[Entry]:
-        if max(map(len, columns)) > _COLUMNS_OF_A_KIND_MAX:
+    def _table(
+        self, lines: list[tuple[str, list[str]]], columns: Columns, header: list[str]
+    ) -> Iterator[Entry]:
+        statuses = find_status_columns(header)
+        if max(map(len, (*columns, statuses))) > _COLUMNS_OF_A_KIND_MAX:
             raise ListTooLong
         for line, cells in lines:
-            if any(cells[width:]):  # the name has an unquoted comma, which shifts the columns
-                yield self._unlabelled(self._row(line, cells))
-            else:
+            status, stated = status_of(cells, statuses)
+            if any(cells[len(header) :]):  # the name has an unquoted comma, which shifts the columns
+                yield (self._undecided if statuses else self._unlabelled)(self._row(line, cells))
+            elif status is Status.ACTIVE:
                 yield self._labelled(cells, columns)
+            elif status is Status.UNKNOWN:
+                yield Entry(f"{self._labelled(cells, columns).text} ({stated})", [])
 
     def _labelled(self, cells: list[str], columns: Columns) -> Entry:
         people = self._people

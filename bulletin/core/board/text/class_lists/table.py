@@ -71,6 +71,11 @@ def find_columns(cells: list[str]) -> Columns | None:
     return columns if columns.names or columns.users or columns.emails else None
 
 
+def keyword(cell: str) -> str:
+    """Reduce a heading, a role or a status to its letters and digits: ``ROW_STATUS`` becomes ``rowstatus``."""
+    return "".join(words_of(_ANNOTATION.sub("", cell)))
+
+
 def bare(cell: str) -> str:
     """Strip quotes, bullets, numbering, a leading ``@`` and invisible characters."""
     if not cell.isprintable():

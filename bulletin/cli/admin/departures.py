@@ -1,0 +1,175 @@
+"""Removes or erases those who have left: one person, or all whom a file names."""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
+
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import (
+    UnsupportedError,
+    fetch_accounts,
+    fetch_administrators,
+    send_request,
+)
+from bulletin.cli.admin.leftovers import say_leftovers
+from bulletin.cli.admin.old_copies import say_old_copies
+from bulletin.cli.admin.personal_data import erase_accounts, fetch_posts
+from bulletin.cli.list_file import read_list_file
+from bulletin.cli.output import name_list
+from bulletin.cli.progress import with_progress
+from bulletin.client.attachments import format_size
+from bulletin.core.board.settings import BANNED
+from bulletin.core.board.text.class_lists.table import find_columns, split_rows
+from bulletin.core.client.naming import normalize_name
+from bulletin.core.errors import N_
+from bulletin.core.wire.account_requests import Account
+from bulletin.core.wire.erasure_requests import ListUserPosts
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.i18n import UserError
+from bulletin.runtime.escape import escape_controls
+from bulletin.storage.offline.offline_reader import find_server_directories
+
+
+async def list_latest_spaces(admin: Admin) -> None:
+    """Print each person's user name, latest space and display name, as lines that `apply_to_file` reads."""
+    accounts = [
+        each for each in (await fetch_accounts(admin)).accounts if not (each.is_erased or each.person.owner)
+    ]
+    for each in sorted(accounts, key=lambda each: (each.latest_space, each.name)):
+        cells = each.name, each.latest_space, each.person.display_name
+        # A spreadsheet would run a name that looks like a formula.
+        line = "\t".join("'" * cell.startswith(tuple('=+-@"')) + escape_controls(cell) for cell in cells)
+        admin.show.result([line], user=cells[0], latest_space=cells[1] or None, display_name=cells[2] or None)
+
+
+async def warn_of_lost_roles(admin: Admin, leaving: Collection[str]) -> None:
+    """Warn if these people include the board's last administrator, or a space's last owner."""
+    administrators = await fetch_administrators(admin)
+    if administrators and all(name in leaving for name in administrators):
+        warning = N_("{name} is the last administrator. Appoint another with: {command}")
+        admin.show.notice(warning, name=administrators[-1], command=admin.command("users", "NAME", "admin"))
+    lost, kept = set[str](), set[str]()
+    with suppress(UnsupportedError):  # below level 21
+        for each in (await fetch_accounts(admin)).accounts:
+            (lost if (each.person.owner or each.name) in leaving else kept).update(each.owned_spaces)
+    if spaces := sorted(lost - kept):
+        warning = N_("These spaces lose their last owner: {spaces}. Appoint others with 'space owner'.")
+        admin.show.notice(warning, spaces=name_list(spaces, len(spaces)))
+
+
+async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
+    await fetch_posts(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name))  # refuses an unknown name first
+    await warn_of_lost_roles(admin, [name])
+    warning = N_(
+        "This permanently deletes the account {name} with all its posts, sent messages, attachments, "
+        "reactions, votes, bots and settings."
+    )
+    await admin.warn_and_confirm(warning, yes=yes, name=name)
+    count = await erase_accounts(admin, [name])
+    message = N_("Erased {name}. Deleted posts: {number}. Earlier backups still contain them.")
+    admin.show.say(message, name=name, number=count)
+    admin.show.record(user=name, erased=True, deleted=count)
+    await _say_remaining_copies(admin)
+
+
+async def _say_remaining_copies(admin: Admin) -> None:
+    say_old_copies(admin, with_current=True)
+    for server in find_server_directories(admin.options["data"])[:1]:
+        await say_leftovers(admin, server)
+
+
+async def apply_to_file(admin: Admin, file: str, *, erases: bool, yes: bool, keep_webhooks: bool) -> None:
+    """Remove or erase the people in a file, after showing who they are."""
+    show, rows = admin.show, _names_in(read_list_file(file))
+    accounts = (await fetch_accounts(admin)).accounts
+    chosen = _match(admin, rows, accounts)
+    if erases:  # An unfinished erasure has lost its name claim, so the file may no longer find it.
+        chosen |= {
+            each.name: each
+            for each in accounts
+            if each.is_erased and each.person.has_password and not each.person.owner
+        }
+    else:
+        chosen = {name: each for name, each in chosen.items() if not each.person.is_removed}
+    if not chosen:
+        show.say(N_("Nothing was changed."))
+        return
+    _preview(admin, chosen.values())
+    await warn_of_lost_roles(admin, chosen)
+    if not erases:
+        warning = N_("This ends the logins, roles and bots of these people ({number}). Their posts stay.")
+        await admin.warn_and_confirm(warning, yes=yes, number=len(chosen))
+        for name in with_progress(show, N_("Removing"), list(chosen)):
+            await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
+        show.result(
+            [show.translate(N_("People removed: {number}"), number=len(chosen))],
+            type="removed",
+            users=list(chosen),
+        )
+        return
+    warning = N_(
+        "This permanently deletes these accounts ({number}) with all their posts, sent messages, attachments, "
+        "reactions, votes, bots and settings."
+    )
+    await admin.warn_and_confirm(warning, yes=yes, number=len(chosen))
+    count = await erase_accounts(admin, list(chosen), {name for name in chosen if chosen[name].is_erased})
+    message = N_("Erased accounts: {accounts}. Deleted posts: {number}. Earlier backups still contain them.")
+    show.say(message, accounts=len(chosen), number=count)
+    show.record(type="erased", users=list(chosen), deleted=count)
+    await _say_remaining_copies(admin)
+
+
+def _names_in(text: str) -> list[str]:
+    """Return the column of user names if a header announces one, or else each line up to its first tab."""
+    header, *rows = [cells for _, cells in split_rows(text)] or [[]]
+    if rows and (columns := find_columns(header)) and len(columns.users) == 1:
+        (index,) = columns.users
+        if any(any(cells[len(header) :]) for cells in rows):
+            raise UserError(N_("A row has more cells than the header. Quote the names that contain a comma."))
+        names = ["".join(cells[index : index + 1]) for cells in rows]
+    else:
+        names = [
+            line.partition("\t")[0].strip().removeprefix('"').removesuffix('"') for line in text.split("\n")
+        ]
+    if not (names := list(dict.fromkeys(filter(None, map(normalize_name, names))))):
+        raise UserError(N_("The list names nobody. Give one person in each line."))
+    return names
+
+
+def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> dict[str, Account]:
+    """Return the accounts with exactly these user names or name claims. ``@NAME`` is only a user name.
+
+    :raises UserError: a row is ambiguous. Skipping it won't do: in a second run, it may have one meaning left.
+    """
+    meanings: defaultdict[str, list[Account]] = defaultdict(list)
+    for each in accounts:
+        for name in {each.name, f"@{each.name}", each.claim}:
+            meanings[name].append(each)
+    if ambiguous := [row for row in rows if len(meanings[row]) > 1]:
+        listed = (f"{row} ({', '.join('@' + each.name for each in meanings[row])})" for row in ambiguous)
+        message = N_("Nothing was changed, because these rows are ambiguous. Write the right @name: {rows}")
+        raise UserError(message, rows="; ".join(listed))
+    if unknown := [row for row in rows if not meanings[row]]:
+        message = N_(
+            "Skipped, because no account has exactly this name and capitalization ({number}): {users}"
+        )
+        admin.show.notice(message, number=len(unknown), users=name_list(unknown, len(unknown)))
+        admin.show.record(type="skipped", reason="unknown", users=unknown)
+    return {each.name: each for row in rows for each in meanings[row]}
+
+
+def _preview(admin: Admin, accounts: Collection[Account]) -> None:
+    admin.print_table(
+        (N_("user"), N_("display name"), N_("latest space"), N_("attachments")),
+        (
+            (
+                each.name,
+                each.person.display_name or "-",
+                each.latest_space or "-",
+                format_size(each.file_bytes),
+            )
+            for each in accounts
+        ),
+    )
+    admin.show.record(type="plan", users=[each.name for each in accounts])
