@@ -26,6 +26,7 @@ from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
+from tests.recorded.question_data import add_question_data
 from tests.recorded.recorded_board import NOTES, RecordedBoard
 from tests.recorded.sample_data import (
     ADMINISTRATOR,
@@ -80,6 +81,8 @@ class Recorder:
                 self.admin(board, "users", people.add_user_to_erase(), "erase", "--yes")
             if people.supports("spaces"):
                 add_school_data(people, ADMINISTRATOR, board.data(board.servers[0]) / "control")
+            if people.supports("unanswered"):
+                add_question_data(people)
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()

@@ -16,6 +16,7 @@ import zmq
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.raw_client import RawClient
 from bulletin.torture.waiting import until
+from tests.recorded.question_data import observe_question_data
 from tests.recorded.school_data import observe_school_data
 
 TIMEOUT_SECONDS = 60.0
@@ -308,6 +309,8 @@ class SampleUsers:
             seen["unread"] = self.call("eva", "unread", final=True)["conversations"]
         if "school" in self.notes:
             seen["school"] = observe_school_data(self, ADMINISTRATOR)
+        if "questions" in self.notes:
+            seen["questions"] = observe_question_data(self)
         # A repeated request must get its original reply, with the same receipt and sequence number.
         seen["answered anew"] = [
             [fields["id"], reply, again]

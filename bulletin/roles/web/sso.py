@@ -175,7 +175,8 @@ def _prompt_parameters(issuer: str) -> dict[str, str]:
     """Ask for a new login. ``max_age`` obliges the provider to report its time, which the servers check."""
     if issuer == GOOGLE_ISSUER:
         return {"prompt": "select_account"}  # Google offers no forced login.
-    return {"prompt": "login", "max_age": "60"}  # Glewlwyd asks again if its consent screen takes longer.
+    # Glewlwyd refuses 0, and asks for the password again if its consent screen takes longer than this.
+    return {"prompt": "login", "max_age": "60"}
 
 
 def _discover(issuer: str) -> "Discovery":

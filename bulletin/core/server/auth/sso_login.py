@@ -72,10 +72,7 @@ class SsoLogins:
         # With a name claim, a link gives the account the identity's place in the registrar's lists.
         needs_new_session = login.shared or login.key or (login.password and provider.name_claim)
         if needs_new_session:
-            if claims.get("auth_time") == 0:
-                text = "The provider sends auth_time 0, so shared computers and reset links cannot use it."
-                self._notices.add_rate_limited("auth_time", text, context.now())
-            check_fresh_login(claims)
+            self._require_fresh_login(context, claims)
         holder = account_of_identity(settings, identity_hash(provider, claims["sub"]))
         # Only the name claim matters at later logins.
         for problem in claim_problems(provider._replace(join_rule="") if holder else provider, claims):
@@ -96,6 +93,12 @@ class SsoLogins:
         else:
             return self._offer_account(context, login, provider, claims)
         return await self._issue_token(context, login, provider, claims)
+
+    def _require_fresh_login(self, context: RequestContext, claims: Claims) -> None:
+        if claims.get("auth_time") == 0:
+            text = "The provider sends auth_time 0, so shared computers and reset links cannot use it."
+            self._notices.add_rate_limited("auth_time", text, context.now())
+        check_fresh_login(claims)
 
     async def _issue_token(
         self, context: RequestContext, login: SsoLogin, provider: Provider, claims: Claims
