@@ -170,9 +170,14 @@ async def reporting_demoted_bots(host: CommandContext, channel: str, role: Value
     yield
     after = await _visible_roles(host.board, channel) if before else {}
     demoted = [user for user in after if rank_of(after[user]) < rank_of(before.get(user))]
-    people = await host.board.people_named(*demoted)
-    if bots := [name for name, person in people.items() if person.owner in demoted]:
-        host.show.notice(N_("Their bots were demoted too: {users}"), users=name_list(bots, len(bots)))
+    staff = [user for user in before if before[user] != MEMBER] if demoted else []
+    bots = [name for name, each in (await host.board.people_named(*staff)).items() if each.owner in demoted]
+    if lowered := [name for name in bots if name in demoted]:
+        host.show.notice(N_("Their bots were demoted too: {users}"), users=name_list(lowered))
+    if higher := [name for name in bots if rank_of(after.get(name)) > rank_of(role)]:  # below level 21
+        host.show.notice(
+            N_("Their bots keep a higher role, so demote them too: {users}"), users=name_list(higher)
+        )
 
 
 async def open_group(board: Board, words: Sequence[str]) -> str:

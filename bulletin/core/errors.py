@@ -767,11 +767,11 @@ class Reason(Enum):
         "sso_sem_hora",
         (
             "O provedor de login não informa quando você entrou (auth_time é 0), o que é preciso para usar "
-            "um computador compartilhado ou vincular a conta. Avise quem opera o mural."
+            "um computador compartilhado ou vincular a conta. Saia do provedor, e avise quem opera o mural."
         ),
         (
             "The login provider does not report when you logged in (auth_time is 0), which is needed to use "
-            "a shared computer or to link an account. Tell the board's operator."
+            "a shared computer or to link an account. Log out at the provider, and tell the board's operator."
         ),
     )
     SSO_OWN_RESET = (

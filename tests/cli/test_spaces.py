@@ -82,6 +82,21 @@ class SpaceTests(SpaceCase):
             self.assertIn("robo", self.screen.stderr_lines[0])
             self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": role, "robo": role})
 
+    def test_a_former_administrators_bot_loses_its_higher_role(self):
+        self.run_as("bia", "bot add robo")
+        self.board.configure("administrador", True, "bia")
+        self.run_as("bia", "space member 7A bia")
+        self.run_as("bia", "space owner 7A robo")
+        self.board.do("set", token=self.tokens["bia"], setting="administrador", which="bia")
+        self.assertEqual(self.roster("7A")["robo"], "member")
+
+    def test_deletion_skips_what_is_gone_and_no_name_captures_a_pattern(self):
+        self.run_as("ana", "space create 7*")
+        self.run_as("ana", "space delete 7* --yes", status=1)
+        for names in "7A", "7A 7B":
+            self.run_as("ana", f"space delete {names} --yes")
+        self.assertEqual(self.values("space", "ana", "space list"), ["7*"])
+
     def test_member_and_moderator_leave(self):
         self.run_as("ana", "space member 7A bia")
         self.run_as("ana", "space moderator 7A caio")

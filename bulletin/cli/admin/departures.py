@@ -19,6 +19,7 @@ from bulletin.cli.output import name_list
 from bulletin.cli.progress import with_progress
 from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import BANNED
+from bulletin.core.board.text.class_lists.status import Status, find_status_columns, status_of
 from bulletin.core.board.text.class_lists.table import find_columns, split_rows
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
@@ -32,10 +33,11 @@ from bulletin.storage.offline.offline_reader import find_server_directories
 
 
 async def list_latest_spaces(admin: Admin) -> None:
-    """Print each person's user name, latest space and display name, as lines that `apply_to_file` reads."""
+    """Print each person's user name, latest space and display name, as lines that `remove_or_erase_listed` reads."""
     accounts = [
         each for each in (await fetch_accounts(admin)).accounts if not (each.is_erased or each.person.owner)
     ]
+    admin.show.line("user\tlatest space\tdisplay name")
     for each in sorted(accounts, key=lambda each: (each.latest_space, each.name)):
         cells = each.name, each.latest_space, each.person.display_name
         # A spreadsheet would run a name that looks like a formula.
@@ -79,11 +81,13 @@ async def _say_remaining_copies(admin: Admin) -> None:
         await say_leftovers(admin, server)
 
 
-async def apply_to_file(admin: Admin, file: str, *, erases: bool, yes: bool, keep_webhooks: bool) -> None:
+async def remove_or_erase_listed(
+    admin: Admin, file: str, *, erases: bool, yes: bool, keep_webhooks: bool
+) -> None:
     """Remove or erase the people in a file, after showing who they are."""
-    show, rows = admin.show, _names_in(read_list_file(file))
+    show, text = admin.show, read_list_file(file)
     accounts = (await fetch_accounts(admin)).accounts
-    chosen = _match(admin, rows, accounts)
+    chosen = _match(admin, _names_in(text, {each.name for each in accounts}), accounts)
     if erases:  # An unfinished erasure has lost its name claim, so the file may no longer find it.
         chosen |= {
             each.name: each
@@ -120,10 +124,19 @@ async def apply_to_file(admin: Admin, file: str, *, erases: bool, yes: bool, kee
     await _say_remaining_copies(admin)
 
 
-def _names_in(text: str) -> list[str]:
+def _names_in(text: str, users: Collection[str]) -> list[str]:
     """Return the column of user names if a header announces one, or else each line up to its first tab."""
     header, *rows = [cells for _, cells in split_rows(text)] or [[]]
-    if rows and (columns := find_columns(header)) and len(columns.users) == 1:
+    columns = find_columns(header) if rows else None
+    # In a line that begins with a user name, a later "Login" is that person's display name, and no heading.
+    if columns and len(columns.users) == 1 and (columns.users == [0] or header[0].lstrip("'") not in users):
+        statuses = find_status_columns(header)
+        if statuses and any(status_of(cells, statuses)[0] is not Status.LEFT for cells in rows):
+            raise UserError(
+                N_(
+                    "Some rows' status does not say that the person has left. Delete those rows, or that column."
+                )
+            )
         (index,) = columns.users
         if any(any(cells[len(header) :]) for cells in rows):
             raise UserError(N_("A row has more cells than the header. Quote the names that contain a comma."))

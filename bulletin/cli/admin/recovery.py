@@ -146,12 +146,14 @@ async def restore(
     )
     if replaces_board and not allow_missing:
         await check_attachments(admin, path)
+    warning = N_("This replaces the board in {directory} with the backup. Its data is moved aside.")
     if old and not yes:
         show.notice(_UNDOES_CHANGES)
-        warning = N_("This replaces the board in {directory} with the backup. Its data is moved aside.")
         await admin.warn_and_confirm(warning, yes=False, directory=data)
     else:
         show.say(_UNDOES_CHANGES)  # Scripts rely on an empty standard error after a success.
+        if old:
+            show.say(warning, directory=data)
     if replaces_board:
         _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
         work = partial(_restore_in_place, path, data, directory, name, _bucket(files))

@@ -16,9 +16,7 @@ from bulletin.storage.offline.offline_reader import read_database_size
 
 @command(
     "storage",
-    N_(
-        "Shows the size of the database and the attachments on each server, and the largest spaces and accounts."
-    ),
+    N_("Shows the size of the database and the attachments, and the largest spaces and accounts."),
     options=(Option("top", integer(1, 10**6), N_("how many spaces and accounts to list"), "10"),),
 )
 async def storage(admin: Admin, top: int) -> None:

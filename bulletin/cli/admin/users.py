@@ -123,7 +123,7 @@ async def users(
         if name not in {"remove", "erase"} or action or options["delete_recent"]:
             raise UsageError(N_("type --names-from FILE, followed only by remove or erase"))
         admin.require_unambiguous_board()
-        await departures.apply_to_file(
+        await departures.remove_or_erase_listed(
             admin,
             names_from,
             erases=name == "erase",

@@ -10,13 +10,13 @@ from typing import Final
 
 from twisted.internet.task import deferLater
 
-from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.command_runner import HINTS, CommandRunner
 from bulletin.cli.moderation import setting_for
 from bulletin.cli.progress import with_progress
 from bulletin.cli.space_names import folded
 from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import ADMINISTRATOR, KEEP_POSTS, REMOVED
-from bulletin.core.errors import N_
+from bulletin.core.errors import N_, Code
 from bulletin.core.wire.space_replies import Space
 from bulletin.i18n import UserError
 
@@ -25,11 +25,17 @@ POSTS_AT_ONCE_MAX: Final = 5000
 POLL_SECONDS: Final = 1.0
 
 
+def _patterns_among(client: CommandRunner, names: Sequence[str]) -> list[str]:
+    """A space that is itself called ``*2026`` must not capture that pattern. It needs ``--exact``."""
+    return [] if client.options["exact"] else [name for name in names if "*" in name]
+
+
 async def _select(client: CommandRunner, names: Sequence[str], *, archived: bool) -> list[Space]:
     """Return the named spaces. A name with ``*`` is a pattern, which matches only archived or only active ones."""
     board = client.board
-    chosen = {each.name: each for each in await board.spaces(names)}
-    if not (patterns := [name for name in names if name not in chosen]):
+    patterns = _patterns_among(client, names)
+    chosen = {each.name: each for each in await board.spaces(set(names).difference(patterns))}
+    if chosen and not patterns:
         return list(chosen.values())
     is_administrator = (await board.settings(mine=True))[ADMINISTRATOR]
     managed = [
@@ -56,6 +62,8 @@ async def _select(client: CommandRunner, names: Sequence[str], *, archived: bool
 
 def _preview(client: CommandRunner, spaces: Sequence[Space]) -> None:
     show = client.show
+    if not all(each.titles for each in spaces):  # The sizes are missing too.
+        raise UserError(HINTS[Code.UNKNOWN_OPERATION])
     for each in spaces:
         message = N_("{space}: channels {channels}, members {members}, posts {posts}, attachments {size}")
         figures = {"channels": len(each.channels), "members": each.member_count, "posts": each.posts}
@@ -76,12 +84,11 @@ def _each(client: CommandRunner, spaces: Sequence[Space]) -> Iterator[Space]:
 
 
 async def archive(client: CommandRunner, *names: str, archived: bool, yes: bool) -> None:
-    if any("*" in name for name in names):
+    if _patterns_among(client, names):
         spaces = await _select(client, names, archived=not archived)
-        if {each.name for each in spaces} - set(names):
-            _preview(client, spaces)
-            if not yes:
-                await client.confirm(N_("Continue? [y/N]"))
+        _preview(client, spaces)
+        if not yes:
+            await client.confirm(N_("Continue? [y/N]"))
         names = tuple(each.name for each in spaces)
     message = (
         N_("{space} is archived. Its members can still read and search it.")
@@ -121,10 +128,10 @@ async def delete(client: CommandRunner, *names: str, yes: bool) -> None:
     _preview(client, spaces)
     warning = N_("This permanently deletes these spaces, with all their channels, posts and attachments.")
     await client.warn_and_confirm(warning, yes=yes)
-    for channel in (each for space in spaces if space.posts > POSTS_AT_ONCE_MAX for each in space.channels):
-        await board.set(KEEP_POSTS, 1, channel=channel)
     for space in _each(client, spaces):
         posts = space.posts
+        for channel in space.channels if posts > POSTS_AT_ONCE_MAX else ():
+            await board.set(KEEP_POSTS, 1, channel=channel)
         while posts > POSTS_AT_ONCE_MAX:
             await deferLater(client.reactor, POLL_SECONDS)
             posts = sum(each.posts for each in await board.spaces([space.name]))

@@ -9,7 +9,7 @@ from bulletin.cli.spaces.actions import ACTIONS, resolve_argument
 from bulletin.cli.spaces.enrolment_columns import parse_columns_option
 from bulletin.core.errors import N_
 from bulletin.core.wire.people_requests import LINK_DAYS_MAX
-from bulletin.i18n import Language
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
 
@@ -74,7 +74,7 @@ OPTIONS: Final = (
     Option(
         "columns", OptionType(parse_columns_option), N_("sync: the headings, as in space=Class,user=Login")
     ),
-    Option("adopt", FLAG, N_("sync: take over the spaces that somebody else created")),
+    Option("adopt", FLAG, N_("sync: take over the spaces whose creator is no administrator")),
     Option("reset", FLAG, N_("sync: remove the spaces' mutes, retention limits and non-owners' webhooks")),
     Option("remove-missing", FLAG, N_("sync: remove the ordinary members whom the file omits, except bots")),
     YES,
@@ -117,5 +117,12 @@ async def space(client: CommandRunner, words: tuple[str, ...], **values: Any) ->
         raise UsageError(
             N_("{command} does not take --{option}"), command=name, option=unused[0].replace("_", "-")
         )
-    arguments = [await resolve_argument(client, *each) for each in zip(kinds, given, strict=True)]
+    arguments = []
+    for kind, typed in zip(kinds, given, strict=True):
+        try:
+            arguments.append(await resolve_argument(client, kind, typed))
+        except UserError as error:
+            if name != "delete":
+                raise
+            client.show.notice(error.template, **error.values)  # An interrupted run may have deleted it.
     return await ACTIONS[name](client, *arguments, **options)

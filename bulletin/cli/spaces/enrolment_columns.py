@@ -21,16 +21,18 @@ _HEADINGS: Final = {
 """The keywords of each column, in order of precedence. Moodle numbers a row's courses, in place of ``{}``."""
 
 
-class Columns(NamedTuple):
+class EnrolmentColumns(NamedTuple):
     """The positions of one enrolment's cells.
 
     :param positions: by the keys of `_HEADINGS`. Only ``space`` and ``user`` are always there.
     :param id_heading: the heading of the user's column if that may hold internal ids, or else empty.
+    :param is_numbered: whether this is one of Moodle's courses, which a row may leave empty.
     """
 
     positions: Mapping[str, int]
     statuses: Mapping[int, Vocabulary]
-    id_heading: str = ""
+    id_heading: str
+    is_numbered: bool
 
     def cell(self, cells: Sequence[str], kind: str) -> str:
         index = self.positions.get(kind, len(cells))
@@ -46,7 +48,7 @@ def parse_columns_option(text: str) -> dict[str, str]:
     return named
 
 
-def find_columns(header: Sequence[str], named: Mapping[str, str]) -> list[Columns]:
+def find_enrolment_columns(header: Sequence[str], named: Mapping[str, str]) -> list[EnrolmentColumns]:
     """Return the columns of each enrolment that a row can hold, or none if this is no header."""
     titles = list(map(keyword, header))
     if any(titles.count(title) != 1 for title in named.values()):
@@ -57,7 +59,9 @@ def find_columns(header: Sequence[str], named: Mapping[str, str]) -> list[Column
     return list(filter(None, (_columns_of_course(header, named, number) for number in numbers)))
 
 
-def _columns_of_course(header: Sequence[str], named: Mapping[str, str], number: str) -> Columns | None:
+def _columns_of_course(
+    header: Sequence[str], named: Mapping[str, str], number: str
+) -> EnrolmentColumns | None:
     titles = list(map(keyword, header))
     positions = {kind: titles.index(title) for kind, title in named.items()}
     for kind in _HEADINGS.keys() - named.keys() - (set() if number else {"type"}):
@@ -81,4 +85,6 @@ def _columns_of_course(header: Sequence[str], named: Mapping[str, str], number: 
     if (status := positions.pop("status", None)) is not None:
         statuses = {status: statuses.get(status, STATUS_WORDS)}
     may_be_id = "user" not in named and titles[positions["user"]] in _ID_HEADINGS
-    return Columns(positions, statuses, header[positions["user"]].strip() if may_be_id else "")
+    return EnrolmentColumns(
+        positions, statuses, header[positions["user"]].strip() if may_be_id else "", bool(number)
+    )

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
-from bulletin.cli.spaces.enrolment_columns import Columns, find_columns
+from bulletin.cli.spaces.enrolment_columns import EnrolmentColumns, find_enrolment_columns
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.board.text import validation
 from bulletin.core.board.text.class_lists.status import Status, status_of
@@ -29,7 +29,7 @@ _ROLES: Final = {
     **dict.fromkeys(("ta", "teachingassistant", "noneditingteacher", "grader", "aide"), MODERATOR),
     "": "",
 }
-_ROLE_OF_MOODLE_TYPE: Final = {"1": "student", "2": "editingteacher", "3": "teacher"}
+_ROLE_OF_MOODLE_TYPE: Final = {"1": "student", "2": "editingteacher", "3": "noneditingteacher"}
 _OUTSIDERS: Final = re.compile(
     "observer|parent|guardian|relative|guest|none|designer|coursebuilder|proctor|administrator|manager"
 )
@@ -51,7 +51,7 @@ class Enrolment(NamedTuple):
 
 
 class Enrolments(NamedTuple):
-    """The rows of a file. ``id_heading`` is that of `Columns`."""
+    """The rows of a file. ``id_heading`` is that of `EnrolmentColumns`."""
 
     rows: list[Enrolment]
     id_heading: str
@@ -73,21 +73,21 @@ def parse_enrolments(text: str, named: Mapping[str, str] | None = None, today: s
             message = N_("Line {line} has more cells than the header. Quote the names that contain {mark}")
             raise UserError(message, line=line, mark=quote_input(delimiter))
         if any(cells) and cells != header:  # concatenated files repeat it
-            filled = [each for each in courses if len(courses) == 1 or each.cell(cells, "space")]
+            filled = [each for each in courses if not each.is_numbered or each.cell(cells, "space")]
             enrolments += (_enrolment(line, cells, each, today) for each in filled)
     if not enrolments:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return Enrolments(enrolments, courses[0].id_heading)
 
 
-def _find_header(lines: list[str], named: Mapping[str, str]) -> tuple[int, str, list[Columns]]:
+def _find_header(lines: list[str], named: Mapping[str, str]) -> tuple[int, str, list[EnrolmentColumns]]:
     """Return the header's index, its delimiter, and its columns."""
     for start, line in enumerate(lines[:TITLE_ROWS_MAX]):
         for delimiter in _DELIMITERS:
             cells = next(
                 csv.reader([line[: csv.field_size_limit()]], delimiter=delimiter, skipinitialspace=True)
             )
-            if courses := find_columns(cells, named):
+            if courses := find_enrolment_columns(cells, named):
                 return start, delimiter, courses
     raise UserError(
         N_(
@@ -110,7 +110,7 @@ def _rows(lines: list[str], start: int, delimiter: str) -> Iterator[tuple[int, l
         raise UserError(N_("Line {line} has a misplaced quotation mark. Correct it."), line=line) from None
 
 
-def _enrolment(line: int, cells: list[str], columns: Columns, today: str) -> Enrolment:
+def _enrolment(line: int, cells: list[str], columns: EnrolmentColumns, today: str) -> Enrolment:
     space, user, role, type_, end = (
         columns.cell(cells, kind) for kind in ("space", "user", "role", "type", "end")
     )
@@ -119,11 +119,12 @@ def _enrolment(line: int, cells: list[str], columns: Columns, today: str) -> Enr
     status, stated = status_of(cells, columns.statuses)
     if status is not Status.ACTIVE:
         return Enrolment(space, user, "", status, stated)
+    word = keyword(role).removesuffix("enrollment")  # Canvas also writes StudentEnrollment.
     # An end date removes nobody, since the whole class passes it at the end of the term.
     has_ended = _ISO_DATE.match(end) and end < today
-    if has_ended or _OUTSIDERS.fullmatch(keyword(role)):
+    if has_ended or _OUTSIDERS.fullmatch(word):
         return Enrolment(space, user, "", Status.UNKNOWN, end if has_ended else role)
-    if (known := _ROLES.get(keyword(role) or role)) is None:
+    if (known := _ROLES.get(word or role)) is None:
         message = N_("Line {line}: {given} is not a role. Use owner, moderator or member.")
         raise UserError(message, line=line, given=quote_input(role))
     return Enrolment(space, user, known)

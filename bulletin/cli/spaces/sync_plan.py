@@ -175,7 +175,9 @@ class SpacePlan:
         for bot in bots:  # The board demotes them with their owners, so the plan must show that.
             owner = accounts.owner_of(bot)
             new_role = self.changes.get(owner)
-            if new_role and rank_of(new_role) < min(rank_of(current.get(owner)), rank_of(current[bot])):
+            if new_role and rank_of(new_role) < min(
+                rank_of(current.get(owner)), rank_of(self.changes.get(bot, current[bot]))
+            ):
                 self.changes[bot] = new_role
 
     def _find_absent(self, accounts: Accounts, bots: Container[str]) -> None:

@@ -62,7 +62,8 @@ class Page {
       toEnd() {},
       isAtEnd() {},
     };
-    const parts = { board: this.store, log, sender: { outbox: { entries: () => [] } }, changed() {} };
+    const outbox = { entries: () => [], changes: () => [] };
+    const parts = { board: this.store, log, sender: { outbox }, changed() {} };
     this.conversations = ['#geral', '@ana'].map((name) => new Conversation(name, parts));
     this.conversations.push(new Conversation('#geral', { ...parts, chain: 1, isThreaded: true }));
     for (const conversation of this.conversations) {
@@ -94,7 +95,8 @@ class Page {
     const { store, store: { unread } } = this;
     const sorted = (items) => [...items].sort();
     const post = ({ id, message, resolved = false, reacoes = {} }) => [id, message, resolved, sorted(Object.entries(reacoes).map(([emoji, users]) => [emoji, sorted(users)]))];
-    const thread = ({ post: { seq, message, resolved = false }, replies, last, answered }) => [seq, message, resolved, replies, last, answered];
+    const thread = ({ post: { seq, message, resolved = false }, replies, last, answered, waiting_since: since }) =>
+      [seq, message, resolved, replies, last, answered, since];
     return {
       ...Object.fromEntries(['channels', 'titles', 'archived', 'announcements', 'threaded',
         'spaces', 'spaceTitles', 'levels', 'people', 'removed', 'profiles']

@@ -116,6 +116,7 @@ class SsoCommandTests(SynchronousTestCase):
             return self.admin("users", "--names-from", str(file), "erase", "--yes")
 
         self.assertEqual(erase("a1\na2"), (1, []))
+        self.assertEqual(erase("user,status\na1,graduated\nbia,active"), (1, []))
         with mock.patch.object(personal_data, "fetch_posts", side_effect=CancelledError):
             self.assertEqual(erase("Name;Login\nAna;a1")[0], 130)
         self.assertEqual(erase("a1")[1][-1], {"type": "erased", "users": ["ana"], "deleted": 0})

@@ -57,10 +57,26 @@ def demote_bots(settings: BoardSettings, actor: Actor, channel: str, user: str, 
     """After a demotion, lower the user's bots to the new role. Otherwise one could promote the user again."""
     role = settings.roles.role_in(channel, user)
     if actor.revision >= Gate.BOTS_DEMOTED_WITH_OWNERS and rank_of(role) < rank_of(previous):
-        for bot in settings.bots.bots_of(user):
-            if rank_of(settings.roles.role_in(channel, bot)) > rank_of(role):
-                settings.set(ROLE, channel, bot, role)
-                revoke_unauthorized_links(settings, bot)
+        _lower_bots(settings, channel, user, role)
+
+
+def demote_former_administrators_bots(settings: BoardSettings, user: str) -> None:
+    """Lower a user's bots to the user's own role, wherever somebody else is an owner."""
+    own_names = settings.bots.with_bots(user)
+    for channel in sorted(
+        {each for bot in settings.bots.bots_of(user) for each in settings.roles.rosters[bot]}
+    ):
+        if any(
+            role == OWNER and name not in own_names for name, role in settings.roles.roles_in(channel).items()
+        ):
+            _lower_bots(settings, channel, user, settings.roles.role_in(channel, user) or MEMBER)
+
+
+def _lower_bots(settings: BoardSettings, channel: str, user: str, role: str | None) -> None:
+    for bot in settings.bots.bots_of(user):
+        if rank_of(settings.roles.role_in(channel, bot)) > rank_of(role):
+            settings.set(ROLE, channel, bot, role)
+            revoke_unauthorized_links(settings, bot)
 
 
 def record_access(board: BoardState, actor: Actor, channel: str, users: Collection[str]) -> None:

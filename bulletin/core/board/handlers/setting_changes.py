@@ -36,7 +36,12 @@ from bulletin.core.board.handlers.read_positions import (
     stored_position,
 )
 from bulletin.core.board.handlers.reports import escalate_reports
-from bulletin.core.board.handlers.roles import demote_bots, finish_role_change, may_assign_role
+from bulletin.core.board.handlers.roles import (
+    demote_bots,
+    demote_former_administrators_bots,
+    finish_role_change,
+    may_assign_role,
+)
 from bulletin.core.board.handlers.space_settings import (
     check_change_in_space,
     check_space,
@@ -349,6 +354,9 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     if change.setting == ROLE:
         finish_role_change(board, actor, change.subject, change.which, had_role=previous is not None)
         demote_bots(board.settings, actor, change.subject, change.which, previous)
+    is_demotion = change.setting == ADMINISTRATOR and previous and not stored
+    if is_demotion and actor.revision >= Gate.BOTS_DEMOTED_WITH_OWNERS:
+        demote_former_administrators_bots(board.settings, change.which)
     if change.setting == TOPIC and actor.revision >= Gate.TOPIC_AUTHOR_STORED and len(board.rows) > row_count:
         authorship = AuthoredTopic(actor.user, stored) if actor.user and stored else None
         board.settings.set(TOPIC_AUTHOR, change.subject, "", authorship)

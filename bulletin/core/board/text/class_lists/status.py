@@ -32,7 +32,8 @@ STATUS_WORDS: Final[Vocabulary] = {
     ),
 }
 _VOCABULARY_BY_HEADING: Final[Mapping[str, Vocabulary]] = {
-    "(row|enroll?ment)?status|(workflow|enroll?ment)state|(situacao|status)(d[aeo](matricula|aluno))?": STATUS_WORDS,
+    "(row|user|student|enroll?ment)status|(workflow|enroll?ment)state": STATUS_WORDS,
+    "(situacao|status)([dn][aeo]a?)?(matricula|alunoa?|estudante|turma|disciplina|curso)?": STATUS_WORDS,
     "available(ind)?|availability|enabled(user)?|active|ativo": {Status.ACTIVE: _YES, Status.LEFT: _NO},
     r"suspended|deleted|enrolstatus\d*": {Status.ACTIVE: _NO, Status.LEFT: _YES},  # Moodle
 }

@@ -5,7 +5,7 @@
 import { erase, holdInMemory, local } from './storage.js';
 
 const CHOICE = 'shared'; // outlasts the login, so that it is preselected for the next person
-const WAS_USED = 'shared-before'; // exists once a shared login has succeeded
+const WAS_USED = 'shared-before'; // exists once a shared login was attempted
 const LAST_INPUT = 'shared-last-input'; // exists during a shared login, for all its tabs
 const BROWSER_SESSION = `bulletin-shared${location.port}=1`; // a cookie that ends with the browser
 const IDLE_TIMEOUT_MS = 30 * 60_000;
@@ -26,6 +26,8 @@ export const wantsShared = () => local.get(CHOICE) === 'yes';
 /** If so, somebody else may have left a session at the single sign-on provider in this browser. */
 export const wasEverShared = () => wantsShared() || local.get(WAS_USED) !== null;
 
+/** Even a login that the board then refuses leaves a session at the provider. */
+export const noteSharedUse = () => wantsShared() && local.set(WAS_USED, 'yes');
 /** @param {boolean} wanted */
 export const chooseShared = (wanted) => local.set(CHOICE, wanted ? 'yes' : 'no');
 
@@ -37,7 +39,7 @@ export const idleMsLeft = () => IDLE_TIMEOUT_MS - Math.abs(Date.now() - lastInpu
 export function applySharedChoice() {
   wasShared = wantsShared();
   if (!wasShared) return local.remove(LAST_INPUT);
-  local.set(WAS_USED, 'yes');
+  noteSharedUse();
   document.cookie = `${BROWSER_SESSION}; SameSite=Lax`;
   recordInput();
 }

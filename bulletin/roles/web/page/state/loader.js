@@ -129,14 +129,17 @@ export class Loader {
   async #readSettings() {
     const { store } = this;
     const number = ++this.#settingsReads;
+    let isFirst = false;
     this.#releasePosts ??= holdPosts();
     try {
       const { settings } = await hedgedSettings();
-      if (!store.hasSettings) store.setSettings(settings);
+      isFirst = !store.hasSettings;
+      if (isFirst) store.setSettings(settings);
       else if (number === this.#settingsReads) store.setBlocks(settings);
       return settings;
     } finally {
-      if (store.hasSettings) { // after a refused first load, posts wait for the next one
+      // After a refused first load, posts wait for the next one.
+      if (isFirst || (store.hasSettings && number === this.#settingsReads)) {
         this.#releasePosts?.();
         this.#releasePosts = undefined;
       }

@@ -20,7 +20,7 @@ import { Unread } from './unread/unread.js';
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
   'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
-  'latest', 'spaces', 'spaceTitles', 'details', 'supportsQuestions',
+  'latest', 'spaces', 'spaceTitles', 'details', 'hasLevel21',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
@@ -63,7 +63,7 @@ export class Store {
    */
   details = new Map();
   /** Whether the board has the operations of level 21, such as `accept`. */
-  supportsQuestions = false;
+  hasLevel21 = false;
   directory = new Directory(() => this.signal({ event: 'names' }));
   profiles = this.directory.profiles;
   people = this.directory.people;
@@ -186,7 +186,7 @@ export class Store {
     const [asked, wasReady] = [new Map(this.unread.positions.all), this.ready];
     const reply = await request().finally(() => (this.#sinceCount = null));
     this.#isCounted = true;
-    this.supportsQuestions = Boolean(reply.questions);
+    this.hasLevel21 = Boolean(reply.questions);
     this.#isLatestStale = events.some(({ event }) => event === 'stale');
     const news = this.unread.load(reply, asked);
     this.latest = new Map(reply.latest?.map((post) => [placeOf(post, this.user), post]));

@@ -188,7 +188,8 @@ export class Roster {
   /** @type {(user: string, before: string, after: string) => void} A stray arrow key also changes a menu. */
   #askToChangeRole = (user, before, after) => {
     const { channel } = this.view.source;
-    const demotionHelp = before === 'membro' ? '' : sayOfModeration('demoteHelp');
+    const demotesBots = before !== 'membro' && this.view.board.hasLevel21;
+    const demotionHelp = demotesBots ? sayOfModeration('demoteHelp') : '';
     question({
       title: sayOfModeration('roleQuestion', { name: displayName(user), role: say(ROLES[after]) }),
       help: after === 'dono' ? sayOfModeration('ownerHelp') : demotionHelp,

@@ -64,7 +64,7 @@ export class Settings {
       if (field.value === field.defaultValue && field.value !== value) field.value = value;
       if (field.defaultValue !== value) field.defaultValue = value;
     }
-    find('settings-anonymous').disabled = !this.board.supportsQuestions;
+    find('settings-anonymous').disabled = !this.board.hasLevel21;
     for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['mention-all', settings.mencao_todos],
       ['anonymous', settings.anonimas]]) {
       const field = find(`settings-${name}`);

@@ -4,7 +4,7 @@
 import { complete, fold, wordsOf } from '../../basics/text.js';
 import { maskFormulas, mayEndInFormula } from '../../model/formatting/formulas.js';
 import { timesCalled } from '../../model/formatting/markup.js';
-import { displayName, everyoneWords, namesOf } from '../../model/names/directory.js';
+import { displayName, everyoneWords, nameToMention, namesOf } from '../../model/names/directory.js';
 import { EMOJI } from '../../widgets/emoji/table.js';
 import { say } from '../inbox/sentences.js';
 
@@ -76,7 +76,7 @@ function mentionsFor(typed, { people, recent, mayMentionAll, members, best = [] 
   const ordered = new Set([...exact, ...preferred.filter((user) => found.has(user)), ...found]);
   const ranked = [...ordered].slice(0, MOST).map((user) => {
     const label = displayName(user);
-    return { text: `@${namesOf(user).at(-1)}`, label, user, detail: label === user ? '' : user };
+    return { text: `@${nameToMention(user)}`, label, user, detail: label === user ? '' : user };
   });
   const free = mayMentionAll() ? everyoneWords(people()) : [];
   const word = [say('everyoneWord'), ...free].find((each) => free.includes(each) && each.startsWith(typed.toLowerCase()));

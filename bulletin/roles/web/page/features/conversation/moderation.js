@@ -66,7 +66,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
       toast(say('saved'));
     };
     const title = say(`${action}Question`, names);
-    const help = action === 'demote' ? say('demoteHelp') : '';
+    const help = action === 'demote' && board.hasLevel21 ? say('demoteHelp') : '';
     return button(action, () => question({ title, help, details, button: say('confirm'), send }));
   };
   return name === board.user ? [] : [

@@ -104,7 +104,7 @@ export class PostActions {
    */
   #acceptance({ seq, responde: parent }, { question: asked }) {
     const { board, sender, topic } = this;
-    if (!parent || !asked || !board.supportsQuestions || !(topic.moderates || board.isOwn(asked))) return {};
+    if (!parent || !asked || !board.hasLevel21 || !(topic.moderates || board.isOwn(asked))) return {};
     const remove = asked.accepted === seq;
     return { [remove ? 'unaccept' : 'accept']: () => sender.change('accept', asked, { seq, remove }) };
   }
@@ -145,7 +145,7 @@ export class PostActions {
   #markUnread = (post, { name, posts, chain }) => {
     if (chain) {
       navigate(address(name)); // an open thread would be read again at once
-      if (this.board.supportsQuestions) this.sender.setThreadUnread(name, post.seq, true);
+      if (this.board.hasLevel21) this.sender.setThreadUnread(name, post.seq, true);
       else this.board.unread.markThreadUnread(name, post);
     } else this.board.unread.markUnread(name, post.seq, posts.items);
     savePositions(this.board);

@@ -141,7 +141,7 @@ export class Search {
     find('search-more').hidden = !more;
     const notes = filters.filter(({ problema }) => problema in PROBLEMS).map(({ filtro, problema }) => say(PROBLEMS[problema], { filter: `\u2068${filtro}\u2069` }));
     const isWorthIt = this.query && !problem && results.length < FEW && searchTerms(this.query.text, filters).length;
-    if (isWorthIt && this.board.supportsQuestions) {
+    if (isWorthIt && this.board.hasLevel21) {
       const [number, fields] = [this.asked, { ...this.query, limit: CLOSE_MATCHES }];
       this.show();
       // They are refused to a user with very many channels, who still has the exact results.

@@ -2,7 +2,7 @@
 // Sends the browser to the provider, and recognizes its return. `roles/web/sso.py` explains the steps.
 
 import { Refused, write } from '../../api/ask.js';
-import { wasEverShared } from '../../basics/shared-computer.js';
+import { noteSharedUse, wasEverShared } from '../../basics/shared-computer.js';
 import { session } from '../../basics/storage.js';
 import { requireCookies } from '../account/account.js';
 import { takeLink } from '../entry/links.js';
@@ -33,6 +33,7 @@ export async function leaveForProvider(purpose, prompts = false) {
     const link = takeLink();
     location.assign(page + (link ? `#${link.kind}=${link.key}` : location.hash));
   } else if (session.set(ATTEMPT, JSON.stringify({ purpose, state, hash: location.hash }))) {
+    noteSharedUse();
     location.assign(url);
   } else throw new Refused({ description: say('needsStorage') });
 }

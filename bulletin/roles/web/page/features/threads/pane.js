@@ -129,7 +129,7 @@ export class ThreadPane {
     const { board, queue } = this;
     const channel = this.list?.channel ?? '';
     const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
-    queue.show(moderates && board.supportsQuestions ? channel : '', current);
+    queue.show(moderates && board.hasLevel21 ? channel : '', current);
     const [filter, label] = [this.#filters[VIEWS.indexOf('unanswered')], say('queue', { count: queue.count })];
     filter.hidden = !queue.list;
     if (queue.list) queue.list.findElsewhere = (root) => this.rootAt(root);

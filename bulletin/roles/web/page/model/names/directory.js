@@ -106,3 +106,6 @@ export function namesOf(user) {
   const own = removedUsers.has(user) && LIKE_EVERYONE.test(user) ? [] : [user];
   return shown === user || LIKE_EVERYONE.test(shown) ? own : [...own, shown];
 }
+
+/** @param {string} user Returns the name that a completed mention has. */
+export const nameToMention = (user) => namesOf(user).at(blockedUsers.has(user) ? 0 : -1);
