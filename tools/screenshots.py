@@ -1,202 +1,152 @@
 """Take the screenshots for the README and the docs: ``python -m tools.screenshots DIRECTORY``.
 
-The viewports are sized for Noto Sans (Debian: fonts-noto-core). With a wider system font, posts are cut off.
+This needs the extras ``test`` and ``docs``. The viewports are sized for Noto Sans (Debian: fonts-noto-core).
+With a wider system font, posts are cut off.
 """
 
-import os
-import struct
-import subprocess
 import sys
 import tempfile
-from base64 import b64encode
+from contextlib import ExitStack
+from io import BytesIO
 from pathlib import Path
 
-from attrs import frozen
+from PIL import Image
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.select import Select
 
-from bulletin.core.board.content.attachments import piece_count
-from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.cluster import ProcessCluster
-from tests.browser.base import IS_DOWNLOADED
 from tests.browser.driver import Person, WebRole
+from tools.sample_class import ENGLISH, PASSWORD, PORTUGUESE, TEACHER, School
 
-PASSWORD = "correct horse battery"
-DISPLAY_NAMES = {"ana": "Ana", "bia": "Bia", "caio": "Caio", "davi": "Davi"}
-
-
-@frozen
-class Sample:
-    """The content of the pictured board, in one language. ``pin`` and each of ``posts`` are an author and a text."""
-
-    language: str
-    suffix: str
-    board_name: str
-    channel: str
-    announcements: str
-    busy: str
-    quiet: str
-    muted: str
-    topic: str
-    private: str
-    pin: tuple[str, str]
-    posts: list[tuple[str, str]]
+COMPUTER, PHONE = (1200, 640), (360, 640)
+SCALE = 1.5
+PUBLIC_URL = "https://board.example.org"
+MISSED_POSTS = 7
 
 
-ENGLISH = Sample(
-    language="en",
-    suffix="",
-    board_name="Systems 101",
-    channel="general",
-    announcements="announcements",
-    busy="homework",
-    quiet="library",
-    muted="games",
-    topic="Questions, answers, cake",
-    private="Do you have the slides?",
-    pin=("ana", "The project is due on Friday at noon."),
-    posts=[
-        ("ana", "Hi! Has anyone started the project?"),
-        ("bia", "I began yesterday. Two servers already agree, the third one is stubborn."),
-        ("caio", "Mine elect a new leader each time I open the laptop 😅"),
-        ("ana", "Then your timeouts are too short, @caio. This helped me: https://raft.github.io"),
-        ("caio", "That was it. Thank you!"),
-        ("bia", "Library at two? We could kill servers together."),
-        ("ana", "I’ll be there. I bring the cake 🍰"),
-    ],
-)
-PORTUGUESE = Sample(
-    language="pt-BR",
-    suffix=".pt-BR",
-    board_name="Sistemas 101",
-    channel="geral",
-    announcements="avisos",
-    busy="exercícios",
-    quiet="monitoria",
-    muted="jogos",
-    topic="Dúvidas, respostas e bolo",
-    private="Você tem os slides?",
-    pin=("ana", "A entrega do trabalho é sexta, ao meio-dia."),
-    posts=[
-        ("ana", "Oi, gente! Alguém já começou o trabalho?"),
-        ("bia", "Comecei ontem. Dois servidores já concordam, o terceiro é teimoso."),
-        ("caio", "Os meus elegem um líder novo cada vez que abro o notebook 😅"),
-        ("ana", "Então seu timeout está curto demais, @caio. Isto me ajudou: https://raft.github.io"),
-        ("caio", "Era isso. Valeu!"),
-        ("bia", "Biblioteca às duas? A gente derruba servidores juntos."),
-        ("ana", "Combinado. Eu levo o bolo 🍰"),
-    ],
-)
+class Photographer(Person):
+    """A user who saves pictures of their page."""
 
-PICTURES = Path(__file__).parents[1] / "docs/pictures"
+    def __init__(self, page, name, sample, size, directory):
+        super().__init__(page, name, sample.language)
+        self.sample = sample
+        self._directory = directory
+        self.driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
+        self.set_viewport(*size, scale=SCALE)
+
+    def enter(self):
+        self.find("#login-name").send_keys(self.name)
+        self.find("#login-password").send_keys(PASSWORD, Keys.ENTER)
+        self.wait_for_channels()
+
+    def click(self, *selectors):
+        for selector in selectors:
+            self.find(selector).click()
+
+    def save(self, name, selector=None):
+        """Save the viewport or one element. A palette makes the file much smaller."""
+        self.driver.execute_cdp_cmd("Input.dispatchMouseEvent", {"type": "mouseMoved", "x": 0, "y": 0})
+        self.wait_until_idle()
+        picture = Image.open(BytesIO(self.driver.get_screenshot_as_png())).convert("RGB")
+        if selector:
+            box = self.run("return arguments[0].getBoundingClientRect()", self.find(selector))
+            picture = picture.crop([SCALE * box[side] for side in ("left", "top", "right", "bottom")])
+        picture = picture.quantize(method=Image.Quantize.MAXCOVERAGE, kmeans=1)
+        picture.save(self._directory / f"{name}{self.sample.suffix}.png", optimize=True)
 
 
-class Group:
-    """Sets up a board with ana as its administrator, and makes requests as any of its users."""
-
-    def __init__(self, board, page, sample):
-        self._page = page
-        command = [sys.executable, "-c", "from bulletin.cli.main import main; main()", "setup"]
-        link = subprocess.check_output([*command, "--data", board.data(board.leader())], text=True)
-        key = link.strip().partition("#setup=")[2]
-        setup = {"key": key, "board_name": sample.board_name, "policy": "aberto", "channel": sample.channel}
-        self._tokens = {"ana": page.write("setup", user="ana", password=PASSWORD, **setup)["token"]}
-        for user, display_name in DISPLAY_NAMES.items():
-            if user not in self._tokens:
-                self._tokens[user] = page.write("login", user=user, password=PASSWORD)["token"]
-            self.write("set", user=user, setting="apelido", value=display_name)
-
-    def write(self, operation, user, **fields):
-        return self._page.write(operation, user=user, token=self._tokens[user], **fields)
+def create_class(teacher):
+    """Create the space and its invitation, as the teacher's guide says. Return the link's fragment."""
+    teacher.open()
+    teacher.enter()
+    teacher.click("#new-channel", "#space-instead", "#space-anonymous")
+    teacher.find("#space-name").send_keys(teacher.sample.space)
+    teacher.save("new-space", "#question")
+    teacher.confirm()
+    teacher.click("#create-invitation")
+    teacher.find(".share .qr img")
+    teacher.save("invitation", "#space")
+    return teacher.find(".share input").get_property("value").partition("#")[2]
 
 
-def upload(group, user, path):
-    """Upload a PNG file, and return the attachment entry for a post."""
-    content, file = path.read_bytes(), os.urandom(16).hex()
-    for number in range(piece_count(len(content))):
-        piece = b64encode(content[number * PIECE_BYTES :][:PIECE_BYTES]).decode()
-        group.write("upload", user=user, file=file, size=len(content), part=number + 1, data=piece)
-    width, height = struct.unpack(">II", content[16:24])
-    return {"id": file, "name": path.name, "type": "image/png", "width": width, "height": height}
+def join_class(pupil, fragment):
+    pupil.open(f"/#{fragment}")
+    pupil.expect_text("#login-form").to_contain(pupil.sample.space)
+    pupil.save("join")
+    pupil.enter()
 
 
-def post_conversation(group, sample):
-    """Create the channels, and post the sample conversation. It has a pin and a picture, and ends with a reply."""
-    channel = sample.channel
-    for name in (sample.announcements, sample.busy, sample.quiet, sample.muted):
-        group.write("channel", user="ana", channel=name)
-    group.write("set", user="ana", channel=sample.announcements, setting="anuncios", value=True)
-    group.write("set", user="ana", channel=channel, setting="topico", value=sample.topic)
-    group.write("set", user="caio", setting="avisos", which=sample.muted, value="nada")
-    posts = [sample.pin, *sample.posts]
-    for seq, (user, text) in enumerate(posts, 1):
-        fields = (
-            {"files": [upload(group, user, PICTURES / f"cluster{sample.suffix}.png")]} if seq == 4 else {}
-        )
-        if seq == len(posts):
-            fields = {"reply": seq - 1}
-        group.write("publish", user=user, channel=channel, message=text, **fields)
-    group.write("set", user="caio", setting="lido", which=channel, value=len(posts))
-    group.write("pin", user="ana", channel=channel, seq=1)
-    for user, emoji in (("bia", "🎉"), ("caio", "🎉"), ("caio", "❤️")):
-        group.write("react", user=user, channel=channel, seq=len(posts), emoji=emoji)
+def show_members(teacher):
+    teacher.click("#tab-members")
+    teacher.find("#space-members [data-user=davi]")
+    teacher.save("members", "#space")
+    teacher.click("#space > header button")
 
 
-def post_elsewhere(group, sample):
-    """Give caio a badge of each kind."""
-    group.write("publish", user="ana", channel=sample.announcements, message="!")
-    for text in ["!"] * 11 + ["@caio"]:
-        group.write("publish", user="davi", channel=sample.busy, message=text)
-    group.write("message", user="bia", dst="caio", message=sample.private)
-    group.write("present", user="bia")
+def show_readers(teacher):
+    teacher.press_action(teacher.find(".post"), "seenBy")
+    teacher.expect_text("#seen-by").to_contain("Davi")
+    teacher.save("seen-by", "#seen-by")
+    teacher.press(Keys.ESCAPE)
 
 
-def kill_leader(group, board, person, channel, posts):
-    """Kill the leader, and wait until the cluster page shows it as silent and lagging."""
+def show_thread(person, channel, seq, name):
+    person.open(f"/#{channel}")
+    person.click(f"[data-key='thread {seq}']")
+    person.find(".post math")
+    person.save(name)
+
+
+def draft_question(pupil):
+    pupil.click("#chain-back")
+    pupil.find("#ask-title").send_keys(pupil.sample.draft_title, Keys.ENTER)
+    pupil.press(pupil.sample.draft_details)
+    Select(pupil.find("#ask-audience")).select_by_value("anonymous")
+    pupil.find("#similar a")
+    pupil.save("ask")
+
+
+def show_dead_leader(person, school, board):
+    """Kill the leader, and save the cluster page once it shows that server as silent and lagging."""
+    person.set_viewport(1280, 720, scale=1.1)
     person.open("/cluster")
     beats = "return document.querySelector('#servers path')?.getAttribute('d')?.split('L').length > 50"
     person.wait_until(lambda: person.run(beats), "a line full of heartbeats")
     board.leader().kill()
     person.find("#servers [data-role=silent]")
-    for user, text in posts:
-        group.write("publish", user=user, channel=channel, message=text)
+    for _ in range(MISSED_POSTS):
+        school.write(TEACHER, "publish", channel=person.sample.public_channel, message="!")
     person.wait_until(
-        lambda: len(person.find_all("#servers [data-entry=missing]")) >= len(posts), "what the dead one lacks"
+        lambda: len(person.find_all("#servers [data-entry=missing]")) >= MISSED_POSTS, "the missing entries"
     )
+    person.save("cluster")
 
 
 def take_screenshots(directory, sample):
-    """Start a board, and take the screenshots of one language as the user caio."""
-    with tempfile.TemporaryDirectory() as folder:
+    """Start a board, and take the screenshots of one language."""
+    with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
         board = ProcessCluster(Path(folder))
+        cleanup.callback(board.destroy)
         page = WebRole(board)
-        try:
-            board.start()
-            group = Group(board, page, sample)
-            post_conversation(group, sample)
-            caio = Person(page, "caio", sample.language)
-            try:
-                caio.open(f"/#{sample.channel}")
-                caio.find("#login-name").send_keys("caio", Keys.ENTER)
-                caio.find("#login-password").send_keys(PASSWORD, Keys.ENTER)
-                caio.wait_for_posts([sample.posts[-1][1]])
-                post_elsewhere(group, sample)
-                caio.find("#people .here .calls")
-                caio.driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
-                caio.driver.execute_cdp_cmd(
-                    "Input.dispatchMouseEvent", {"type": "mouseMoved", "x": 0, "y": 0}
-                )
-                caio.set_viewport(1030, 902, scale=1.5)
-                caio.wait_until(lambda: caio.run(IS_DOWNLOADED, caio.find(".picture img")), "the picture")
-                caio.save_screenshot(directory / f"chat{sample.suffix}.png")
-                caio.set_viewport(360, 876, dark=True, scale=1.5)
-                caio.save_screenshot(directory / f"phone{sample.suffix}.png")
-                caio.set_viewport(1280, 720, scale=1.1)
-                kill_leader(group, board, caio, sample.channel, sample.posts)
-                caio.save_screenshot(directory / f"cluster{sample.suffix}.png")
-            finally:
-                caio.quit()
-        finally:
-            board.destroy()
+        board.start()
+        school = School(board, page, sample)
+        school.write("admin", "set", setting="pagina", value=PUBLIC_URL)  # for the invitation
+        teacher = Photographer(page, TEACHER, sample, COMPUTER, directory)
+        cleanup.callback(teacher.quit)
+        pupil = Photographer(page, "bia", sample, PHONE, directory)
+        cleanup.callback(pupil.quit)
+
+        join_class(pupil, create_class(teacher))
+        school.enrol_pupils()
+        show_members(teacher)
+        school.announce()
+        show_readers(teacher)
+        channel, resolved = school.ask_questions()
+        show_thread(teacher, channel, resolved, "questions")
+        show_thread(pupil, channel, resolved, "phone")
+        draft_question(pupil)
+        if sample is ENGLISH:  # no Portuguese page shows this picture
+            show_dead_leader(teacher, school, board)
 
 
 def main():
