@@ -393,6 +393,18 @@ class EnrolmentFileTests(SynchronousTestCase):
         ):
             self.assertEqual(parse_enrolments(text).rows, [Enrolment("Física, 1", "007", "membro")], text)
 
+    def test_past_end_date_gives_no_role_however_it_is_written(self):
+        for end, role in (
+            ("6/30/26", ""),
+            ("30/06/2026 00:00", ""),
+            ("2026-06-30T00:00Z", ""),
+            ("30.6.2027", OWNER),
+        ):
+            (row,) = parse_enrolments(
+                f"space,user,role,end_date\n7A,bia,owner,{end}", today="2027-01-01"
+            ).rows
+            self.assertEqual(row.role, role, end)
+
     def test_teacher_from_moodle_is_an_owner(self):
         self.assertEqual(parse_enrolments("space,user,role\n7A,bia,editingteacher").rows[0].role, OWNER)
 

@@ -94,17 +94,20 @@ async def remove_or_erase_listed(
             for each in accounts
             if each.is_erased and each.person.has_password and not each.person.owner
         }
-    else:
-        chosen = {name: each for name, each in chosen.items() if not each.person.is_removed}
     if not chosen:
-        show.say(N_("Nothing was changed."))
-        return
+        raise UserError(
+            N_("Nothing was changed. The file needs one user name in each line, or a column 'user'.")
+        )
     _preview(admin, chosen.values())
+    if earlier := [name for name, each in chosen.items() if each.is_erased]:
+        show.say(N_("The erasure of these accounts was begun earlier: {users}"), users=name_list(earlier))
     await warn_of_lost_roles(admin, chosen)
     if not erases:
         warning = N_("This ends the logins, roles and bots of these people ({number}). Their posts stay.")
         await admin.warn_and_confirm(warning, yes=yes, number=len(chosen))
-        for name in with_progress(show, N_("Removing"), list(chosen)):
+        for name in with_progress(
+            show, N_("Removing"), [name for name in chosen if not chosen[name].person.is_removed]
+        ):
             await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
         show.result(
             [show.translate(N_("People removed: {number}"), number=len(chosen))],
@@ -159,6 +162,9 @@ def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> di
     for each in accounts:
         for name in {each.name, f"@{each.name}", each.claim}:
             meanings[name].append(each)
+    for name, found in list(meanings.items()):  # A spreadsheet turns 00731 into 731.
+        if name.startswith("0") and name.isdigit() and (short := meanings.get(name.lstrip("0") or "@")):
+            short += [each for each in found if each not in short]
     if ambiguous := [row for row in rows if len(meanings[row]) > 1]:
         listed = (f"{row} ({', '.join('@' + each.name for each in meanings[row])})" for row in ambiguous)
         message = N_("Nothing was changed, because these rows are ambiguous. Write the right @name: {rows}")

@@ -71,15 +71,18 @@ def say_old_copies(admin: Admin, *, with_current: bool = False) -> None:
         *find_moved_aside(data),
         *filter(Path.is_dir, (each / QUARANTINE_DIRECTORY for each in servers)),
     ]
+    current = _place_of(Path(read_status(data).file))
     for place in sorted(_known_places(data)):
         try:
-            if place.is_dir():
+            if place == current and place.is_dir():
                 copies += _lasting_backups(place, find_board_id(servers))
-            elif place.exists() and (with_current or str(place) != read_status(data).file):
+            elif place.exists() and (with_current or place != current):
                 copies.append(place)
             # It may be on a volume that only the backup's container mounts.
-            if with_current and (place.is_dir() or not (place.suffix or place.exists())):
-                say(N_("The backups in {directory} keep erased data until they expire."), directory=place)
+            if with_current and place == current and not place.is_file():
+                say(
+                    N_("The backups in {directory} keep erased data until they are deleted."), directory=place
+                )
         except OSError as error:
             say(N_("Cannot read {file}: {why}"), file=place, why=error.strerror)
     if copies:

@@ -82,7 +82,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         "Without NAME, lists the users who have a password, or are muted or removed. The actions are: "
         "reset (print a link with which the user chooses a new password), password (set a random "
         "password), token (print a new token, for a bot's BULLETIN_TOKEN), free (remove the password, so "
-        "that anybody can claim the name), admin (grant administrator rights), admin no (revoke them), "
+        "that anybody can take the name), admin (grant administrator rights), admin no (revoke them), "
         "mute 2h (mute the user for that long; also 30min or 7d), mute no (unmute the user), remove (end "
         "the user's logins and roles, revoke the webhooks that they created, and reserve the name), restore "
         "(let them back in, without those), name "
@@ -210,7 +210,7 @@ async def _apply_action(
                 admin.show.notice(message, name=name)
             return
         case "free":
-            warning = N_("Anybody will be able to claim the name {name} and read its private messages.")
+            warning = N_("Anybody will be able to take the name {name} and read its private messages.")
             await admin.warn_and_confirm(warning, yes=yes, name=name)
         case "remove":
             await departures.warn_of_lost_roles(admin, [name])
@@ -234,14 +234,14 @@ async def _change_webhook_name(
 ) -> None:
     """Apply a ``users`` action to a name that webhooks post under, which need not be a registered user.
 
-    With ``free``, revoke those webhooks, which lets anybody claim the name. Otherwise set the name's mute
+    With ``free``, revoke those webhooks, which lets anybody take the name. Otherwise set the name's mute
     setting to ``value``.
     """
     if not free:
         await send_request(admin, SetSetting("", settings.MUTED, "", name, value))
     else:
         warning = N_(
-            "The webhooks that post as {name} will stop working. Anybody will be able to claim the "
+            "The webhooks that post as {name} will stop working. Anybody will be able to take the "
             "name and read its private messages."
         )
         await admin.warn_and_confirm(warning, yes=yes, name=name)

@@ -129,13 +129,19 @@ async def delete(client: CommandRunner, *names: str, yes: bool) -> None:
     warning = N_("This permanently deletes these spaces, with all their channels, posts and attachments.")
     await client.warn_and_confirm(warning, yes=yes)
     for space in _each(client, spaces):
-        posts = space.posts
-        for channel in space.channels if posts > POSTS_AT_ONCE_MAX else ():
-            await board.set(KEEP_POSTS, 1, channel=channel)
-        while posts > POSTS_AT_ONCE_MAX:
-            await deferLater(client.reactor, POLL_SECONDS)
-            posts = sum(each.posts for each in await board.spaces([space.name]))
+        if space.posts > POSTS_AT_ONCE_MAX:
+            await _shrink(client, space)
         for channel in reversed(space.channels):  # The first one has the roster, and must go last.
             await board.set(REMOVED, True, channel=channel)
         client.show.record(type="deleted", space=space.name)
     client.show.say(N_("Spaces deleted: {number}"), number=len(spaces))
+
+
+async def _shrink(client: CommandRunner, space: Space) -> None:
+    """Have the servers delete most of a space's posts in batches, and wait for that."""
+    message = N_("{space} is large, so it first gets 'keep-posts 1'. That limit stays if you interrupt now.")
+    client.show.notice(message, space=space.name)
+    for channel in space.channels:
+        await client.board.set(KEEP_POSTS, 1, channel=channel)
+    while any(each.posts > POSTS_AT_ONCE_MAX for each in await client.board.spaces([space.name])):
+        await deferLater(client.reactor, POLL_SECONDS)

@@ -34,6 +34,7 @@ _OUTSIDERS: Final = re.compile(
     "observer|parent|guardian|relative|guest|none|designer|coursebuilder|proctor|administrator|manager"
 )
 """Matches the roles that other systems have for people who are not in the class."""
+_LOCAL_DATE: Final = re.compile(r"(\d\d?)[/.-](\d\d?)[/.-](\d{2,4})")
 _ISO_DATE: Final = re.compile(r"\d{4}-\d\d-\d\d")
 
 
@@ -121,13 +122,22 @@ def _enrolment(line: int, cells: list[str], columns: EnrolmentColumns, today: st
         return Enrolment(space, user, "", status, stated)
     word = keyword(role).removesuffix("enrollment")  # Canvas also writes StudentEnrollment.
     # An end date removes nobody, since the whole class passes it at the end of the term.
-    has_ended = _ISO_DATE.match(end) and end < today
+    has_ended = any(date < today for date in _iso_dates(end))
     if has_ended or _OUTSIDERS.fullmatch(word):
         return Enrolment(space, user, "", Status.UNKNOWN, end if has_ended else role)
     if (known := _ROLES.get(word or role)) is None:
         message = N_("Line {line}: {given} is not a role. Use owner, moderator or member.")
         raise UserError(message, line=line, given=quote_input(role))
     return Enrolment(space, user, known)
+
+
+def _iso_dates(text: str) -> list[str]:
+    """Return each reading of a date. A spreadsheet may save the day or the month first."""
+    if (match := _LOCAL_DATE.match(text)) is None:
+        return [text] if _ISO_DATE.match(text) else []
+    first, second, year = map(int, match.groups())
+    year += 2000 if year < 100 else 0
+    return [f"{year}-{month:02}-{day:02}" for month, day in ((first, second), (second, first)) if month <= 12]
 
 
 def _check_names(line: int, space: str, user: str) -> None:

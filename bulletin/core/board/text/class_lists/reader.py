@@ -244,7 +244,7 @@ class _Reader:
             elif status is Status.ACTIVE:
                 yield self._labelled(cells, columns)
             elif status is Status.UNKNOWN:
-                yield Entry(f"{self._labelled(cells, columns).text} ({stated})", [])
+                yield Entry(f"{self._labelled(cells, columns).text} (status: {stated}?)", [])
 
     def _labelled(self, cells: list[str], columns: Columns) -> Entry:
         people = self._people
