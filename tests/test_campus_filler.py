@@ -11,16 +11,36 @@ from benchmarks.campus import filler
 from benchmarks.campus.population import STUDENT
 from benchmarks.database_filler import DatabaseFiller
 from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.settings import (
+    FILE,
+    FOLLOWING,
+    REACTION,
+    READ_GENERATION,
+    READ_POSITION,
+    THREAD_READ,
+    VOTE,
+)
 
 
 class FillerTests(SynchronousTestCase):
-    def test_a_filled_board_opens_with_the_earlier_semester_archived_and_searchable(self):
+    def filled_server(self):
         folder = Path(self.mktemp())
         self.patch(filler, "PUBLIC_POSTS", 20)
         with redirect_stdout(io.StringIO()):
             filler.fill(folder, people=80, semesters=2)
         server = DatabaseFiller(folder / "server2", ("server2",))
         self.addCleanup(server.close)
+        return server
+
+    def test_a_filled_board_has_every_bulky_kind_and_nothing_marked_as_unread(self):
+        settings = self.filled_server().board.settings
+        for setting in (READ_POSITION, THREAD_READ, FOLLOWING, REACTION, VOTE, FILE):
+            self.assertTrue(settings.by_subject(setting), setting)
+        self.assertFalse(settings.by_subject(READ_GENERATION))
+        self.assertFalse(settings.files.unattached)
+
+    def test_a_filled_board_opens_with_the_earlier_semester_archived_and_searchable(self):
+        server = self.filled_server()
         settings = server.board.settings
         archived = frozenset(filter(settings.spaces.is_archived, settings.roles.channels_of(STUDENT)))
         self.assertEqual(len(archived), 5 * 3)  # five spaces of three channels

@@ -3,7 +3,7 @@
     python -m benchmarks.campus [--boards FOLDER] [--only PART ...]
 
 For 20,000 people, each semester adds 2,000 spaces with 40 members and three channels, 3,000 groups, 300,000
-posts and 200,000 reactions. The parts are:
+posts and 200,000 reactions; benchmarks/README.md has all rates. The parts are:
 
     fill      only fills the board
     browser   the requests of a real page, also on a board of a tenth of the size; needs Chromium
@@ -40,6 +40,8 @@ from benchmarks.campus.failover import check_failover
 from benchmarks.campus.filler import fill
 from benchmarks.campus.maintenance import check_maintenance
 from benchmarks.campus.population import COURSE_SIZE, MANIFEST, Population
+from bulletin.core.board.settings import RULES, SPACE
+from bulletin.core.levels import NEWEST_LEVEL
 
 PARTS = ("fill", "browser", "costs", "crowd", "sync")
 
@@ -60,6 +62,13 @@ def parse_options():
     )
     add("--people", type=int, default=20_000, help="in each semester (default: %(default)s)")
     add("--semesters", type=int, default=1, help="all but the last are archived (default: %(default)s)")
+    add(
+        "--level",
+        type=int,
+        choices=range(RULES[SPACE].first_level, NEWEST_LEVEL + 1),
+        default=NEWEST_LEVEL,
+        help="of a new board; a lower one lets an earlier release open it (default: %(default)s)",
+    )
     add("--pages", type=int, default=3000, help="the size of the crowd (default: %(default)s)")
     add("--rate", type=float, default=10, help="the crowd's posts per second (default: %(default)s)")
     add("--seconds", type=float, default=60, help="how long it posts in each part (default: %(default)s)")
@@ -85,7 +94,7 @@ def filled_board(options, people):
     if not folder.exists():
         # A separate process returns the board's memory when it ends, so it needs no garbage collector.
         with ProcessPoolExecutor(1, multiprocessing.get_context("spawn"), gc.disable) as pool:
-            pool.submit(fill, folder, people, options.semesters).result()
+            pool.submit(fill, folder, people, options.semesters, options.level).result()
     if not (folder / MANIFEST).exists():
         sys.exit(f"{folder} was not filled completely. Remove it, and try again.")
     return folder
