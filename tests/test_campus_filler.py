@@ -44,6 +44,7 @@ class FillerTests(SynchronousTestCase):
         settings = server.board.settings
         archived = frozenset(filter(settings.spaces.is_archived, settings.roles.channels_of(STUDENT)))
         self.assertEqual(len(archived), 5 * 3)  # five spaces of three channels
-        query = SearchQuery(filler.COMMON_WORD, None, archived, "", None, 100)
-        found = server.wait(partial(server.store.search, query))
-        self.assertEqual({post.stream for post in found.posts}, archived)
+        for channel in archived:
+            query = SearchQuery(filler.COMMON_WORD, None, frozenset({channel}), "", None, 100)
+            found = server.wait(partial(server.store.search, query))
+            self.assertEqual({post.stream for post in found.posts}, {channel})
