@@ -142,7 +142,7 @@ class Maintenance:
         for role in roles:
             assert role.alive, role.log.read_text()
         cpu = max(cpu_seconds(role.running.pid) for role in roles)
-        return f"ready after {time.monotonic() - started:.0f} s, with {cpu:.0f} s of CPU time"
+        return f"ready after {time.monotonic() - started:.0f} s, with {cpu:.1f} s of CPU time"
 
     def _restart(self, server: RoleProcess) -> str:
         started = time.monotonic()
@@ -159,9 +159,12 @@ class Maintenance:
         last = max(_metric(server, "log_last_index") for server in others)
         self._call(client, "delete", seq=self._call(client, "publish", message="oi")["seq"])
         _wait_until(lambda: all(_metric(server, "log_first_index") > last + 1 for server in others))
+        leader = max(others, key=lambda server: _metric(server, 'log_role{role="leader"}'))
+        before = cpu_seconds(leader.running.pid)
         result = self._start(follower)
+        sending = cpu_seconds(leader.running.pid) - before
         assert _metric(follower, 'log_events_total{event="snapshots_installed"}') == 1
-        return f"{follower.name} is {result}"
+        return f"{follower.name} is {result}; the leader takes {sending:.1f} s"
 
     def _back_up(self) -> str:
         file, started = self._cluster.folder / "campus.backup", time.monotonic()
@@ -172,7 +175,7 @@ class Maintenance:
         assert status == 0, "the backup failed"
         return (
             f"{file.stat().st_size >> 20:,} MiB in {time.monotonic() - started:.0f} s; the command takes "
-            f"{usage.ru_utime + usage.ru_stime:.0f} s of CPU time and {usage.ru_maxrss >> 10:,} MiB"
+            f"{usage.ru_utime + usage.ru_stime:.1f} s of CPU time and {usage.ru_maxrss >> 10:,} MiB"
         )
 
 
