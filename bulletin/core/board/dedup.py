@@ -70,7 +70,7 @@ def last_evicted_block(ordinal: int, window: int) -> int:
     return max(0, ordinal - window) // BLOCK_OPERATIONS
 
 
-def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, last_evicted: int) -> None:
+def check_blocks(blocks: Iterable[OperationBlock], ordinal: int, last_evicted: int) -> None:
     """Check that the stored blocks of operations contain every operation that is kept for deduplication.
 
     :param blocks: the blocks in ascending order.
@@ -78,9 +78,10 @@ def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, last_evicted: i
     :param last_evicted: the number of the newest block that is no longer kept.
     :raises ValueError: a block is missing, or has the wrong number of operations.
     """
-    if [block.number for block in blocks] != list(range(last_evicted + 1, block_of(ordinal) + 1)):
+    sizes = [(block.number, operation_count(block)) for block in blocks]
+    if [number for number, _ in sizes] != list(range(last_evicted + 1, block_of(ordinal) + 1)):
         raise ValueError("a block of the deduplication window is missing")
-    counts = [operation_count(block) for block in blocks]
+    counts = [count for _, count in sizes]
     if (
         sum(counts) != ordinal - last_evicted * BLOCK_OPERATIONS
         or min(counts[:-1], default=BLOCK_OPERATIONS) < BLOCK_OPERATIONS
@@ -156,11 +157,10 @@ class DedupWindow:
         kept = [block for block in blocks if block.number > last_evicted]
         check_blocks(kept, ordinal, last_evicted)
         first = max(0, ordinal - window) - last_evicted * BLOCK_OPERATIONS
-        operations = list(islice(chain.from_iterable(map(_operations_of, kept)), first, None))
-        self._records: Final = dict(operations)
+        self._records: Final = dict(islice(chain.from_iterable(map(_operations_of, kept)), first, None))
         self._order: Final = deque(self._records)
         """The keys of the records, oldest first."""
-        if len(self._records) != len(operations):
+        if len(self._records) != min(ordinal, window):
             raise ValueError("duplicate operation in the deduplication window")
 
     def __len__(self) -> int:
