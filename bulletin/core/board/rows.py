@@ -1,6 +1,6 @@
 """The rows that the state machine writes to the database, and the data from which it is restored."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any, Final, Self
 
 from bulletin.core.board.model import Post, StreamHead, StreamKind
@@ -85,6 +85,22 @@ class SettingRow:
     subject: str
     which: str
     value: Any
+
+
+SettingGroup = tuple[str, str, dict[str, Any]]
+"""A setting, a subject, and all its stored values by key."""
+
+
+@value
+class GroupedSettings:
+    """Setting rows that can also be read in groups, which spares a large board an object for each row."""
+
+    groups: Iterable[SettingGroup]
+
+    def __iter__(self) -> Iterator[SettingRow]:
+        for setting, subject, values in self.groups:
+            for which, stored in values.items():
+                yield SettingRow(setting, subject, which, stored)
 
 
 @value

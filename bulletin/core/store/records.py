@@ -12,7 +12,7 @@ import struct
 import zlib
 from base64 import b64decode
 from collections.abc import Callable, Iterable, Iterator
-from operator import attrgetter
+from operator import attrgetter, itemgetter
 from sys import intern
 from typing import Any, Final, TypeVar
 
@@ -21,7 +21,13 @@ import msgpack
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.attachments import blob_hash, referenced_hash, references_to
-from bulletin.core.board.content.hash_chain import HASH_BYTES as TEXT_HASH_BYTES, chain_start, text_hash
+from bulletin.core.board.content.hash_chain import (
+    HASH_BYTES as TEXT_HASH_BYTES,
+    HEADER_FIELDS,
+    chain_post,
+    chain_start,
+    text_hash,
+)
 from bulletin.core.board.dedup import operation_count
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.rows import AppliedState, OperationBlock, SessionsRow, SettingRow, StreamRow
@@ -63,14 +69,14 @@ Add a new field after ``deleted``, just before ``files``, and give it a default.
 they had the default.
 """
 
-_CRC: Final = struct.Struct(">I")
+CHECKSUM: Final = struct.Struct(">I")
 _KEY_MULTIPLIER: Final = 0x9E3779B97F4A7C15
 """An odd multiplier that mixes a row's key into the checksum's seed.
 
 Changing one bit of the key flips about half of the seed's bits.
 """
 
-_SEEDS: Final = {
+SEEDS: Final = {
     table: zlib.crc32(table.encode())
     for table in (
         "state",
@@ -85,16 +91,19 @@ _SEEDS: Final = {
     )
 }
 
-_VALUES_MAX: Final = MENTIONS_MAX
+VALUES_MAX: Final = MENTIONS_MAX
 """Maximum length of an array in a row, which a post's mentions reach. A longer one is rejected before it is unpacked."""
 
 _pack: Final = msgpack.Packer().pack
 _stored_fields: Final = attrgetter(*POST_FIELDS)
+_salt_text_and_chain: Final = itemgetter(*map(POST_FIELDS.index, ("salt", "message", "chain")))
+_header_after_seq: Final = itemgetter(*map(POST_FIELDS.index, HEADER_FIELDS[1:]))
 _AUTH_METHOD_INDEX: Final = POST_FIELDS.index("auth")
 _REPLY_INDEX: Final = POST_FIELDS.index("reply")
 _MENTIONS_INDEX: Final = POST_FIELDS.index("mentions")
 _DEFAULTS: Final = tuple(field.default for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)
 _AUTH_METHODS: Final = {int(method): method for method in AuthMethod}
+_KINDS: Final = {int(kind): kind for kind in StreamKind}
 
 Decoded = TypeVar("Decoded")
 
@@ -106,14 +115,14 @@ class RowDamaged(Exception):
 def _seed(table: str, key: int | str) -> int:
     """Return the seed of a row's checksum. It depends on the key, so a row under the wrong key is detected."""
     if isinstance(key, int):
-        return _SEEDS[table] ^ (key * _KEY_MULTIPLIER >> 32 & 0xFFFFFFFF)
-    return zlib.crc32(key.encode(), _SEEDS[table])
+        return SEEDS[table] ^ (key * _KEY_MULTIPLIER >> 32 & 0xFFFFFFFF)
+    return zlib.crc32(key.encode(), SEEDS[table])
 
 
 def encode_row(table: str, key: int | str, values: tuple[Any, ...]) -> bytes:
     """Encode values as a row, with a checksum."""
     packed: bytes = _pack(values)
-    return _CRC.pack(zlib.crc32(packed, _seed(table, key))) + packed
+    return CHECKSUM.pack(zlib.crc32(packed, _seed(table, key))) + packed
 
 
 def decode_row(table: str, key: int | str, body: Any) -> list[Any]:
@@ -124,7 +133,7 @@ def decode_row(table: str, key: int | str, body: Any) -> list[Any]:
     """
     packed = verify_checksum(table, key, body)
     try:
-        values = msgpack.unpackb(packed, max_array_len=_VALUES_MAX, max_map_len=0, max_ext_len=0)
+        values = msgpack.unpackb(packed, max_array_len=VALUES_MAX, max_map_len=0, max_ext_len=0)
     except (ValueError, TypeError, msgpack.UnpackException) as error:
         raise RowDamaged(f"row {key} of table {table}") from error
     if type(values) is not list:
@@ -152,10 +161,10 @@ def verify_checksum(table: str, key: int | str, body: Any) -> bytes:
     :param body: the stored row, which is bytes unless it is damaged.
     :raises RowDamaged: the row is missing or has a wrong checksum.
     """
-    if not isinstance(body, bytes) or len(body) < _CRC.size:
+    if not isinstance(body, bytes) or len(body) < CHECKSUM.size:
         raise RowDamaged(f"row {key} of table {table}")
-    packed = body[_CRC.size :]
-    if _CRC.unpack_from(body)[0] != zlib.crc32(packed, _seed(table, key)):
+    packed = body[CHECKSUM.size :]
+    if CHECKSUM.unpack_from(body)[0] != zlib.crc32(packed, _seed(table, key)):
         raise RowDamaged(f"row {key} of table {table}")
     return packed
 
@@ -183,23 +192,35 @@ def decode_posts(kind: StreamKind, stream: str, rows: Iterable[tuple[int, Any]])
 
     :raises RowDamaged: a row is damaged.
     """
+    for key, values in _unpack_posts(rows):
+        yield Post(kind, stream, key & SEQ_MAX, *values)
+
+
+def _unpack_posts(rows: Iterable[tuple[int, Any]]) -> Iterator[tuple[int, list[Any]]]:
+    """Verify each (key, row) pair, and yield the key with the values of `POST_FIELDS` that the row has."""
     # `decode_row` is inlined here for speed: a page has hundreds of posts.
-    seed, unpack, checksum, stored_checksum = _SEEDS["posts"], msgpack.unpackb, zlib.crc32, _CRC.unpack_from
+    seed, unpack, checksum, stored_checksum = (
+        SEEDS["posts"],
+        msgpack.unpackb,
+        zlib.crc32,
+        CHECKSUM.unpack_from,
+    )
     for key, body in rows:
         try:
-            packed = body[_CRC.size :]
+            packed = body[CHECKSUM.size :]
             if stored_checksum(body)[0] != checksum(
                 packed, seed ^ (key * _KEY_MULTIPLIER >> 32 & 0xFFFFFFFF)
             ):
                 raise ValueError("the checksum is wrong")
-            values = unpack(packed, max_array_len=_VALUES_MAX, max_map_len=0, max_ext_len=0)
+            values = unpack(packed, max_array_len=VALUES_MAX, max_map_len=0, max_ext_len=0)
             values[_AUTH_METHOD_INDEX] = _AUTH_METHODS[values[_AUTH_METHOD_INDEX]]
             if len(values) > _MENTIONS_INDEX and values[_MENTIONS_INDEX] is not None:
                 values[_MENTIONS_INDEX] = tuple(values[_MENTIONS_INDEX])
-            post = Post(kind, stream, key & SEQ_MAX, *values)
+            if len(values) > len(POST_FIELDS):
+                raise ValueError("too many fields")
         except (LookupError, TypeError, ValueError, struct.error, msgpack.UnpackException) as error:
             raise RowDamaged(f"row {key} of table posts") from error
-        yield post
+        yield key, values
 
 
 def decode_post(kind: StreamKind, stream: str, key: int, body: Any) -> Post:
@@ -208,6 +229,31 @@ def decode_post(kind: StreamKind, stream: str, key: int, body: Any) -> Post:
     :raises RowDamaged: the row is damaged.
     """
     return next(decode_posts(kind, stream, ((key, body),)))
+
+
+def verify_chain(
+    stream: StreamHead, seq: int, chain: bytes, rows: Iterable[tuple[int, Any]]
+) -> Iterator[tuple[int, str]]:
+    """Check that a stream's (key, row) pairs lead to its head, and yield each post's key and text.
+
+    It builds no `Post`, because a backup checks millions.
+
+    :param seq: like ``chain``, that of the post before the first row.
+    :raises RowDamaged: a row is damaged or missing.
+    """
+    for key, values in _unpack_posts(rows):
+        seq += 1
+        try:
+            salt, text, stored = _salt_text_and_chain(values)
+            hashed = salt if len(salt) == TEXT_HASH_BYTES else text_hash(salt, text)
+            chain = chain_post(chain, (seq, *_header_after_seq(values)), hashed)
+        except (AttributeError, LookupError, TypeError) as error:
+            raise RowDamaged(f"row {key} of table posts") from error
+        if key & SEQ_MAX != seq or stored != chain:
+            raise RowDamaged(f"post {key & SEQ_MAX} of {stream.name} contradicts those before it")
+        yield key, text
+    if (seq, chain) != (stream.seq, stream.chain):
+        raise RowDamaged(f"the last post of {stream.name}")
 
 
 def replace_post_text(
@@ -304,11 +350,7 @@ def decode_head(number: int, body: Any) -> tuple[int, bytes, float]:
 
     :raises RowDamaged: the row is damaged.
     """
-
-    def head(seq: int, chain: bytes, received: float) -> tuple[int, bytes, float]:
-        return seq, chain, received
-
-    return _read("heads", number, body, head)
+    return _read("heads", number, body, lambda seq, chain, received: (seq, chain, received))
 
 
 def decode_stream(number: int, body: Any, head: Any) -> StreamHead:
@@ -317,11 +359,7 @@ def decode_stream(number: int, body: Any, head: Any) -> StreamHead:
     :param head: the row of ``heads``, or None if the stream has no posts.
     :raises RowDamaged: a row is damaged.
     """
-
-    def stream(kind: int, name: str, position: int) -> tuple[StreamKind, str, int]:
-        return StreamKind(kind), name, position
-
-    kind, name, position = _read("streams", number, body, stream)
+    kind, name, position = _read("streams", number, body, lambda kind, name, at: (_KINDS[kind], name, at))
     if head is None:
         return StreamHead(number, kind, name, position, 0, chain_start(kind, name), 0.0)
     return StreamHead(number, kind, name, position, *decode_head(number, head))

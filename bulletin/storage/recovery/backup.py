@@ -133,7 +133,9 @@ def copy_server(
         with open_offline_data(directory) as offline_data:
             if offline_data.unreadable_entries:
                 raise RowDamaged("invalid end of the log")
-            connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes, reserve)
+            connection, contents = copy_and_verify(
+                offline_data, draft, progress, blob_bytes, reserve, must_load=False
+            )
             if (format_ := offline_data.connection.pragma("user_version")) < FIRST_LEVEL:
                 contents = attrs.evolve(contents, migrated_from=format_)
         with closing(connection):

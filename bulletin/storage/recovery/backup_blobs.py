@@ -16,14 +16,14 @@ from typing import Any, BinaryIO, Final
 import apsw
 
 from bulletin.core.board.content.attachments import blob_hash, file_id_of
-from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import FILE
 from bulletin.core.errors import N_
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.store.blobs import FIRST_HASH, Blobs
-from bulletin.core.store.records import decode_setting, decode_stream, setting_key
+from bulletin.core.store.records import decode_stream
 from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.storage.sql.blob_tables import blob_users, list_blobs
+from bulletin.storage.sql.tables import read_setting
 
 FILES_STEP: Final = N_("Copying attachments")
 
@@ -102,9 +102,7 @@ def describe_files(tables: apsw.Connection, hashes: Sequence[bytes]) -> tuple[st
 def _describe_file(tables: apsw.Connection, number: int) -> str:
     stream: Any = tables.execute("SELECT body FROM streams WHERE number = ?", (number,)).get
     id_ = file_id_of(decode_stream(number, stream, None).name)
-    key = setting_key(SettingRow(FILE, id_, "", None))
-    body = tables.execute("SELECT body FROM settings WHERE key = ?", (key,)).get
-    file = None if body is None else FILE.decode(decode_setting(key, body).value)
+    file = read_setting(tables, FILE, id_)
     return f"{file.post[0]} #{file.seq} {file.name}" if file is not None and file.stream else id_
 
 

@@ -6,6 +6,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.i18n import UserError
@@ -89,7 +90,12 @@ def inspect_server(directory: Path) -> SurvivingData:
             str(name),
             offline_data.document,
             (term, index),
-            summarise_posts(board, offline_data.connection, outcomes),
+            summarise_posts(
+                board.streams.by_name.values(),
+                offline_data.connection,
+                board.settings.get(PAGE_URL),
+                outcomes,
+            ),
             offline_data.unreadable_entries,
             read_member_of_any_version(offline_data.connection),
             Membership.from_stored(offline_data.document, board.applied_state().membership),

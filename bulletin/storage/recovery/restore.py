@@ -191,7 +191,9 @@ def bootstrap_from(
             _remove_all(directory)  # what a killed restore has left
             with atomic_write(server_directory.database, SYSTEM_FILES) as draft:
                 SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would create it world-readable
-                connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes)
+                connection, contents = copy_and_verify(
+                    offline_data, draft, progress, blob_bytes, must_load=True
+                )
                 with database.close_on_failure(connection):
                     missing = fill(connection, blobs)
                     if bucket is not None:

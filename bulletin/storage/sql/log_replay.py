@@ -1,24 +1,21 @@
 """Loads the state machine from a server's database, and applies log entries to it for offline tools."""
 
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 
 import apsw
 import attrs
 
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import PostRow
-from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
-from bulletin.core.store.records import RowDamaged, post_key
+from bulletin.core.store.records import RowDamaged, decode_post, post_key
 from bulletin.storage.sql.tables import (
     read_applied_state,
     read_board,
     read_bootstrap_document,
-    read_posts,
     write_rows,
 )
 
@@ -44,22 +41,38 @@ class PostSummary:
 
 
 def summarise_posts(
-    board: StateMachine, tables: apsw.Connection, unwritten: Iterable[Outcome] = ()
+    heads: Iterable[StreamHead],
+    tables: apsw.Connection,
+    page_url: str | None,
+    unwritten: Iterable[Outcome] = (),
 ) -> PostSummary:
     """Return the total number of posts and private messages, and the time of the latest one.
 
-    :param unwritten: the outcomes of the commands that the board has applied, but that the tables lack.
+    :param unwritten: the outcomes of the commands that the heads include, but that the tables lack.
     """
     kinds = StreamKind.CHANNEL, StreamKind.INBOX
-    heads = [head for kind in kinds for head in board.heads(kind) if head.seq]
     rows = (row for outcome in unwritten for row in outcome.rows)
     posts = [row.post for row in rows if isinstance(row, PostRow) and row.post.kind in kinds]
-    with suppress(RowDamaged):  # verifying a copy reports it
-        posts += (post for _, post in read_posts(tables, (post_key(head.number, head.seq) for head in heads)))
     # After a post under a wrong date, the highest time is not that of the latest post.
     latest = max(posts, key=lambda post: post.position, default=None)
-    time = max((head.received for head in heads), default=0.0) if latest is None else latest.time
-    return PostSummary(sum(head.seq for head in heads), time, page_url=board.settings.get(PAGE_URL) or "")
+    total, highest_time = 0, 0.0
+    for head in heads:
+        if head.seq and head.kind in kinds:
+            total, highest_time = total + head.seq, max(highest_time, head.received)
+            last = _last_post(tables, head)
+            if last is not None and (latest is None or last.position > latest.position):
+                latest = last
+    return PostSummary(total, highest_time if latest is None else latest.time, page_url=page_url or "")
+
+
+def _last_post(tables: apsw.Connection, head: StreamHead) -> Post | None:
+    """Return a stream's last post, or None if it is absent or damaged. Verifying a copy reports damage."""
+    key = post_key(head.number, head.seq)
+    body = tables.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
+    try:
+        return decode_post(head.kind, head.name, key, body)
+    except RowDamaged:
+        return None
 
 
 def load_state_machine(connection: apsw.Connection, window: int = DEDUP_WINDOW_OPERATIONS) -> StateMachine:
@@ -87,8 +100,8 @@ def apply_entry(board: StateMachine, entry: Entry) -> list[Outcome]:
     return outcomes
 
 
-def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> StateMachine:
-    """Apply log entries to a server's database, and return the resulting state machine.
+def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> None:
+    """Load the state machine from a server's database, and apply log entries to both.
 
     :param connection: a read-write connection to the tables.
     :raises UnknownCommandError: an incompatible version wrote an entry.
@@ -98,4 +111,3 @@ def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> StateMachin
     for entry in entries:
         applied = board.write_batch(apply_entry(board, entry))
         write_rows(connection, [applied], entry.term, DEDUP_WINDOW_OPERATIONS)
-    return board

@@ -34,19 +34,21 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import groupby, starmap
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 import apsw
 import attrs
 
 from bulletin.core.board.content.attachments import referenced_hash
-from bulletin.core.board.content.hash_chain import chain_after, chain_start
+from bulletin.core.board.content.hash_chain import chain_start
 from bulletin.core.board.dedup import block_of, check_blocks, last_evicted_block, pack_operations
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.reading.search import searchable_text
 from bulletin.core.board.rows import (
     AppliedState,
     EditRow,
+    GroupedSettings,
+    OperationBlock,
     OperationRow,
     PostRow,
     PurgeRow,
@@ -57,7 +59,7 @@ from bulletin.core.board.rows import (
     WriteBatch,
 )
 from bulletin.core.board.setting_values import StoredFile
-from bulletin.core.board.settings import FILE
+from bulletin.core.board.settings import FILE, Readable
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, BootstrapDocument
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
 from bulletin.core.store.records import (
@@ -89,8 +91,12 @@ from bulletin.core.store.records import (
     replace_post_text,
     sessions_key,
     setting_key,
+    verify_chain,
 )
+from bulletin.core.store.settings_scan import decode_settings, verify_settings
 from bulletin.storage.sql.bulk_insert import insert_rows
+
+T = TypeVar("T")
 
 SCHEMA: Final = (
     "CREATE TABLE meta (key TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID",
@@ -393,27 +399,66 @@ def read_board(
     :param window: how many recent operations are kept for duplicate detection.
     :raises RowDamaged: a row is damaged or missing.
     """
-    heads = dict(_rows(connection, "heads"))
-    streams = tuple(
-        decode_stream(number, body, heads.pop(number, None)) for number, body in _rows(connection, "streams")
-    )
-    if heads or [stream.number for stream in streams] != list(range(1, len(streams) + 1)):
-        raise RowDamaged("invalid rows in table streams")
+    streams = tuple(read_streams(connection))
     evicted = last_evicted_block(applied_state.ordinal, window)
-    blocks = _rows(connection, "operations")
-    operations = tuple(decode_operations(number, body) for number, body in blocks if number > evicted)
-    try:
-        check_blocks(operations, applied_state.ordinal, evicted)
-    except ValueError:
-        raise RowDamaged("invalid rows in table operations") from None
-    sessions = tuple(decode_sessions(key, body) for key, body in _rows(connection, "sessions"))
-    has_settings = (
-        connection.pragma("user_version") != 4
-    )  # offline commands read old formats without migrating them
-    settings = starmap(decode_setting, _rows(connection, "settings")) if has_settings else ()
+    operations = tuple(_read_operations(connection, evicted))
+    _check_operations(operations, applied_state.ordinal, evicted)
+    sessions = tuple(starmap(decode_sessions, _rows(connection, "sessions")))
+    settings = (
+        GroupedSettings(decode_settings(_raw_settings(connection))) if _has_settings(connection) else ()
+    )
     return StoredState(
         applied_state, document.users_max, document.channels_max, streams, operations, sessions, settings
     )
+
+
+def read_streams(connection: apsw.Connection) -> Iterator[StreamHead]:
+    """Yield the state of every stream, in order of creation.
+
+    :raises RowDamaged: a row is damaged or missing.
+    """
+    rows: Any = connection.execute(
+        "SELECT number, streams.body, heads.body FROM streams LEFT JOIN heads USING (number) ORDER BY number"
+    )
+    heads = 0
+    for expected, (number, body, head) in enumerate(rows, 1):
+        if number != expected:
+            raise RowDamaged("invalid rows in table streams")
+        heads += head is not None
+        yield decode_stream(number, body, head)
+    if heads != connection.execute("SELECT count(*) FROM heads").get:
+        raise RowDamaged("invalid rows in table streams")
+
+
+def read_setting(connection: apsw.Connection, setting: Readable[T], subject: str = "") -> T | None:
+    """Return the value of a setting without a key.
+
+    :raises RowDamaged: the row is damaged.
+    """
+    key = setting_key(SettingRow(setting, subject, "", None))
+    body = connection.execute("SELECT body FROM settings WHERE key = ?", (key,)).get
+    return None if body is None else setting.decode(decode_setting(key, body).value)
+
+
+def _read_operations(connection: apsw.Connection, evicted: int) -> Iterator[OperationBlock]:
+    blocks = _rows(connection, "operations")
+    return (decode_operations(number, body) for number, body in blocks if number > evicted)
+
+
+def _check_operations(blocks: Iterable[OperationBlock], ordinal: int, evicted: int) -> None:
+    try:
+        check_blocks(blocks, ordinal, evicted)
+    except ValueError:
+        raise RowDamaged("invalid rows in table operations") from None
+
+
+def _has_settings(connection: apsw.Connection) -> bool:
+    """Return whether the table exists. Offline commands read old formats without migrating them."""
+    return bool(connection.pragma("user_version") != 4)
+
+
+def _raw_settings(connection: apsw.Connection) -> Any:
+    return connection.execute("SELECT CAST(key AS BLOB), body FROM settings ORDER BY key")
 
 
 def _rows(connection: apsw.Connection, table: str) -> Any:
@@ -502,6 +547,8 @@ def verify_tables(
 ) -> None:
     """Verify SQLite's file structure, every row's checksum and every stream's hash chain.
 
+    The rows are streamed, so the memory doesn't grow with the board. Settings are not decoded.
+
     :param window: the size of the deduplication window, in operations.
     :param progress: called periodically with the number of posts verified so far.
     :raises RowDamaged: data is damaged or missing.
@@ -514,39 +561,40 @@ def verify_tables(
         raise RowDamaged("invalid bootstrap document")
     read_member(connection)
     read_last_applied(connection)
-    stored = read_board(connection, document, applied_state, window)
-    deque(stored.settings, maxlen=0)  # Reading verifies each row, and none is kept.
+    evicted = last_evicted_block(applied_state.ordinal, window)
+    _check_operations(_read_operations(connection, evicted), applied_state.ordinal, evicted)
+    deque(starmap(decode_sessions, _rows(connection, "sessions")), maxlen=0)
+    verify_settings(_raw_settings(connection))
+    _verify_posts(connection, progress)
+
+
+def _verify_posts(connection: apsw.Connection, progress: Callable[[int], object]) -> None:
     posts = private = pieces = 0
-    for stream in stored.streams:
+    for stream in read_streams(connection):
         seq, chain = read_removed(connection, stream.number)
-        chain = chain or chain_start(stream.kind, stream.name)
         rows: Any = connection.execute(
             "SELECT key, body FROM posts WHERE key BETWEEN ? AND ? ORDER BY key",
             (post_key(stream.number, 0), post_key(stream.number, SEQ_MAX)),
         )
-        for post in decode_posts(stream.kind, stream.name, rows):
-            seq += 1
-            chain = chain_after(chain, post)
-            if post.seq != seq or post.chain != chain:
-                raise RowDamaged(f"post {post.seq} of {stream.name} contradicts those before it")
-            pieces += _verify_piece(connection, stream.number, post)
-            posts += stream.kind is not StreamKind.FILE
-            private += stream.kind is StreamKind.INBOX
+        texts = verify_chain(stream, seq, chain or chain_start(stream.kind, stream.name), rows)
+        if stream.kind is StreamKind.FILE:
+            for key, text in texts:
+                _verify_piece(connection, key, text)
+                pieces += 1
+            continue
+        for _ in texts:
+            posts += 1
             if not posts % 10_000:
                 progress(posts)
-        if (seq, chain) != (stream.seq, stream.chain):
-            raise RowDamaged(f"the last post of {stream.name}")
+        if stream.kind is StreamKind.INBOX:
+            private += stream.seq - seq
     for table, rows_expected in (("conversations", private), ("pieces", pieces)):
         if connection.execute(f"SELECT count(*) FROM {table}").get != rows_expected:
             raise RowDamaged(f"invalid rows in table {table}")
 
 
-def _verify_piece(connection: apsw.Connection, number: int, post: Post) -> bool:
-    """Return whether a post is a piece of a file, and check that the table ``pieces`` then agrees with it."""
-    if post.kind is not StreamKind.FILE:
-        return False
-    key = post_key(number, post.seq)
+def _verify_piece(connection: apsw.Connection, key: int, text: str) -> None:
+    """Check that the table ``pieces`` agrees with a piece of a file."""
     query = "SELECT 1 FROM pieces INDEXED BY pieces_by_hash WHERE hash IS ? AND key = ?"
-    if connection.execute(query, (referenced_hash(post.message), key)).get is None:
+    if connection.execute(query, (referenced_hash(text), key)).get is None:
         raise RowDamaged(f"row {key} of table pieces")
-    return True

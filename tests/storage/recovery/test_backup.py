@@ -1,5 +1,6 @@
 """Tests backup and restore on real files."""
 
+from contextlib import closing
 from hashlib import sha256
 from pathlib import Path
 
@@ -7,6 +8,7 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreError
+from bulletin.core.store.records import encode_row, post_key
 from bulletin.i18n import UserError
 from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.offline import offline_reader
@@ -77,6 +79,41 @@ class NewestServerTests(SynchronousTestCase):
                 disk.write(core.persist([core.login(f"{number}")]))
             disk.stop()
         self.assertEqual(offline_reader.rank_servers(data)[0][0].name, "elected")
+
+
+class VerificationTests(BackupTestCase):
+    KEY = "topico\ngeral\n"
+
+    def change(self, statement, *bindings):
+        self.disk.stop()
+        with closing(apsw.Connection(str(self.disk.directory / "board.sqlite"))) as connection:
+            connection.execute(statement, bindings)
+            self.assertGreater(connection.changes(), 0)
+
+    def test_backup_refuses_damage_without_loading_the_board(self):
+        for statement in (
+            f"INSERT INTO settings VALUES ('{self.KEY}', x'000000009101')",
+            "INSERT INTO sessions VALUES ('@nobody', x'000000009101')",
+            "DELETE FROM operations",
+            "DELETE FROM streams WHERE number = 1",
+            "DELETE FROM streams WHERE number = 3",
+            "DELETE FROM heads WHERE number = 3",
+            f"DELETE FROM posts WHERE key = {post_key(3, 7)}",
+            f"DELETE FROM posts WHERE key = {post_key(3, 30)}",
+            "DELETE FROM conversations WHERE seq = 1",
+        ):
+            with self.subTest(statement):
+                self.setUp()
+                self.change(statement)
+                self.assert_fails_cleanly(self.back_up)
+
+    def test_only_a_restore_decodes_settings(self):
+        self.change("INSERT INTO settings VALUES (?, ?)", self.KEY, encode_row("settings", self.KEY, (1, 2)))
+        self.assertEqual(self.back_up().posts, 60)
+        error = self.assertRaises(
+            UserError, restore, self.file, self.directory / "new", "server-1", ignore_progress
+        )
+        self.assertIn(self.KEY, str(error.values["why"]))
 
 
 class RestoredServerTests(BackupTestCase):

@@ -55,9 +55,9 @@ def chain_post(previous: bytes, header: tuple[Any, ...], text: bytes) -> bytes:
     return sha256(previous + _pack((CHAIN_FORMAT, *header)) + text).digest()
 
 
-_header_of: Final = attrgetter(
-    "seq", "id", "user", "auth", "timestamp", "sent", "clock", "received", "uncertainty"
-)
+HEADER_FIELDS: Final = ("seq", "id", "user", "auth", "timestamp", "sent", "clock", "received", "uncertainty")
+
+_header_of: Final = attrgetter(*HEADER_FIELDS)
 
 
 def chain_after(previous: bytes, post: Post) -> bytes:

@@ -1,0 +1,85 @@
+"""Verifies or decodes the whole table ``settings``.
+
+An old board has millions of rows, so these loops inline :func:`bulletin.core.store.records.decode_setting`,
+and do what they can only once for each subject, key or value.
+"""
+
+import struct
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from sys import intern
+from typing import Any, Final
+from zlib import crc32
+
+import msgpack
+
+from bulletin.core.board.rows import SettingGroup
+from bulletin.core.store.records import CHECKSUM, SEEDS, VALUES_MAX, RowDamaged
+
+RawRow = tuple[bytes, Any]
+"""A key in UTF-8, and a body, which is bytes unless it is damaged."""
+
+SHARED_VALUES_MAX: Final = 256
+"""The first distinct values of each setting are decoded only once. That covers most roles and votes."""
+
+_DAMAGE: Final = (AttributeError, TypeError, ValueError, struct.error, msgpack.UnpackException)
+_AFTER_CHECKSUM: Final = slice(CHECKSUM.size, None)
+
+
+def verify_settings(rows: Iterable[RawRow]) -> None:
+    """Verify the rows' checksums, without decoding them.
+
+    :raises RowDamaged: a checksum is wrong.
+    """
+    seed, stored_checksum = SEEDS["settings"], CHECKSUM.unpack_from
+    for key, body in rows:
+        try:
+            if crc32(key + body[_AFTER_CHECKSUM], seed) != stored_checksum(body)[0]:
+                raise ValueError("the checksum is wrong")
+        except _DAMAGE as error:
+            raise _damaged(key) from error
+
+
+def decode_settings(rows: Iterable[RawRow]) -> Iterator[SettingGroup]:
+    """Verify and decode rows that are sorted by key, and group those of each subject.
+
+    Equal values may be one object, so never change one in place.
+
+    :raises RowDamaged: a row is damaged.
+    """
+    stored_checksum = CHECKSUM.unpack_from
+    names: dict[bytes, str] = {}
+    unpacker = msgpack.Unpacker(max_array_len=VALUES_MAX, max_map_len=0, max_ext_len=0)
+    feed, unpack, position = unpacker.feed, unpacker.unpack, unpacker.tell
+    current, setting, subject, seed, fed = None, "", "", 0, 0
+    values: dict[str, Any] = {}
+    shared_by_setting: defaultdict[str, dict[bytes, Any]] = defaultdict(dict)
+    for key, body in rows:
+        try:
+            prefix, _, which = key.rpartition(b"\n")
+            if prefix != current:
+                if values:
+                    yield setting, subject, values
+                current, values, seed = prefix, {}, crc32(prefix + b"\n", SEEDS["settings"])
+                setting, subject = prefix.decode().split("\n")
+                shared = shared_by_setting[setting]
+            packed = body[_AFTER_CHECKSUM]
+            if crc32(which + packed, seed) != stored_checksum(body)[0]:
+                raise ValueError("the checksum is wrong")
+            if (array := shared.get(packed)) is None:
+                feed(packed)
+                array, fed = unpack(), fed + len(packed)
+                if type(array) is not list or position() != fed:
+                    raise ValueError("the row is not exactly one array")
+                if len(shared) < SHARED_VALUES_MAX:
+                    shared[packed] = array
+            name = names.get(which) or names.setdefault(which, intern(which.decode()))
+            (values[name],) = array
+        except _DAMAGE as error:
+            raise _damaged(key) from error
+    if values:
+        yield setting, subject, values
+
+
+def _damaged(key: bytes | None) -> RowDamaged:
+    return RowDamaged(f"row {(key or b'').decode(errors='replace')} of table settings")
