@@ -3,8 +3,10 @@
 from collections.abc import Iterable
 from typing import Final
 
+from bulletin.core.board.compact.packed_table import PackedTable
+from bulletin.core.board.compact.thread_marks import ThreadMarkTable
 from bulletin.core.board.rows import Row, SettingRow
-from bulletin.core.board.settings import OPEN, POLICY
+from bulletin.core.board.settings import FOLLOWING, OPEN, POLICY, REACTION, THREAD_READ
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.anonymous_posts import AnonymousPosts
 from bulletin.core.board.subjects.attention import AttentionIndex
@@ -31,7 +33,11 @@ class BoardSettings(SettingsStore):
     """
 
     def __init__(self, stored: Iterable[SettingRow], rows: list[Row], names: NameIndex | None = None) -> None:
-        super().__init__(stored, rows)
+        super().__init__(
+            stored,
+            rows,
+            {THREAD_READ: ThreadMarkTable(), FOLLOWING: ThreadMarkTable(), REACTION: PackedTable()},
+        )
         names = names or NameIndex()
         self.users: Final = Users(self, names)
         self.bots: Final = Bots(self, names)

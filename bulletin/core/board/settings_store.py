@@ -1,16 +1,22 @@
 """The table of all settings' current values, in memory. It knows no setting by name."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, MutableMapping
+from itertools import groupby
+from operator import itemgetter
+from sys import intern
 from typing import Any, Final, TypeVar
 
-from bulletin.core.board.rows import Row, SettingRow
+from bulletin.core.board.rows import GroupedSettings, Row, SettingGroup, SettingRow
 from bulletin.core.board.settings import DECLARED, RESTRICTING, RULES, AnySetting, Readable, Setting
 
 T = TypeVar("T")
 
 Watcher = Callable[[str, str, T | None, T | None], object]
 """Receives the subject and the key of a value that has just been set, then the old value and the new one."""
+
+Table = MutableMapping[str, MutableMapping[str, Any]]
+"""The values of one setting, by subject and key."""
 
 _EMPTY: Final[Mapping[str, Any]] = {}
 
@@ -20,25 +26,38 @@ class SettingsStore:
 
     :param stored: the settings in the database.
     :param rows: the list to which a row is appended for each change.
+    :param compact: empty tables for bulky settings, in place of dictionaries. They decode stored values
+        themselves.
     """
 
-    def __init__(self, stored: Iterable[SettingRow], rows: list[Row]) -> None:
+    def __init__(
+        self, stored: Iterable[SettingRow], rows: list[Row], compact: Mapping[str, Table] = _EMPTY
+    ) -> None:
         self._rows: Final = rows
-        self._values: Final[defaultdict[str, dict[str, dict[str, Any]]]] = defaultdict(dict)
+        self._values: Final[defaultdict[str, Table]] = defaultdict(dict)
         # With the declared objects as keys, a lookup compares no strings.
         self._values.update((setting, {}) for setting, _ in DECLARED)
+        self._values.update(compact)
         self._watchers: Final[defaultdict[str, list[Watcher[Any]]]] = defaultdict(list)
-        decoders = {name: rule.values.decode for name, rule in RULES.items()}
-        for row in stored:
-            decode = decoders.get(row.setting)
-            values = self._values[row.setting].setdefault(row.subject, {})
-            values[row.which] = row.value if decode is None else decode(row.value)
-        self.size = sum(len(values) for subjects in self._values.values() for values in subjects.values())
+        self.size = 0
         """The number of values of all settings."""
+        for setting, groups in groupby(_groups_of(stored), itemgetter(0)):
+            self._load(setting, groups, is_compact=setting in compact)
         self.added_or_removed: Final[list[SettingRow]] = []
         """The rows of the current command that changed that number."""
         self.has_restrictions = any(self._values[name] for name in RESTRICTING)
         """Whether any setting restricts users. If none does, permissions need no check."""
+
+    def _load(self, setting: str, groups: Iterable[SettingGroup], *, is_compact: bool) -> None:
+        table = self._values[setting]
+        decode = None if is_compact or setting not in RULES else RULES[setting].values.decode
+        for _, subject, values in groups:
+            self.size += len(values)
+            if decode is not None:
+                for which, value in values.items():
+                    values[which] = decode(value)
+            # Channels and users have many settings, but interning every post's name would cost memory.
+            table[subject if is_compact else intern(subject)] = values
 
     def get(self, setting: Readable[T], subject: str = "", which: str = "") -> T | None:
         return self._values[setting].get(subject, _EMPTY).get(which)
@@ -59,13 +78,15 @@ class SettingsStore:
     def set(self, setting: Setting[T], subject: str, which: str, value: T | None) -> None:
         """Set a value, or remove it if ``value`` is None. This writes a row even if nothing changes."""
         subjects = self._values[setting]
-        values = subjects.setdefault(subject, {})
+        values = subjects.get(subject, {})
         old = values.get(which)
         if value is None:
             values.pop(which, None)
         else:
             values[which] = value
-        if not values:
+        if values:
+            subjects[subject] = values  # a compact table may have given a copy
+        elif old is not None:
             del subjects[subject]
         row = SettingRow(setting, subject, which, _stored_form(value))
         self._rows.append(row)
@@ -92,6 +113,15 @@ class SettingsStore:
             for subject, values in self._values[setting].items():
                 for which, value in values.items():
                     watcher(subject, which, None, value)
+
+
+def _groups_of(rows: Iterable[SettingRow]) -> Iterable[SettingGroup]:
+    if isinstance(rows, GroupedSettings):
+        return rows.groups
+    groups: defaultdict[tuple[str, str], dict[str, Any]] = defaultdict(dict)
+    for row in rows:
+        groups[row.setting, row.subject][row.which] = row.value
+    return ((*address, values) for address, values in groups.items())
 
 
 def _stored_form(value: object) -> object:

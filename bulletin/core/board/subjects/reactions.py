@@ -1,7 +1,7 @@
 """Indexes reactions by user, and those to popular posts by emoji, so that no request visits them all."""
 
-from bisect import bisect_left, bisect_right
-from collections import Counter
+from bisect import bisect_left, bisect_right, insort
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from typing import Final
 
@@ -36,13 +36,22 @@ class ReactionIndex:
     def __init__(self, store: SettingsStore) -> None:
         self._store: Final = store
         self._posts: Final[dict[str, dict[str, _EmojiGroup]]] = {}
-        self._by_user: Final[dict[str, dict[str, set[str]]]] = {}
-        """For each user, the posts that have each of the user's reaction keys."""
-        store.watch(REACTION, self._index_by_user)
+        self._by_user: Final[dict[str, dict[str, list[str]]]] = {}
+        """For each user, the posts that have each of the user's reaction keys, sorted. Sets take far more memory."""
+        store.watch(REACTION, self._index_by_user, replays=False)
         store.watch(REACTION, self._index_by_emoji, replays=False)
-        for post, reactions in store.by_subject(REACTION).items():
+        self._load()
+
+    def _load(self) -> None:
+        posts_by_key: defaultdict[str, list[str]] = defaultdict(list)
+        for post, reactions in self._store.by_subject(REACTION).items():
+            for which in reactions:
+                posts_by_key[which].append(post)
             if len(reactions) > FEW_REACTIONS_MAX:
                 self._add_all(post, reactions)
+        for which, posts in posts_by_key.items():
+            posts.sort()
+            self._by_user.setdefault(which.split(" ", 1)[1], {})[which] = posts
 
     def of_user(self, user: str) -> Iterator[tuple[str, str]]:
         """Yield the post's key and the reaction's key for each of a user's reactions, in no fixed order."""
@@ -73,10 +82,13 @@ class ReactionIndex:
     def _groups(self, post: str, reactions: Mapping[str, int]) -> list[_EmojiGroup]:
         return sorted(self._posts[post].values(), key=lambda group: reactions[group.keys[0]])
 
-    def _index_by_user(self, post: str, which: str, _old: object, new: int | None) -> None:
+    def _index_by_user(self, post: str, which: str, old: int | None, new: int | None) -> None:
         own = self._by_user.setdefault(which.split(" ", 1)[1], {})
-        posts = own.setdefault(which, set())
-        (posts.discard if new is None else posts.add)(post)
+        posts = own.setdefault(which, [])
+        if old is not None:
+            del posts[bisect_left(posts, post)]
+        if new is not None:
+            insort(posts, post)
         if not posts:
             del own[which]
 
