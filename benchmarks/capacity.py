@@ -1,15 +1,14 @@
-"""Measure what a university's settings cost one server: memory, startup, and the writes that consult them.
+"""Measure the writes that consult a university's settings.
 
     python -m benchmarks.capacity [--semesters 2]
 
-It runs the state machine alone, so startup excludes SQLite's share. Times are CPU time.
+It runs the state machine alone. Times are CPU time. `benchmarks.campus` measures memory and startup.
 """
 
 import argparse
 import gc
 import itertools
 import random
-import resource
 import time
 
 import attrs
@@ -22,7 +21,6 @@ from bulletin.core.board.handlers.setting_changes import SET, SettingChange
 from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.rows import SettingRow, StoredState
 from bulletin.core.board.state import BoardState
-from bulletin.core.store.records import decode_setting, encode_setting, setting_key
 from tests.core.board.command_builders import login
 
 USERS = [f"aluno{number}" for number in range(20_000)]
@@ -47,28 +45,14 @@ def settings_of(courses, groups, rng):
         yield from (("papel", group, user, "membro") for user in members)
 
 
-def peak_mib():
-    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
-
-
 def load(semesters, rng):
     courses = [f"curso{number}" for number in range(semesters * COURSES)]
     groups = [f"grupo-{number:012x}" for number in range(semesters * GROUPS)]
     names = [(StreamKind.INBOX, name) for name in USERS]
     names += [(StreamKind.CHANNEL, name) for name in courses + groups]
     streams = [StreamHead(number, *each, number) for number, each in enumerate(names, 1)]
-    before = peak_mib()
-    made = itertools.starmap(SettingRow, settings_of(courses, groups, rng))
-    rows, decoding = [], 0.0
-    while stored := [(setting_key(row), encode_setting(row)) for row in itertools.islice(made, 10_000)]:
-        started = time.process_time()
-        rows += itertools.starmap(decode_setting, stored)
-        decoding += time.process_time() - started
-    started = time.process_time() - decoding
+    rows = itertools.starmap(SettingRow, settings_of(courses, groups, rng))
     board = BoardState(attrs.evolve(StoredState.empty(10**6, 10**6), streams=streams, settings=rows))
-    millions, seconds = len(rows) / 1e6, time.process_time() - started
-    print(f"{len(rows):,} settings; a million take {(peak_mib() - before) / millions:.0f} MiB at the peak,")
-    print(f"and {seconds / millions:.1f} s to load")
     return board, courses
 
 

@@ -42,7 +42,10 @@ def _web_role(cluster: ProcessCluster, name: str, port: int) -> RoleProcess:
 
 
 def peak_mib(role: RoleProcess) -> int:
-    status = Path(f"/proc/{role.running.pid}/status").read_text()
+    return peak_mib_in(Path(f"/proc/{role.running.pid}/status").read_text())
+
+
+def peak_mib_in(status: str) -> int:
     return int(status.partition("VmHWM:")[2].split()[0]) // 1024
 
 
