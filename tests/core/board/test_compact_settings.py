@@ -1,11 +1,13 @@
 """The compact tables behave like dictionaries, whether they are changed or loaded."""
 
+from itertools import permutations
 from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.compact.packed_table import PACKED_VALUES_MAX
+from bulletin.core.board.compact.thread_marks import ThreadMarks
 from bulletin.core.board.rows import GroupedSettings
 from bulletin.core.board.setting_values import ThreadMark
 from bulletin.core.board.settings import FOLLOWING, REACTION, THREAD_READ
@@ -42,6 +44,12 @@ class CompactSettingsTests(SynchronousTestCase):
         for address in ADDRESSES:
             compact.discard(*address)
         self.assert_same(compact, SettingsStore((), []))
+
+    def test_the_oldest_thread_does_not_depend_on_the_order_of_insertion(self):
+        for order in permutations({"a": (1, 9), "b": (3, 5), "c": (2, 5)}.items()):
+            marks = ThreadMarks({})
+            marks.update(order)
+            self.assertEqual((marks.oldest(), marks.seqs()), ("b", {"a": 1, "b": 3, "c": 2}))
 
     def assert_same(self, compact, plain):
         self.assertEqual(compact.size, plain.size)

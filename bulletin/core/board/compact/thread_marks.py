@@ -42,6 +42,13 @@ class ThreadMarks(MutableMapping[str, ThreadMark]):
         marks = map(_new_tuple, repeat(ThreadMark), zip(self._seqs, self._clocks, strict=True))
         return dict(zip(self._keys, marks, strict=True)).items()
 
+    def seqs(self) -> dict[str, int]:
+        return dict(zip(self._keys, self._seqs, strict=True))
+
+    def oldest(self) -> str:
+        """Return the thread with the lowest clock, and among equals the lowest key."""
+        return self._keys[self._clocks.index(min(self._clocks))]
+
     def __getitem__(self, key: str) -> ThreadMark:
         mark: ThreadMark | None = self.get(key)
         if mark is None:
@@ -71,8 +78,12 @@ class ThreadMarks(MutableMapping[str, ThreadMark]):
         return len(self._keys)
 
 
+def as_thread_marks(marks: Mapping[str, Any]) -> ThreadMarks:
+    return marks if type(marks) is ThreadMarks else ThreadMarks(marks)
+
+
 class ThreadMarkTable(dict[str, MutableMapping[str, Any]]):
     """The marks by user. An assignment converts them to `ThreadMarks`."""
 
     def __setitem__(self, user: str, marks: MutableMapping[str, Any]) -> None:
-        super().__setitem__(user, marks if type(marks) is ThreadMarks else ThreadMarks(marks))
+        super().__setitem__(user, as_thread_marks(marks))

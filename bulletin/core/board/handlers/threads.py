@@ -14,6 +14,7 @@ from bulletin.core.board.attention import UNFOLLOWED
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, anybody, authenticated
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.compact.thread_marks import as_thread_marks
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.setting_values import ThreadMark
@@ -45,7 +46,7 @@ def thread_value(settings: BoardSettings, setting: Setting[ThreadMark], user: st
 
 def thread_values(settings: BoardSettings, setting: Setting[ThreadMark], user: str) -> dict[str, int]:
     """Like :func:`thread_value`, for all of a user's threads."""
-    return {key: stored.seq for key, stored in settings.get_all(setting, user).items()}
+    return as_thread_marks(settings.get_all(setting, user)).seqs()
 
 
 def thread_followers(settings: BoardSettings, key: str, among: AbstractSet[str]) -> Mapping[str, int]:
@@ -74,7 +75,7 @@ def _store(
     """Store a user's value for a thread, and return the key and the ``seq`` of the one that it evicts, if any."""
     values, evicted = settings.get_all(setting, user), None
     if key not in values and len(values) >= THREADS_PER_USER_MAX:
-        oldest = min(values, key=lambda other: (values[other].clock, other))
+        oldest = as_thread_marks(values).oldest()
         evicted = oldest, values[oldest].seq
         settings.set(setting, user, oldest, None)
     settings.set(setting, user, key, stored)
