@@ -42,10 +42,11 @@ def _web_role(cluster: ProcessCluster, name: str, port: int) -> RoleProcess:
 
 
 def peak_mib(role: RoleProcess) -> int:
-    return peak_mib_in(Path(f"/proc/{role.running.pid}/status").read_text())
+    return peak_mib_of(role.running.pid)
 
 
-def peak_mib_in(status: str) -> int:
+def peak_mib_of(pid: int) -> int:
+    status = Path(f"/proc/{pid}/status").read_text()
     return int(status.partition("VmHWM:")[2].split()[0]) // 1024
 
 

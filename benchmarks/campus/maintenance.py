@@ -13,7 +13,7 @@ from pathlib import Path
 
 import zmq
 
-from benchmarks.campus.deployment import peak_mib, peak_mib_in
+from benchmarks.campus.deployment import peak_mib, peak_mib_of
 from benchmarks.campus.population import PUBLIC_CHANNELS, STUDENT, Population
 from benchmarks.publish import cpu_seconds
 from bulletin.roles.supervisor.service import SHUTDOWN_TIMEOUT_SECONDS
@@ -29,14 +29,6 @@ PING_INTERVAL_SECONDS = 0.1
 POST_INTERVAL_SECONDS = 0.2
 RETAIN_SECONDS = 20
 """Shortens the absence after which a deletion forces a snapshot."""
-
-_COMMAND_WITH_STATUS = """
-import atexit
-atexit.register(lambda: print(open("/proc/self/status").read()))
-from bulletin.cli.main import main
-main()
-"""
-"""It reports its own memory, because a child's ``ru_maxrss`` is at least that of its parent."""
 
 
 class Watchdog:
@@ -176,15 +168,20 @@ class Maintenance:
 
     def _back_up(self) -> str:
         file, started = self._cluster.folder / "campus.backup", time.monotonic()
-        command = [sys.executable, "-c", _COMMAND_WITH_STATUS]
+        command = [sys.executable, "-c", "from bulletin.cli.main import main; main()"]
         command += ["--data", self._cluster.data(self._find("leader")), "backup", file]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
-            output = process.stdout.read()
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
+            peak = 0
+            # A child's ru_maxrss is at least that of its parent, so poll until the command has exited.
+            with suppress(IndexError):
+                while True:
+                    peak = peak_mib_of(process.pid)
+                    time.sleep(PING_INTERVAL_SECONDS)
             _, status, usage = os.wait4(process.pid, 0)
         assert status == 0, "the backup failed"
         return (
             f"{file.stat().st_size >> 20:,} MiB in {time.monotonic() - started:.0f} s; the command takes "
-            f"{usage.ru_utime + usage.ru_stime:.1f} s of CPU time and {peak_mib_in(output):,} MiB"
+            f"{usage.ru_utime + usage.ru_stime:.1f} s of CPU time and {peak:,} MiB"
         )
 
 
