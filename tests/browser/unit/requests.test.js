@@ -102,7 +102,7 @@ const refuse = () => ({ status: 'erro', erro: 'sem_permissao', description: 'ref
 for (const [fault, operation, answer, isLarge, isLoaded] of [
   ['the first request for the settings stalls', 'settings', stall, false, true],
   ['the list of channels stalls', 'channels', stall, true, false],
-  ['the settings are refused', 'settings', refuse, true, false],
+  ['the settings were refused at first', 'settings', refuse, true, true],
 ]) {
   test(`a repeated visit shows posts although ${fault}`, async (t) => {
     const answers = {
@@ -124,6 +124,11 @@ for (const [fault, operation, answer, isLarge, isLoaded] of [
     await settled();
     loader.follower.receive(batch);
     await settled();
+    if (answer === refuse) {
+      assert.equal(conversation.posts.items.length, 0); // the blocks are unknown
+      await loader.follower.receive(batch);
+      await settled();
+    }
     assert.deepEqual([conversation.posts.items.length, board.isLoaded], [1, isLoaded]);
   });
 }
