@@ -37,7 +37,7 @@ class ReactionIndex:
         self._store: Final = store
         self._posts: Final[dict[str, dict[str, _EmojiGroup]]] = {}
         self._by_user: Final[dict[str, dict[str, list[str]]]] = {}
-        """For each user, the posts that have each of the user's reaction keys, sorted. Sets take far more memory."""
+        """By user and reaction key, the posts in a sorted list, which is far smaller than a set."""
         store.watch(REACTION, self._index_by_user, replays=False)
         store.watch(REACTION, self._index_by_emoji, replays=False)
         self._load()
