@@ -76,6 +76,17 @@ class EarlyReadTests(BrowserCase):
         self.ana.wait_until_idle()
         self.ana.expect(lambda: self.ana.run(IN_VIEW)).to_contain("post 116")
 
+    def test_position_from_another_device_wins_although_the_offline_copy_came_first(self):
+        self.visit()
+        for seq in range(3, 70):
+            self.write("bia", "publish", channel="geral", message=f"post {seq}")
+        self.write("ana", "set", setting="lido", which="geral", value=65)
+        self.come_back(HOLD % "unread")
+        self.ana.find("#channels a")  # from the copy
+        self.release_after("history")
+        self.ana.wait_until_idle()
+        self.ana.expect(lambda: self.ana.run(IN_VIEW)).to_contain("post 66")
+
     def test_block_from_another_device_folds_posts_at_once(self):
         self.visit()
         self.block()

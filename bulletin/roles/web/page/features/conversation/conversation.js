@@ -124,7 +124,7 @@ export class Conversation {
     if (!this.reading.hasPosition) return this.#open({ limit: PAGE });
     if (this.chain && !this.chain.root) await insist(() => this.chain.loadRoot(), () => this.open);
     if (number) return this.#open({ since: number - 1, limit: PAGE }, null, number);
-    this.guessedStart = this.board.ready ? undefined : this.reading.position;
+    this.guessedStart = this.board.isLoaded ? undefined : this.reading.position;
     return this.#open({ limit: PAGE }, this.reading.position);
   }
 
@@ -202,7 +202,7 @@ export class Conversation {
     else if (event === 'reactions' && (change.channel ?? '') === channel) this.#afterLoads(() => this.posts.map((each) => withReactions(each, change)));
     else if (event === 'votes') this.#afterLoads(() => this.posts.map((each) => withVotes(each, change)));
     else if (event === 'channel' && change.channel === channel && change.apagado_ate) this.#afterLoads(() => this.#expire(change.apagado_ate));
-    else if (event === 'channels' && this.guessedStart !== undefined) this.#correctStart();
+    else if ((event === 'channels' || event === 'counts') && this.board.ready) this.#correctStart();
     else if (event === 'unread' && change.name === this.name) this.#keepUnread();
     else if (event === 'loading') this.isOlderThanLoad = true;
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
@@ -220,8 +220,8 @@ export class Conversation {
 
   /** Another device may have read further than this browser knew, or marked a post as unread. */
   #correctStart() {
+    if (this.board.isLoaded || this.guessedStart === undefined) return;
     if (this.reading.position !== this.guessedStart) this.start().catch(ignoreRefusal);
-    this.guessedStart = undefined;
   }
 
   #live(post, isLoading = this.loading > 0) {
@@ -356,6 +356,8 @@ export class Conversation {
     if (!this.sought?.isLoading && this.reading.see({ isLoading: this.loading > 0 && !this.isCopy })) {
       this.start().catch(ignoreRefusal);
     }
+    // Reading the offline copy also moves the position, which needs no correction.
+    if (this.board.ready && this.guessedStart !== undefined) this.guessedStart = this.reading.position;
   }
 
   /** Shows the offline copy of the posts, unless the board has answered. */
