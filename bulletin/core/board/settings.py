@@ -116,7 +116,7 @@ ITEM_LIMIT_DEFAULT: Final = 2_000_000
 """Default for the maximum number of values of all settings together.
 
 Beyond that, only administrators can add settings, but passwords and tokens still work. All values are kept in
-memory: this many take half a GiB, and 10 seconds to load.
+memory; ``docs/reference/limits.md`` has the cost.
 """
 
 TOPIC_BYTES_MAX: Final = 512

@@ -36,7 +36,7 @@ _LIMITS: Final = {
     ),
     "items": N_(
         "The board has {used} of at most {limit} reactions, votes, memberships and other settings. A million "
-        "take 300 MiB of each server's memory. Delete old channels, or check systemd's MemoryMax and raise "
+        "take 100 MiB of each server's memory. Delete old channels, or check systemd's MemoryMax and raise "
         "the limit: {command}"
     ),
     "account_channels": N_(
