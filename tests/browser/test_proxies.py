@@ -77,7 +77,7 @@ class ProxyTests(BrowserCase):
         ana.open("/#forum")
         ana.find("#threads")
         ana.find("#ask-title").send_keys("Why?")
-        ana.paste(ana.find("#text"), SUSPECT)
+        ana.find("#text").send_keys(SUSPECT)
         ana.find("#ask-send").click()
         button = ana.find("#threads .cancel")
         self.check_screen(ana, "waiting-thread")

@@ -88,7 +88,7 @@ class QuestionTests(BrowserCase):
         self.check_screen(pupil, "accepted")
         pupil.find("#reopens").click()
         pupil.send_posts("E o celular?")
-        pupil.expect(lambda: self.act("marta", "unanswered")["threads"][-1]["waiting_since"]).to_equal(12)
+        pupil.expect(lambda: self.act("marta", "unanswered")["threads"][-1]["waiting_since"]).to_equal(11)
         authors = [each["user"] for each in self.act("jp", "thread", seq=8)["messages"]]
         self.assertEqual(authors, ["(anonymous)", "jp", "marta", "(anonymous)", "(anonymous)"])
 

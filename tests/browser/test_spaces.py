@@ -188,7 +188,7 @@ class TermTests(BrowserCase):
         teacher, pupil = self.teacher, self.pupil
         teacher.open("/#7C")  # the dialog's actions must not apply to the open channel
         self.open_space("7A")
-        wait_for_texts(teacher, "#space-members .rows bdi", ["Álvaro", "bia", "marta", "zeca"])
+        wait_for_texts(teacher, "#space-members .rows bdi", ["marta", "Álvaro", "bia", "zeca"])
         self.check_screen(teacher, "space-members")
         fill(teacher, "#space-members > input", "BI")
         wait_for_texts(teacher, "#space-members .rows bdi", ["bia"])

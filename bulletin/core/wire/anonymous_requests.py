@@ -59,7 +59,7 @@ class AskAnonymously(Write):
         caption, lines = split_attachment_lines(self.message.rstrip(), self.files)
         message = "\n".join(filter(None, [caption, *(names[id_] for id_ in names if id_ in lines)]))
         post = anonymous_posts.AnonymousPost(self.public_id, self.reply, files)
-        return anonymous_posts.POST_ANONYMOUSLY.draft(self.channel, post, message)
+        return anonymous_posts.POST_ANONYMOUSLY.draft(self.channel, post, message if lines else self.message)
 
     def names(self) -> Sequence[NameUse]:
         return [ChannelName(self.channel, "canal")]
