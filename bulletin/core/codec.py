@@ -163,7 +163,9 @@ def _parse_integer(digits: str) -> int:
 
 
 _JSON_DECODER: Final = json.JSONDecoder(strict=False, parse_int=_parse_integer)
-_JSON_ENCODER: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan=False)
+_JSON_ENCODER: Final = json.JSONEncoder(
+    ensure_ascii=False, separators=(",", ":"), allow_nan=False, check_circular=False
+)
 
 
 def pack_json(value: Any) -> bytes:

@@ -318,8 +318,7 @@ _RARE_FIELDS: Final = tuple(row for row in fields_of(Published) if row not in _C
 """The fields that most posts do not have."""
 
 _rare_values: Final = attrgetter(*(name for name, _ in _RARE_FIELDS))
-_RARE_DEFAULTS: Final = {name: field.default for name, field in _RARE_FIELDS}
-_RARE_DEFAULT_VALUES: Final = tuple(_RARE_DEFAULTS.values())
+_RARE_DEFAULT_VALUES: Final = tuple(field.default for _, field in _RARE_FIELDS)
 
 
 def topic_of(stream: str) -> bytes:
@@ -411,7 +410,8 @@ def read_flat(fields: object) -> Published:
         raise Refusal(Code.INVALID_FIELD, "type", Reason.UNKNOWN_VALUE)
     kind, sender, stream = post_type
     name, user = validation.name(fields.get(stream), stream), validation.name(fields.get(sender), sender)
-    values = _RARE_DEFAULTS | {name: field.read(fields) for name, field in _COMMON_FIELDS}
+    values = {name: field.read(fields) for name, field in _COMMON_FIELDS}
+    values["sent"] = None  # It is the only rare field for which the class has no default.
     values |= {name: field.read(fields) for name, field in _RARE_FIELDS if field.name in fields}
     return Published(kind=kind, stream=name, user=user, **values)
 

@@ -3,6 +3,7 @@
 import json
 from collections.abc import Iterable, Iterator
 from contextlib import closing
+from itertools import compress
 from typing import Any, Final, NamedTuple
 
 import apsw
@@ -117,15 +118,15 @@ def roots_by_last_reply(connection: apsw.Connection, after: int, before: int, li
 
 
 def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
-    statement = """SELECT author, group_concat(key), max(authenticated), max(badge)
+    statement = """SELECT author, group_concat(key & ?), max(authenticated), max(badge)
         FROM replies INDEXED BY undeleted_replies
         WHERE root = ? AND NOT deleted GROUP BY author ORDER BY min(key)"""
-    rows: Any = connection.execute(statement, (root,)).fetchall()
+    rows: Any = connection.execute(statement, (SEQ_MAX, root)).fetchall()
     if not rows:
         return ThreadReplies()
-    authors, keys, authenticated, badges = zip(*rows, strict=True)
-    proven = tuple(author for author, is_proven in zip(authors, authenticated, strict=True) if is_proven)
-    seqs = tuple(tuple(int(key) & SEQ_MAX for key in each.split(",")) for each in keys)
+    authors, joined_seqs, authenticated, badges = zip(*rows, strict=True)
+    proven = tuple(compress(authors, authenticated))
+    seqs = tuple([tuple(map(int, each.split(","))) for each in joined_seqs])
     return ThreadReplies(sum(map(len, seqs)), max(map(max, seqs)), authors, proven, any(badges), seqs)
 
 
