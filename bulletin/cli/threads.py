@@ -62,7 +62,8 @@ async def list_threads(host: CommandContext, channel: str, *, only_open: bool, *
         if show.json:
             show.record(**to_flat_fields(post) | to_fields(summary, aliases=True))
         else:
-            await show_post(host, post)
+            # A bulk-deleted post is usually hidden, but its replies need a heading.
+            await show_post(host, attrs.evolve(post, bulk_deleted=False))
             show.line(DETAIL_INDENT + _describe_replies(show, summary))
     if not listed.posts:
         message = (

@@ -371,7 +371,10 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
     async def ask_anonymously(
         self, channel: str, text: str, *, reply: int = 0, **extras: Unpack[PostOptions]
     ) -> Posted:
-        """Like `publish`, but only staff and administrators can learn who asked. ``reply`` follows up."""
+        """Like `publish`, but only staff and administrators can learn who asked. ``reply`` follows up.
+
+        An owner allows it with ``set("anonymous_questions", True, channel=channel)``.
+        """
         warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
         reject_posts(channel, reply)
         warn_of_invalid_reply(reply)

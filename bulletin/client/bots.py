@@ -117,6 +117,7 @@ class BotOperations(ConversationOperations):
     ) -> AsyncIterator[Published]:
         """Yield every new post and private message that the user may read, in order, except their own.
 
+        Their anonymous posts are included, since those have another author's name.
         It waits for the end of an outage. After a restore, it logs a warning and continues from the end.
 
         :param cursor_file: keeps the position between runs. A post counts as handled when the loop asks for

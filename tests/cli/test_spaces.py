@@ -8,9 +8,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.cli.moderation import RECEIPTS_NOTICE
+from bulletin.cli.spaces import clearing
 from bulletin.cli.spaces.enrolment_file import Enrolment, parse_enrolments
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
-from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, SPACE_RESET
+from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
+from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.errors import Code, Refusal
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
 from tests.support.core_backed_board import CoreBoard
@@ -58,6 +61,23 @@ class SpaceTests(SpaceCase):
         for options, status, left in ("", 1, ["7A", "7B"]), ("--yes", 0, ["7B"]), ("--yes", 1, ["7B"]):
             self.run_as("ana", f"space delete 7* {options}", status=status)
             self.assertEqual(self.values("space", "ana", "space list"), left)
+
+    def test_a_large_space_is_shrunk_before_its_channels_are_deleted(self):
+        self.patch(clearing, "POSTS_AT_ONCE_MAX", 3)
+        for space in "7A", "7B":
+            self.board.write(space, *"abcdef", user="ana", token=self.tokens["ana"])
+
+        def interrupt_the_deletion(request):
+            self.board.run(clearing.POLL_SECONDS)
+            return Refusal(Code.MALFORMED) if getattr(request, "what", "") == REMOVED else None
+
+        self.board.refuses = interrupt_the_deletion
+        self.run_as("ana", "space delete 7A --yes", status=1)
+        self.assertEqual(self.values("message", "ana", "history 7A"), ["f"])
+        self.board.refuses = lambda _request: None
+        self.run_as("ana", "space delete 7A --yes")
+        self.assertEqual(self.values("space", "ana", "space list"), ["7B"])
+        self.assertEqual(self.values("message", "ana", "history 7B"), list("abcdef"))
 
     def test_deleting_a_space_removes_its_read_positions(self):
         for space in "7A", "7B":
@@ -398,12 +418,30 @@ class EnrolmentFileTests(SynchronousTestCase):
             ("6/30/26", ""),
             ("30/06/2026 00:00", ""),
             ("2026-06-30T00:00Z", ""),
+            ("20260630", ""),
+            ("2026/6/30", ""),
             ("30.6.2027", OWNER),
         ):
             (row,) = parse_enrolments(
                 f"space,user,role,end_date\n7A,bia,owner,{end}", today="2027-01-01"
             ).rows
             self.assertEqual(row.role, role, end)
+
+    def test_end_date_that_may_or_may_not_have_passed_is_refused(self):
+        for end in "07/12/2027", "13/13/2027", "junho", "46203":
+            text = f"space,user,role,end_date\n7A,bia,owner,{end}"
+            error = self.assertRaises(UserError, parse_enrolments, text, today="2027-08-20")
+            self.assertEqual(error.values["line"], 2, end)
+
+    def test_no_overlooked_column_enrols_somebody(self):
+        moodle = {"space": "course1", "user": "username"}
+        for text, named in (
+            ("username,course1,role1,enrolstatus1 bia,F,student,0 ana,F,student,1 eva,F,guest,0", moodle),
+            ("space|user|role|fase|AVAILABLE_IND F|bia||active|Y F|ana||active|N", {"status": "fase"}),
+            ("course_id,user_id,role,role_id,status F,bia,student,3, F,eva,,7, F,,student,3,deleted", {}),
+        ):
+            rows = parse_enrolments(text.replace(" ", "\n"), named).rows
+            self.assertEqual([row.user for row in rows if row.status is Status.ACTIVE], ["bia"], text)
 
     def test_teacher_from_moodle_is_an_owner(self):
         self.assertEqual(parse_enrolments("space,user,role\n7A,bia,editingteacher").rows[0].role, OWNER)

@@ -21,7 +21,7 @@ class QuestionTests(SynchronousTestCase):
         core.do("channel", **owner, threads=True)
         core.do("set", **owner, setting="anonimas", value=True)
 
-        seq = done(pupil.ask_anonymously("duvidas", "Pode usar calculadora?")).seq
+        seq = done(pupil.ask_anonymously("Duvidas", "Pode usar calculadora?")).seq
         (question,) = done(teacher.unanswered("duvidas")).posts
         self.assertEqual((question.seq, question.anonymous), (seq, True))
         self.assertEqual(done(teacher.reveal_asker("duvidas", seq)), "bia")

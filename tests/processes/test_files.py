@@ -1,5 +1,6 @@
-"""An attachment of several pieces survives a leader failure, a restore and a server replacement."""
+"""Attachments count in ``storage``, and survive a leader failure, a restore and a server replacement."""
 
+import json
 import os
 import tempfile
 from base64 import b64decode, b64encode
@@ -9,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
+from bulletin.torture.forked import run
 from bulletin.torture.raw_client import RawClient
 from tests.processes.changes import TIMEOUT_SECONDS, Operator
 
@@ -42,6 +44,22 @@ class FileTests(SynchronousTestCase):
             data += b"".join(map(b64decode, reply["partes"]))
             received, more = received + len(reply["partes"]), reply["mais"]
         return data
+
+    def test_storage_names_the_largest_space_and_account(self):
+        board = self.operator.board
+        board.start()
+        for user, size in ("ana", 10), ("bia", 300):
+            token, file = self.call(board, "login", user=user, password="a password")["token"], f"{size:032}"
+            self.call(board, "create_space", token=token, space=f"turma {user}")
+            piece = b64encode(bytes(size)).decode()
+            self.call(board, "guardar arquivo", token=token, arquivo=file, tamanho=size, parte=1, dados=piece)
+            post = {"canal": f"turma {user}", "message": "foto", "arquivos": [{"id": file, "nome": "a.jpg"}]}
+            self.call(board, "publicar mensagem", token=token, **post)
+        shown = run("bulletin-admin", "--data", board.folder, "--json", "storage", "--top", "1")
+        totals, space, account = map(json.loads, shown.stdout.splitlines())
+        self.assertEqual([each["file_bytes"] for each in (totals, space, account)], [310, 300, 300])
+        self.assertEqual((space["space"], space["posts"], account["user"]), ("turma bia", 1, "bia"))
+        self.assertLess(totals["reusable_bytes"], totals["database_bytes"])
 
     def test_attachment_survives_failover_restore_and_server_replacement(self):
         operator = self.operator

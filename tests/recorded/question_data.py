@@ -20,6 +20,6 @@ def observe_question_data(people):
     return {
         "threads": people.call("eva", "threads", **HERE),
         "queue": people.call("ana", "unanswered", **HERE)["threads"],
-        "own": people.call("bia", "settings")["settings"]["minhas_anonimas"],
+        "own": people.call("bia", "settings")["ajustes"]["minhas_anonimas"],
         "unread": people.call("ana", "unread", final=True)["conversations"],
     }

@@ -42,9 +42,13 @@ async def list_latest_spaces(admin: Admin) -> None:
     )
     for each in sorted(accounts, key=lambda each: (each.latest_space, each.name)):
         cells = each.name, each.latest_space, each.person.display_name
-        # A spreadsheet would run a name that looks like a formula.
-        line = "\t".join("'" * cell.startswith(tuple('=+-@"')) + escape_controls(cell) for cell in cells)
+        line = "\t".join(map(_as_cell, cells))
         admin.show.result([line], user=cells[0], latest_space=cells[1] or None, display_name=cells[2] or None)
+
+
+def _as_cell(text: str) -> str:
+    """Escape a text that a spreadsheet would run as a formula, or read as quoted."""
+    return "'" * text.startswith(tuple('=+-@"')) + escape_controls(text)
 
 
 async def warn_of_lost_roles(admin: Admin, leaving: Collection[str]) -> None:
@@ -147,12 +151,14 @@ def _names_in(text: str, users: Collection[str]) -> list[str]:
             raise UserError(N_("A row has more cells than the header. Quote the names that contain a comma."))
         names = ["".join(cells[index : index + 1]) for cells in rows]
     else:
-        names = [
-            line.partition("\t")[0].strip().removeprefix('"').removesuffix('"') for line in text.split("\n")
-        ]
+        names = [_unquoted(line.partition("\t")[0].strip()) for line in text.split("\n")]
     if not (names := list(dict.fromkeys(filter(None, map(normalize_name, names))))):
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return names
+
+
+def _unquoted(cell: str) -> str:
+    return cell[1:-1].replace('""', '"') if cell[:1] == cell[-1:] == '"' else cell
 
 
 def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> dict[str, Account]:
@@ -162,7 +168,7 @@ def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> di
     """
     meanings: defaultdict[str, list[Account]] = defaultdict(list)
     for each in accounts:
-        for name in {each.name, f"@{each.name}", each.claim}:
+        for name in {each.name, _as_cell(each.name), f"@{each.name}", each.claim}:
             meanings[name].append(each)
     for name, found in list(meanings.items()):  # A spreadsheet turns 00731 into 731.
         if name.startswith("0") and name.isdigit() and (short := meanings.get(name.lstrip("0") or "@")):

@@ -15,10 +15,12 @@ _HEADINGS: Final = {
     "space": ("space|espaco", "courseid", "classsourcedid", "externalcoursekey", "course{}", "sectionid"),
     "user": ("user|username|usuario", "login|loginid", *_ID_HEADINGS),
     "role": ("role|papel", "role{}", "courserole"),
+    "role_id": ("roleid",),
     "type": ("type{}",),
     "end": ("enddate",),
 }
 """The keywords of each column, in order of precedence. Moodle numbers a row's courses, in place of ``{}``."""
+_NUMBERED_COURSE: Final = re.compile(r"course(\d\d?)")
 
 
 class EnrolmentColumns(NamedTuple):
@@ -53,9 +55,10 @@ def find_enrolment_columns(header: Sequence[str], named: Mapping[str, str]) -> l
     titles = list(map(keyword, header))
     if any(titles.count(title) != 1 for title in named.values()):
         return []
-    if single := _columns_of_course(header, named, ""):
+    named_course = _NUMBERED_COURSE.fullmatch(named.get("space", ""))
+    if single := _columns_of_course(header, named, named_course[1] if named_course else ""):
         return [single]
-    numbers = [match[1] for title in titles if (match := re.fullmatch(r"course(\d\d?)", title))]
+    numbers = [match[1] for title in titles if (match := _NUMBERED_COURSE.fullmatch(title))]
     return list(filter(None, (_columns_of_course(header, named, number) for number in numbers)))
 
 
@@ -83,7 +86,9 @@ def _columns_of_course(
         if re.sub(r"\D", "", titles[index]) in ("", number)
     }
     if (status := positions.pop("status", None)) is not None:
-        statuses = {status: statuses.get(status, STATUS_WORDS)}
+        # The named column replaces others of status words, but no flag such as Blackboard's AVAILABLE_IND.
+        flags = {index: words for index, words in statuses.items() if words is not STATUS_WORDS}
+        statuses = {status: STATUS_WORDS} | flags
     may_be_id = "user" not in named and titles[positions["user"]] in _ID_HEADINGS
     return EnrolmentColumns(
         positions, statuses, header[positions["user"]].strip() if may_be_id else "", bool(number)

@@ -35,7 +35,7 @@ _OUTSIDERS: Final = re.compile(
 )
 """Matches the roles that other systems have for people who are not in the class."""
 _LOCAL_DATE: Final = re.compile(r"(\d\d?)[/.-](\d\d?)[/.-](\d{2,4})")
-_ISO_DATE: Final = re.compile(r"\d{4}-\d\d-\d\d")
+_YEAR_FIRST_DATE: Final = re.compile(r"(\d{4})[/.-](\d\d?)[/.-](\d\d?)|(\d{4})(\d\d)(\d\d)\b")
 
 
 class Enrolment(NamedTuple):
@@ -75,7 +75,7 @@ def parse_enrolments(text: str, named: Mapping[str, str] | None = None, today: s
             raise UserError(message, line=line, mark=quote_input(delimiter))
         if any(cells) and cells != header:  # concatenated files repeat it
             filled = [each for each in courses if not each.is_numbered or each.cell(cells, "space")]
-            enrolments += (_enrolment(line, cells, each, today) for each in filled)
+            enrolments += filter(None, (_enrolment(line, cells, each, today) for each in filled))
     if not enrolments:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return Enrolments(enrolments, courses[0].id_heading)
@@ -111,18 +111,22 @@ def _rows(lines: list[str], start: int, delimiter: str) -> Iterator[tuple[int, l
         raise UserError(N_("Line {line} has a misplaced quotation mark. Correct it."), line=line) from None
 
 
-def _enrolment(line: int, cells: list[str], columns: EnrolmentColumns, today: str) -> Enrolment:
+def _enrolment(line: int, cells: list[str], columns: EnrolmentColumns, today: str) -> Enrolment | None:
     space, user, role, type_, end = (
         columns.cell(cells, kind) for kind in ("space", "user", "role", "type", "end")
     )
+    status, stated = status_of(cells, columns.statuses)
+    if status is Status.LEFT and not (space and user):
+        return None  # Canvas and OneRoster omit the ids of deleted records.
     _check_names(line, space, user)
     role = role or _ROLE_OF_MOODLE_TYPE.get(type_, type_)
-    status, stated = status_of(cells, columns.statuses)
     if status is not Status.ACTIVE:
         return Enrolment(space, user, "", status, stated)
+    if not role and (role_id := columns.cell(cells, "role_id")):  # It may be that of an observer.
+        return Enrolment(space, user, "", Status.UNKNOWN, f"role_id {role_id}")
     word = keyword(role).removesuffix("enrollment")  # Canvas also writes StudentEnrollment.
     # An end date removes nobody, since the whole class passes it at the end of the term.
-    has_ended = any(date < today for date in _iso_dates(end))
+    has_ended = end and _has_passed(line, end, today)
     if has_ended or _OUTSIDERS.fullmatch(word):
         return Enrolment(space, user, "", Status.UNKNOWN, end if has_ended else role)
     if (known := _ROLES.get(word or role)) is None:
@@ -131,10 +135,20 @@ def _enrolment(line: int, cells: list[str], columns: EnrolmentColumns, today: st
     return Enrolment(space, user, known)
 
 
+def _has_passed(line: int, date: str, today: str) -> bool:
+    verdicts = {each < today for each in _iso_dates(date)}
+    if len(verdicts) != 1:
+        message = N_("Line {line}: the end date {given} is unclear. Write that column as YYYY-MM-DD.")
+        raise UserError(message, line=line, given=quote_input(date))
+    return verdicts.pop()
+
+
 def _iso_dates(text: str) -> list[str]:
     """Return each reading of a date. A spreadsheet may save the day or the month first."""
+    if match := _YEAR_FIRST_DATE.match(text):
+        return ["-".join(part.zfill(2) for part in match.groups() if part)]
     if (match := _LOCAL_DATE.match(text)) is None:
-        return [text] if _ISO_DATE.match(text) else []
+        return []
     first, second, year = map(int, match.groups())
     year += 2000 if year < 100 else 0
     return [f"{year}-{month:02}-{day:02}" for month, day in ((first, second), (second, first)) if month <= 12]

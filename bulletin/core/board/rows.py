@@ -93,7 +93,7 @@ SettingGroup = tuple[str, str, dict[str, Any]]
 
 @value
 class GroupedSettings:
-    """Setting rows that can also be read in groups, which spares a large board an object for each row."""
+    """Setting rows that can be read once. Reading them in groups spares a large board an object for each."""
 
     groups: Iterable[SettingGroup]
 

@@ -245,6 +245,7 @@ def verify_chain(
         seq += 1
         try:
             salt, text, stored = _salt_text_and_chain(values)
+            # An edited or deleted post keeps the hash of its original text in place of the salt.
             hashed = salt if len(salt) == TEXT_HASH_BYTES else text_hash(salt, text)
             chain = chain_post(chain, (seq, *_header_after_seq(values)), hashed)
         except (AttributeError, LookupError, TypeError) as error:

@@ -64,6 +64,9 @@ class AskAnonymously(Write):
     def names(self) -> Sequence[NameUse]:
         return [ChannelName(self.channel, "canal")]
 
+    def is_careful(self) -> bool:
+        return True  # A misspelled channel is then refused before the log, so its correction can keep the id.
+
 
 @value
 class AskerRevealed(Reply):

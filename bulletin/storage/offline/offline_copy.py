@@ -57,7 +57,7 @@ def copy_and_verify(
         connection.pragma("secure_delete", True)
         upgrade(connection)
         set_committed(connection, None)  # it describes only the backup that is being restored
-        if offline_data.entries or must_load:
+        if offline_data.entries or must_load:  # Even without entries, a replay proves that the board loads.
             replay(connection, offline_data.entries)
         contents = summarise_posts(read_streams(connection), connection, read_setting(connection, PAGE_URL))
         progress(CHECKING_STEP, 0, contents.posts)

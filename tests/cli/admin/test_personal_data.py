@@ -80,6 +80,15 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assert_nothing_is_left()
         self.done("login", **self.bia)
 
+    def test_lines_of_the_list_of_people_name_exactly_those_people(self):
+        leaving = ['"vera"', "-zed", 'vera"']
+        for name in "vera", *leaving:
+            self.token(name)
+        self.run_command("users", "--latest-space", json_output=False)
+        lines = [line for line in self.out.splitlines() if any(name in line for name in leaving)]
+        self.run_command("users", "--names-from", self.write("left.txt", "\n".join(lines)), "remove", "--yes")
+        self.assertEqual(self.shown("removed")[0]["users"], leaving)
+
     def test_full_quota_gives_its_figures(self):
         self.change(self.ana, "silenciado", None, which=NAME)
         self.change(self.ana, "espaco_conta", 1000)

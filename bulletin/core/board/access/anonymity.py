@@ -18,7 +18,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 
 def check_pseudonym_is_free(board: BoardState, field: str) -> None:
     """Refuse anonymous questions on a board where the pseudonym was taken before it was reserved."""
-    if ANONYMOUS_NAME in board.streams.by_name or board.settings.webhooks.has_name(ANONYMOUS_NAME):
+    if board.has_inbox(ANONYMOUS_NAME) or board.settings.webhooks.has_name(ANONYMOUS_NAME):
         raise Refusal(Code.FORBIDDEN, field, Reason.PSEUDONYM_TAKEN)
 
 

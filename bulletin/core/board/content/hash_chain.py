@@ -13,12 +13,11 @@ The chain cannot show that later posts were cut off. Detecting that takes a rece
 """
 
 from hashlib import sha256
-from operator import attrgetter
 from typing import Any, Final
 
 import msgpack
 
-from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.model import StreamKind
 
 CHAIN_FORMAT: Final = 1
 
@@ -37,14 +36,6 @@ def text_hash(salt: bytes, text: str) -> bytes:
     return sha256(salt + text.encode()).digest()
 
 
-def original_text_hash(post: Post) -> bytes:
-    """Return the hash of a post's original text.
-
-    An edited or deleted post keeps that hash in its ``salt`` field.
-    """
-    return post.salt if len(post.salt) == HASH_BYTES else text_hash(post.salt, post.message)
-
-
 def chain_post(previous: bytes, header: tuple[Any, ...], text: bytes) -> bytes:
     """Return a stream's 32-byte chain hash after one more post.
 
@@ -56,10 +47,3 @@ def chain_post(previous: bytes, header: tuple[Any, ...], text: bytes) -> bytes:
 
 
 HEADER_FIELDS: Final = ("seq", "id", "user", "auth", "timestamp", "sent", "clock", "received", "uncertainty")
-
-_header_of: Final = attrgetter(*HEADER_FIELDS)
-
-
-def chain_after(previous: bytes, post: Post) -> bytes:
-    """Return the chain hash that a post must have if it follows the hash ``previous``."""
-    return chain_post(previous, _header_of(post), original_text_hash(post))

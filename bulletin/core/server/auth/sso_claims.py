@@ -3,7 +3,7 @@
 import re
 import unicodedata
 from collections.abc import Callable, Iterator
-from itertools import chain, count
+from itertools import chain, count, filterfalse
 from typing import Final
 
 from bulletin.core.board.identity_provider import Provider, split_join_rule
@@ -11,7 +11,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import DISPLAY_NAME
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.chosen_text import check_name
+from bulletin.core.board.text.chosen_text import check_name, is_board_voice
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.server.auth.provider_keys import Claims
@@ -126,7 +126,8 @@ def fixed_user_name(board: StateMachine, claimed: str) -> str:
     It may resemble others, as ``jsmith1`` does ``jsmithl``, because its holder has no choice.
     """
     names = chain([claimed], (_with_suffix(claimed, f"-{number}") for number in count(2)))
-    return next(name for name in names if not (_is_in_use(board, name) or _accounts_named(board, name)))
+    unreserved = filterfalse(is_board_voice, names)
+    return next(name for name in unreserved if not (_is_in_use(board, name) or _accounts_named(board, name)))
 
 
 def _with_suffix(name: str, suffix: str) -> str:

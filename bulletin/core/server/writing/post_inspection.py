@@ -130,7 +130,9 @@ async def _inspect_answer(context: RequestContext, draft: Draft) -> Findings:
 
 def _known_author(context: RequestContext, post: Post) -> str:
     """Return a post's author. Of an anonymous post, that is the pseudonym for everybody but its asker."""
-    user = context.request.user
+    user, claimed = context.request.user, getattr(context.request.operation, "user", "")
+    if post.user in (user, claimed) and post.auth in (AuthMethod.WEBHOOK, AuthMethod.ANONYMOUS):
+        return ""  # Claiming the pseudonym, or the name of a revoked webhook, makes nobody an author.
     return user if context.board.settings.anonymous.author_of(post.stream, post.seq) == user else post.user
 
 
@@ -229,12 +231,7 @@ class EditInspector:
         post = await require_post(context.request, draft, may_be_deleted=not draft.message)
         if post is None:
             return NO_FINDINGS
-        # A user who registers the name of a revoked webhook is not the author of its posts.
-        author = (
-            ""
-            if post.auth == AuthMethod.WEBHOOK and post.user == operation.user
-            else _known_author(context, post)
-        )
+        author = _known_author(context, post)
         has_secret = self._has_secret(context, operation, post)
         return Findings(author=author, has_secret=has_secret, by_administrator=post.by_administrator)
 

@@ -4,7 +4,13 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.content.hash_chain import chain_after, chain_start, text_hash
+from bulletin.core.board.content.hash_chain import (
+    HASH_BYTES,
+    HEADER_FIELDS,
+    chain_post,
+    chain_start,
+    text_hash,
+)
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.command_builders import KINDS, NAMES, Driver, create, drawn_entries, publish, send
@@ -49,6 +55,11 @@ NOT_COVERED = {
     "accepted",
 }
 """The fields outside a post's hash. ``kind`` and ``stream`` are in the initial hash; receipts don't cover the rest."""
+
+
+def chain_after(previous, post):
+    text = post.salt if len(post.salt) == HASH_BYTES else text_hash(post.salt, post.message)
+    return chain_post(previous, tuple(getattr(post, name) for name in HEADER_FIELDS), text)
 
 
 def three_posts():

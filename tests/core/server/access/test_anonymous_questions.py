@@ -205,6 +205,24 @@ class AnonymousQuestionTests(QuestionsTestCase):
         self.assertEqual(list(self.cluster.leader.replica.board.settings.get_all(ASKER, "duvidas")), ["2"])
         self.assertEqual(self.done("reports", **self.marta)["reports"], [])
 
+    def test_claiming_the_pseudonym_gives_no_right_of_the_asker(self):
+        self.change(self.ana, "politica", "aberto")
+        reply, before = self.write(self.rui, reply=1), self.post_at(1)
+        for operation, seq in ("resolve", 1), ("accept", reply), ("edit", 1), ("delete", 1):
+            self.assertIn("erro", self.ask(operation, user="(anonymous)", **HERE, seq=seq, message="x"))
+        self.assertEqual(self.post_at(1), before)
+        self.change(self.marta, "privado", True, **HERE)
+        self.assertFalse(self.ask("left_posts", user="(anonymous)").get("messages"))
+
+    def test_a_channel_named_like_the_pseudonym_prevents_nothing(self):
+        self.done("channel", **self.rui, channel="(anonymous)")
+        for value in None, True:
+            self.change(self.marta, "anonimas", value, **HERE)
+        seq = self.ask_anonymously(self.bia)
+        self.write(self.marta, reply=seq)
+        self.done("report", **self.rui, **HERE, seq=seq)
+        self.assertEqual(self.asker_of(seq), "bia")
+
     def test_the_pseudonym_is_reserved_and_an_old_user_of_it_prevents_the_feature(self):
         self.refused("nome_reservado", "login", user="(anonymous)")
         self.patch(chosen_text, "_PSEUDONYMS", ())

@@ -396,6 +396,10 @@ class FixedNameTests(SsoTestCase):
             self.assertEqual(self.holder(self.join(user, "x", {"uid": uid})), user)
             self.assertEqual(self.listed(uid), [[user]])
 
+    def test_a_claim_gives_nobody_a_reserved_name(self):
+        for uid in "(anonymous)", "(erased)", "bulletin-admin":
+            self.assertEqual(self.holder(self.join(uid, "x", {"uid": uid})), f"{uid}-2")
+
     def test_user_name_counts_in_one_line_unless_it_is_somebody_elses_claim(self):
         self.link("ana", "eve")
         self.assertEqual(self.listed("root,ana"), [["root"], ["ana"]])

@@ -1,6 +1,7 @@
 // @ts-check
 // Turns the composer below a list of threads into the form for a question: a title, details and an audience.
 
+import { Refused } from '../../api/ask.js';
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { local } from '../../basics/storage.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
@@ -169,7 +170,8 @@ export class AskForm {
       if (staff.length) return { to: await this.conversationWith(staff), text: `${course}: ${text}` };
       this.#problem.textContent = say('noStaff');
     } catch (error) {
-      this.#problem.textContent = reason(error);
+      const isBlocked = error instanceof Refused && error.reason === 'inalcancavel';
+      this.#problem.textContent = isBlocked ? say('staffUnreachable') : reason(error);
     } finally {
       this.#submit.disabled = false;
     }

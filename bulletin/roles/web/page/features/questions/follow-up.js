@@ -5,7 +5,7 @@ import { element, find } from '../../basics/dom.js';
 import { withChanges } from '../../model/pending.js';
 import { say } from './sentences.js';
 
-/** @param {string} text While such a note is shown, the style sheet hides the buttons for voice and polls. */
+/** @param {string} text */
 export const anonymityNote = (text) =>
   element('p', { className: 'anonymity muted', hidden: true }, text, ' ', element('b', {}, say('filesHelp')));
 
@@ -29,6 +29,7 @@ export class FollowUpOptions {
     const { board, outbox } = this.sender;
     const isOwnQuestion = post && board.threaded.has(post.channel ?? '') && board.isOwn(post);
     this.#note.hidden = !(post && this.isAnonymous(post));
+    find('composer')?.classList.toggle('follows-up-anonymously', !this.#note.hidden);
     this.#choice.hidden = !(isOwnQuestion && withChanges(post, outbox.changes(), board.user).resolved);
     if (this.#choice.hidden || post?.clock !== this.#question) this.#reopens.checked = false;
     this.#question = post?.clock;
