@@ -46,8 +46,8 @@ class QuestionTests(BrowserCase):
             operation, **{"user": user, "token": self.tokens[user], "channel": self.channel} | fields
         )
 
-    def enter(self, user, size):
-        person = self.person(user, size=size)
+    def enter(self, user, size, **options):
+        person = self.person(user, size=size, **options)
         person.log_in_with_password(PASSWORD, f"/#{self.channel}")
         person.find(card(7))
         return person
@@ -194,6 +194,48 @@ class QuestionTests(BrowserCase):
         self.page.role.start()
         pupil.find(post(8))
         self.assertTrue(self.act("jp", "history")["messages"][-1]["anonymous"])
+
+    def test_a_draft_keeps_its_audience_despite_another_tab_and_the_end_of_threads(self):
+        pupil = self.enter("bia", PHONE, full_browser=True)
+        pupil.find("#ask-title").send_keys("Segredo", Keys.ENTER)
+        pupil.press("Detalhes")
+        self.choose(pupil, "anonymous")
+        first = pupil.driver.current_window_handle
+        pupil.open_tab()
+        pupil.open(f"/#{self.channel}")
+        pupil.find("#ask-title").click()
+        self.choose(pupil, "named")
+        pupil.driver.switch_to.window(first)
+        self.act("marta", "set", setting="fios")
+        for _ in range(2):
+            pupil.find(post(7))
+            pupil.expect_value("#text").to_equal("Detalhes")
+            pupil.expect_value("#ask-audience").to_equal("anonymous")
+            pupil.wait_until_gone("#send")
+            pupil.driver.refresh()
+        pupil.find(post(7))
+        self.check_screen(pupil, "draft-without-threads")
+        self.choose(pupil, "named")
+        pupil.find("#ask-send").click()
+        pupil.find(post(8))
+        pupil.find("#send")
+
+    def test_an_answer_is_found_behind_a_busy_thread_and_marked_as_unread(self):
+        for root in [1] + [2] * 24:
+            self.act("marta", "publish", message="Veja o livro.", reply=root)
+        pupil = self.enter("jp", COMPUTER)
+        pupil.find("#for-me-open").click()
+        wait_for_texts(pupil, "#for-me li .count", ["24", "1"])
+        pupil.find("#for-me header button").click()
+        pupil.find(card(1)).click()
+        pupil.press_action(pupil.find(post(8)), "markUnread")
+        pupil.expect(
+            lambda: [
+                seq
+                for each in self.act("jp", "unread", final=True)["conversations"]
+                for seq in each.get("marked", ())
+            ]
+        ).to_equal([1])
 
     def test_a_new_space_can_allow_anonymous_questions(self):
         teacher = self.enter("marta", COMPUTER)

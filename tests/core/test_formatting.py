@@ -98,6 +98,7 @@ class FormattingTests(SynchronousTestCase):
         cases["\\begin{enumerate}\n  \\item $x$"] = ["$x$"]
         cases[r"the $n$th has 5 cm\(^3\)"] = ["$n$", r"\(^3\)"]
         cases["$$ ou $x^2$ e $$"] = ["$x^2$"]
+        cases["a|b\n-|-\n\\(|x|\\)|c"] = [r"\(|x|\)"]
         cases["a|b\n-|-\n$\\|v\\|$|c"] = [r"$\|v\|$"]
         for text, expected in cases.items():
             found = [span.text for block in blocks(text) for span in spans(block) if "formula" in span.styles]

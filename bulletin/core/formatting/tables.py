@@ -18,7 +18,7 @@ _MARKDOWN: Final = re.compile(
 """Matches a header, a delimiter row, and the following lines that have a pipe."""
 
 _PIPE_CELL: Final = re.compile(r"((?:\\.|[^|])*)\|")
-_LENIENT_PIPE_CELL: Final = re.compile(r"((?:`[^`]+`|\$[^$]+\$|\\.|[^|])*)\|")
+_LENIENT_PIPE_CELL: Final = re.compile(r"((?:`[^`]+`|\$[^$]+\$|\\\((?:[^\\]|\\[^()])+\\\)|\\.|[^|])*)\|")
 """Also accepts unescaped pipes in code and formulas. Only for overlong rows, since prices have dollars too."""
 
 _TAB_CELL: Final = re.compile(r'(?:"((?:[^"\t]|"")*)"|[^\t\n]*)([\t\n])')

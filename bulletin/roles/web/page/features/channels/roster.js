@@ -188,11 +188,11 @@ export class Roster {
   /** @type {(user: string, before: string, after: string) => void} A stray arrow key also changes a menu. */
   #askToChangeRole = (user, before, after) => {
     const { channel } = this.view.source;
-    const demotesBots = before !== 'membro' && this.view.board.hasLevel21;
-    const demotionHelp = demotesBots ? sayOfModeration('demoteHelp') : '';
+    const promotionHelp = sayOfModeration(after === 'dono' ? 'ownerHelp' : 'moderatorHelp');
+    const demotionHelp = this.view.board.hasLevel21 ? sayOfModeration('demoteHelp') : '';
     question({
       title: sayOfModeration('roleQuestion', { name: displayName(user), role: say(ROLES[after]) }),
-      help: after === 'dono' ? sayOfModeration('ownerHelp') : demotionHelp,
+      help: after === 'dono' || before === 'membro' ? promotionHelp : demotionHelp,
       button: sayOfModeration('confirm'),
       send: () => this.#set(channel, 'papel', user, after),
       focusesCancel: true,

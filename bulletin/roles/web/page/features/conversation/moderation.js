@@ -20,6 +20,7 @@ export const say = sentenceTable({
   remove: 'Remove from {channel}', removeQuestion: 'Remove {name} from {channel}?',
   roleQuestion: 'Change the role of {name} to “{role}”?',
   ownerHelp: 'Owners can delete channels, and remove anybody, including you.',
+  moderatorHelp: 'Moderators can delete posts, and look up who asked any anonymous question here.',
   demoteHelp: 'Any bots of theirs with a higher role here are demoted too.',
   manage: 'Manage on the whole board', confirm: 'Confirm', saved: 'Saved',
 }, {
@@ -30,6 +31,7 @@ export const say = sentenceTable({
   remove: 'Remover de {channel}', removeQuestion: 'Remover {name} de {channel}?',
   roleQuestion: 'Mudar o papel de {name} para “{role}”?',
   ownerHelp: 'Donos podem apagar canais e remover qualquer pessoa, inclusive você.',
+  moderatorHelp: 'Moderadores podem apagar mensagens e ver quem fez qualquer pergunta anônima aqui.',
   demoteHelp: 'Os bots dessa pessoa com um papel mais alto aqui também são rebaixados.',
   manage: 'Gerenciar em todo o mural', confirm: 'Confirmar', saved: 'Salvo',
 });

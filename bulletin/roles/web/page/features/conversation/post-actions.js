@@ -49,7 +49,7 @@ export class PostActions {
    */
   of(post, conversation) {
     const { board, topic: { pins, onlyReads, moderates } } = this;
-    const { name, archived, chain } = conversation;
+    const { name, archived, chain, question: asked } = conversation;
     const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
     const writes = !archived && !onlyReads && !board.isRemoved(name);
     const isCounted =
@@ -57,7 +57,8 @@ export class PostActions {
       !post.imported &&
       !archived &&
       !board.isMuted(post.channel ?? '');
-    const isQuestion = board.isThreaded(name) && !post.responde;
+    // In a thread of questions, the mark is on the first post. Below level 21, only that post offers it.
+    const marksThread = asked && (board.hasLevel21 || !post.responde);
     const link = (isChain = false) =>
       postAddress({ name, post: place(post), chain: isChain }, (each) => board.exists(each));
     const react = (/** @type {string} */ emoji, remove = false) => this.react(post, emoji, remove);
@@ -73,7 +74,8 @@ export class PostActions {
       showChain: inChannel && post.responde && !chain && (() => navigate(link(true))),
       copyLink: () => copyAndConfirm(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
-      markUnread: (!chain || isQuestion) && isCounted && (() => this.#markUnread(post, conversation)),
+      markUnread:
+        (!chain || marksThread) && isCounted && (() => this.#markUnread(asked ?? post, conversation)),
       seenBy:
         moderates &&
         !post.imported &&

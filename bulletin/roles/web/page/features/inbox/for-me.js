@@ -17,6 +17,7 @@ import { reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
 const PAGE = 20;
+const UNREAD_LOADED_MAX = 200;
 const THREAD_NAME_MAX = 60; // characters
 const AT_SIGN = 'M13 10a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM13 7v4a2.1 2.1 0 0 0 4.2 0v-1a7.2 7.2 0 1 0-2.9 5.8';
 
@@ -82,19 +83,20 @@ export class ForMe {
     const mayJoinOrLeave = !post.deleted && (!isForMe || (isEdit && !isListed));
     const needsOlder = !posts.length && !this.#older.hidden;
     if (mayJoinOrLeave || needsOlder) this.refreshSoon();
+    if (!isListed && this.#wanted < UNREAD_LOADED_MAX) this.#wanted += 1;
     if (posts.length > this.#wanted) this.#older.hidden = false;
     this.#posts = posts.sort((a, b) => b.clock - a.clock).slice(0, this.#wanted);
     this.show();
   }
 
+  #unreadCount() {
+    const { channels, unread } = this.board;
+    return [...channels.keys()].reduce((sum, channel) => sum + unread.mentions(`#${channel}`).size, 0);
+  }
+
   show() {
     const { board } = this;
-    const channels = [...board.channels.keys()];
-    showCount(
-      this.#badge,
-      channels.reduce((sum, channel) => sum + board.unread.mentions(`#${channel}`).size, 0),
-      'unread',
-    );
+    showCount(this.#badge, this.#unreadCount(), 'unread');
     if (!this.dialog.open) return;
     const rows = this.#onePerThread().map((post) => {
       const name = `#${post.channel}`;
@@ -153,6 +155,8 @@ export class ForMe {
     const posts = [];
     let more = true;
     try {
+      // One busy thread must not push the others' unread posts out of the list.
+      this.#wanted = Math.max(this.#wanted, Math.min(this.#unreadCount(), UNREAD_LOADED_MAX));
       while (more && posts.length < this.#wanted) {
         const before = posts.at(-1)?.clock;
         const range = {

@@ -15,6 +15,9 @@ import { SimilarQuestions } from './similar.js';
 
 const AUDIENCES = /** @type {const} */ (['named', 'anonymous', 'staff']);
 
+/** A draft's audience is stored like its text, so that no reload or other tab can separate the two. */
+const audienceKey = (/** @type {string} */ name) => `audience${name}`;
+
 export class AskForm {
   /** The conversation whose list of threads is open, or ''. */
   name = '';
@@ -63,24 +66,26 @@ export class AskForm {
       else this.#details.focus();
     };
     this.#audience.onchange = () => {
-      const [key, { value }] = [this.#audienceKey(this.name), this.#audience];
-      // 'staff' is for one question, so the earlier choice is kept behind it.
-      local.set(key, value === 'staff' ? `staff ${local.get(key) ?? ''}` : value);
+      const { value } = this.#audience;
+      if (value !== 'staff') local.set(this.#defaultKey(this.name), value); // 'staff' is for one question
       this.#unfold(true);
     };
   }
 
-  /** The choice is stored, so that a reload can't turn an anonymous draft into a named one. */
-  #audienceKey = (/** @type {string} */ name) => `audience/${encodeURIComponent(this.board.user)}/${name}`;
+  /** Where all tabs keep the audience with which a new question begins. */
+  #defaultKey = (/** @type {string} */ name) => `audience/${encodeURIComponent(this.board.user)}/${name}`;
 
   /**
    * @param {string} name The open conversation.
    * @param {number} [thread]
    */
   open(name, thread) {
-    this.name = this.board.isThreaded(name) && !thread ? name : '';
+    // If the drafts of two closed tabs were joined, the smaller audience counts.
+    const drafted = ['staff', 'anonymous'].find((each) => this.drafts.get(audienceKey(name)).includes(each));
+    // Such a draft keeps its form even without threads, since the plain composer would send it with a name.
+    this.name = (drafted || this.board.isThreaded(name)) && !thread ? name : '';
     this.title.value = this.name && this.drafts.get(placeKey(name, LIST));
-    this.#audience.value = (this.name && local.get(this.#audienceKey(name))?.split(' ')[0]) || 'named';
+    this.#audience.value = (this.name && (drafted ?? local.get(this.#defaultKey(name)))) || 'named';
     this.#similar.open(name.slice(1));
     this.#isUnfolded = undefined;
     this.#problem.textContent = '';
@@ -122,6 +127,8 @@ export class AskForm {
     this.#anonymityNote.hidden = audience !== 'anonymous';
     this.#similar.show(name && this.#isUnfolded ? title.value : '');
     if (!name) return;
+    const isConfidential = audience === 'staff' || (audience === 'anonymous' && hasDraft);
+    this.drafts.set(audienceKey(name), isConfidential ? audience : '');
     const staff = this.#staff(name);
     const isStaff = staff.includes(board.user) || Boolean(board.settings.administrador);
     const offers = {
@@ -182,8 +189,7 @@ export class AskForm {
   clear(name) {
     this.#similar.close();
     this.drafts.set(placeKey(name, LIST), '');
-    const key = this.#audienceKey(name);
-    local.set(key, local.get(key)?.replace('staff ', '') ?? '');
+    this.drafts.set(audienceKey(name), '');
     if (name === this.name) this.open(name);
   }
 
@@ -196,7 +202,7 @@ export class AskForm {
     const newer = this.drafts.get(placeKey(name, LIST));
     const [title, rest] = newer ? [newer, text] : splitTitle(text);
     this.drafts.set(placeKey(name, LIST), title);
-    if (isAnonymous) local.set(this.#audienceKey(name), 'anonymous');
+    if (isAnonymous) this.drafts.giveBack(audienceKey(name), 'anonymous');
     if (name === this.name) this.open(name);
     return rest;
   };

@@ -14,9 +14,9 @@ const RECENT = 20; // conversations that are listed although they have nothing u
 /** @param {Store} board */
 export function withDrafts({ user }) {
   const prefix = `draft/${encodeURIComponent(user)}/`;
-  return [...session.keys(prefix), ...local.keys(prefix)].map(
-    (key) => parsePlace(key.slice(prefix.length)).name,
-  );
+  return [...session.keys(prefix), ...local.keys(prefix)]
+    .filter((key) => !key.startsWith(`${prefix}audience`)) // A question's audience alone is no draft.
+    .map((key) => parsePlace(key.slice(prefix.length)).name);
 }
 
 /** @type {(board: Store) => string[]} A group appears with its first post or draft. */

@@ -7,8 +7,12 @@ export class Drafts {
   /** current() is the open conversation. */
   constructor(user, current) {
     this.prefix = `draft/${encodeURIComponent(user)}/`;
-    const leave = () => this.#leave();
-    const comeBack = () => current() && this.get(current());
+    const left = []; // A question has several parts, so the open conversation's text is not enough.
+    const leave = () => {
+      left.push(...session.keys(this.prefix).map((key) => key.slice(this.prefix.length)));
+      this.#leave();
+    };
+    const comeBack = () => [current(), ...left.splice(0)].forEach((name) => name && this.get(name));
     addEventListener('pagehide', leave);
     addEventListener('pageshow', (event) => event.persisted && comeBack());
     if (!matchMedia('(pointer: coarse)').matches) return;
