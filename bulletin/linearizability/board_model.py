@@ -551,7 +551,8 @@ class BoardModel:
             command.message,
             channel="" if target.to_administrators else stream,
         )
-        refused = self._reports.add(report, has_copy=not found.content)
+        asker = self._anonymity.asker_of(report.post) or ""
+        refused = self._reports.add(report, asker, has_copy=not found.content)
         return WriteOutcome(refused, seq=int(bool(report.channel and not refused)))
 
     def _close_report(self, requester: Requester, command: Command) -> WriteOutcome:

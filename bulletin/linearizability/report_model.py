@@ -17,6 +17,7 @@ class ModelReport:
     """An open report.
 
     :param channel: the channel whose moderators it went to, or empty.
+    :param asker: who wrote the post if it is anonymous, or else empty.
     """
 
     id: int
@@ -27,6 +28,11 @@ class ModelReport:
     is_authenticated: bool
     reason: str
     channel: str
+    asker: str = ""
+
+    @property
+    def accused(self) -> str:
+        return self.asker or self.author
 
 
 @attrs.define(eq=False)
@@ -39,10 +45,10 @@ class Reports:
     def _moderators(self, report: ModelReport) -> set[str]:
         roles = self._accounts.of("papel", report.channel)
         moderators = {user for user, role in roles.items() if role in ("dono", "moderador")}
-        return set() if report.author in moderators | self._accounts.administrators else moderators
+        return set() if report.accused in moderators | self._accounts.administrators else moderators
 
     def _reviewers(self, report: ModelReport) -> set[str]:
-        return self._moderators(report) or self._accounts.administrators - {report.author}
+        return self._moderators(report) or self._accounts.administrators - {report.accused}
 
     def seen_by(self, user: str) -> list[ModelReport]:
         return [report for report in self._open if user in self._reviewers(report)]
@@ -50,17 +56,19 @@ class Reports:
     def holds(self, post: tuple[str, int]) -> bool:
         return any(report.post == post for report in self._open)
 
-    def add(self, report: ModelReport, *, has_copy: bool) -> Code | None:
+    def add(self, report: ModelReport, asker: str, *, has_copy: bool) -> Code | None:
         """Route and store a report, or return its refusal."""
         if not self._moderators(report):
             report.channel = ""
-        if report.author == report.reporter or not self._reviewers(report):
+        is_own = report.author == report.reporter or (report.is_authenticated and asker == report.reporter)
+        if is_own or not self._reviewers(report):
             return Code.FORBIDDEN
         used = sum(_quota_of(each) == _quota_of(report) for each in self._open)
         if used >= (_OPEN_PER_ACCOUNT if report.is_authenticated else _OPEN_WITHOUT_PASSWORD):
             return Code.FULL
         if not has_copy:
             return Code.TIMED_OUT
+        report.asker = asker  # Only now, because the reporter must learn nothing from the routing.
         if _content_of(report) not in map(_content_of, self._open):
             self._open.append(report)
         return None

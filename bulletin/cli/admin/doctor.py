@@ -118,7 +118,8 @@ async def doctor(
         await say_busiest(admin)
         await say_lockouts(admin)
     _suggest_room(admin, cluster, findings)
-    say_old_copies(admin)
+    if cluster.leader is not None and all(each.code != "files_lost" for each in findings):
+        say_old_copies(admin)  # Otherwise they may be needed for a recovery.
     await leftovers.say_leftovers(admin, cluster.local_servers[0]["directory"])
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))

@@ -74,12 +74,13 @@ def say_old_copies(admin: Admin, *, with_current: bool = False) -> None:
     current = _place_of(Path(read_status(data).file))
     for place in sorted(_known_places(data)):
         try:
-            if place == current and place.is_dir():
+            if place.is_dir():
                 copies += _lasting_backups(place, find_board_id(servers))
             elif place.exists() and (with_current or place != current):
                 copies.append(place)
-            # It may be on a volume that only the backup's container mounts.
-            if with_current and place == current and not place.is_file():
+            # The current one may be on a volume that only the backup's container mounts.
+            # Another directory may be abandoned, or be the nightly one after a manual backup.
+            if (with_current and not place.is_file()) if place == current else place.is_dir():
                 say(
                     N_("The backups in {directory} keep erased data until they are deleted."), directory=place
                 )

@@ -105,8 +105,9 @@ async def set_retention(change: str, client: CommandRunner, *arguments: str, yes
     """Run ``keep-days`` or ``keep-posts`` on every channel of some spaces. The number is the last argument."""
     setting, limit = setting_for(change, {"NUMBER": arguments[-1]})
     spaces = await _select(client, arguments[:-1], archived=True)
+    _preview(client, spaces)
+    client.show.say(N_("This replaces each channel's own limit, even a stricter one."))
     if limit:
-        _preview(client, spaces)
         warning = (
             N_(
                 "Each of their channels keeps only its newest posts ({number}). The others are deleted permanently."
@@ -115,6 +116,8 @@ async def set_retention(change: str, client: CommandRunner, *arguments: str, yes
             else N_("Their posts are deleted permanently after this many days: {number}.")
         )
         await client.warn_and_confirm(warning, yes=yes, number=limit)
+    elif not yes:
+        await client.confirm(N_("Continue? [y/N]"))
     for space in _each(client, spaces):
         for channel in space.channels:
             await client.board.set(setting, limit, channel=channel)

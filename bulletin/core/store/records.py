@@ -314,7 +314,7 @@ def replace_inline_piece(key: int, body: Any) -> tuple[bytes, bytes, bytes | Non
 
 
 def setting_key(row: SettingRow) -> str:
-    """Return a setting's key. Line feeds can separate its parts because no name contains one."""
+    """Return a setting's key. Only its last part may contain line feeds, as that of a report does."""
     return f"{row.setting}\n{row.subject}\n{row.which}"
 
 
@@ -330,7 +330,7 @@ def decode_setting(key: str, body: Any) -> SettingRow:
     """
 
     def setting(value: Any) -> SettingRow:
-        what, subject, which = map(intern, key.split("\n"))  # most names occur many times
+        what, subject, which = map(intern, key.split("\n", 2))  # most names occur many times
         return SettingRow(what, subject, which, value)
 
     return _read("settings", key, body, setting)

@@ -57,6 +57,8 @@ def decode_settings(rows: Iterable[RawRow]) -> Iterator[SettingGroup]:
     for key, body in rows:
         try:
             prefix, _, which = key.rpartition(b"\n")
+            # The quick split is wrong if the key's last part contains a line feed.
+            prefix, which = (prefix, which) if prefix == current else _split_key(key)
             if prefix != current:
                 if values:
                     yield setting, subject, values
@@ -79,6 +81,12 @@ def decode_settings(rows: Iterable[RawRow]) -> Iterator[SettingGroup]:
             raise _damaged(key) from error
     if values:
         yield setting, subject, values
+
+
+def _split_key(key: bytes) -> tuple[bytes, bytes]:
+    """Split a row's key behind its setting and its subject."""
+    setting, subject, which = key.split(b"\n", 2)
+    return setting + b"\n" + subject, which
 
 
 def _damaged(key: bytes | None) -> RowDamaged:

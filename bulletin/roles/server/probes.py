@@ -43,12 +43,13 @@ async def probe(core: ServerCore | None, etcd: "EtcdAdmin | None", bucket: Bucke
     serves no linearizable read, or to None. ``etcd_space`` maps it to its database's size and quota in bytes.
     ``known_servers`` names those that have run with this etcd, and were not removed. Unknown values are None.
     ``files_failure`` is as in ``GET /state``. ``files_scan_age`` is `Inventory.scan_age`.
-    ``reports`` is the result of `neglected_reports`.
+    ``reports`` is the result of `neglected_reports`. ``unfinished_erasures`` has user names.
     """
     if core is None or core.replica is None or (document := core.bootstrap.document) is None:
         return {}
     limits = measure_limits(core.replica.board, document.users_max)
     reports = neglected_reports(core.replica.board.settings, core.time.read(core.now))
+    erasures = core.replica.board.settings.users.unfinished_erasures()
     members = None if etcd is None else Deferred.fromCoroutine(etcd.probe())
     failure = None
     if bucket is not None:
@@ -56,6 +57,7 @@ async def probe(core: ServerCore | None, etcd: "EtcdAdmin | None", bucket: Bucke
     return {
         "limits": limits,
         "reports": reports,
+        "unfinished_erasures": erasures,
         **({"etcd": {}} if members is None else await members),
         "files_failure": failure,
         "files_scan_age": core.blobs.inventory.scan_age,

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from random import Random
 
+from bulletin.core.wire.anonymous_requests import AskAnonymously
 from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Posted
@@ -26,6 +27,8 @@ def report_request(
                 filings += [ReportPost(user, channel, seq, to_administrators=seq % 4 == 0)] * (
                     10 if files else 1
                 )
+            case AskAnonymously(_, channel), Posted(seq=seq):
+                filings += [ReportPost(user, channel, seq)] * 10
             case Send(_, receiver), Posted(seq=seq):
                 filings.append(ReportPost(receiver, "", seq, "ofensa"))
             case ListReports(_, reviewer), ReportList(reports) if reports:

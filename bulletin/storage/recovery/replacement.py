@@ -22,6 +22,7 @@ from bulletin.storage.disk.directory_lock import (
 )
 from bulletin.storage.disk.filesystem import replace_durably
 from bulletin.storage.disk.server_directory import DATABASE_FILE, RETIRED_SUFFIX
+from bulletin.storage.disk.upgrade_hold import HOLD_FILE, remember_hold
 from bulletin.storage.offline.offline_errors import report_io_errors
 from bulletin.storage.offline.offline_moves import destination_of, link_contents, move_aside, staging_path
 from bulletin.storage.offline.offline_reader import (
@@ -141,7 +142,11 @@ def _replace_old_board(complete: Path, data: Path) -> list[Path]:
         if complete.parent == place and not exists(complete / DATABASE_FILE):
             shutil.rmtree(complete)  # only this last step was left
             return []
-        aside = [move_aside(path) for path in find_server_directories(data)]
+        servers = find_server_directories(data)
+        if any(exists(path / HOLD_FILE) for path in servers):
+            remember_hold(complete, is_requested=True)  # A recovery must not finish an upgrade.
+            change_owner([complete / HOLD_FILE], complete.stat())
+        aside = [move_aside(path) for path in servers]
         for reference in find_references(data, place):
             owner = reference.stat()
             aside.append(move_aside(reference))

@@ -34,6 +34,7 @@ from bulletin.roles.machine.roster_file import save_roster
 from bulletin.roles.supervisor.layout import save_layout
 from bulletin.storage.disk.directory_lock import DirectoryLock
 from bulletin.storage.disk.filesystem import SystemFiles
+from bulletin.storage.disk.upgrade_hold import remember_hold
 from bulletin.storage.offline.offline_moves import find_moved_aside
 from bulletin.storage.offline.offline_reader import find_server_directories
 from bulletin.storage.recovery.backup_directory import back_up_to
@@ -82,6 +83,18 @@ class BackupCommandTests(TestCase):
         say_old_copies(admin)
         named = [line[2:] for line in self.err.getvalue().decode().splitlines() if line.startswith("- ")]
         self.assertCountEqual(named, [old["file"], str(self.file.absolute()), *restored["aside"]])
+        admin, done = self.start(*here, "backup", self.mktemp())
+        await done
+        say_old_copies(admin)
+        self.assertNotIn(f"- {Path(old['file']).parent}", self.err.getvalue().decode().splitlines())
+
+    async def test_a_recovery_keeps_the_upgrade_on_hold(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        remember_hold(find_server_directories(self.data)[0], is_requested=True)
+        for words in ("restore", self.file), ("rescue",):
+            status, _ = await self.run_command("--data", self.data, *words, "--yes")
+            (server,) = find_server_directories(self.data)
+            self.assertEqual((status, remember_hold(server, is_requested=False)), (0, True))
 
     async def test_restore_creates_server1_under_the_data_directory_or_with_name_option_writes_directly_into_it(
         self,

@@ -5,12 +5,14 @@ from typing import NamedTuple
 from unittest.mock import patch
 
 from bulletin.cli import foreground_job
+from bulletin.cli.admin.diagnosis.erasures import check_erasures
 from bulletin.core.board import settings
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import bulk_deletion, erasure
 from bulletin.core.board.setting_rules import TRUE, Audit, Ends, Key, Personal, Reader, Scope, Writer, record
 from bulletin.core.server.reading import author_queries
 from bulletin.i18n import UserError
+from bulletin.roles.server.probes import probe
 from bulletin.storage.sql import author_scans
 from tests.cli.admin.importer.case import ImportCase
 from tests.core.server.case import BYTES, PHOTO, PLAN
@@ -88,6 +90,16 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         lines = [line for line in self.out.splitlines() if any(name in line for name in leaving)]
         self.run_command("users", "--names-from", self.write("left.txt", "\n".join(lines)), "remove", "--yes")
         self.assertEqual(self.shown("removed")[0]["users"], leaving)
+
+    def test_doctor_reports_an_erasure_until_it_is_finished(self):
+        def advice():
+            probed = self.successResultOf(probe(self.cluster.leader.core, None, None))
+            return [each.command for each in check_erasures(probed)]
+
+        self.administer("erase_user", which=NAME)
+        self.assertEqual(advice(), [("users", NAME, "erase")])
+        self.erase()
+        self.assertEqual(advice(), [])
 
     def test_full_quota_gives_its_figures(self):
         self.change(self.ana, "silenciado", None, which=NAME)

@@ -7,6 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
+from bulletin.storage.sql.log_replay import load_state_machine
 from tests.support.board_size import server_count
 from tests.support.memory_cluster import MemoryCluster
 
@@ -54,9 +55,16 @@ class AccountsTestCase(SynchronousTestCase):
     def setUp(self):
         self.cluster = MemoryCluster(7, size=server_count(self))
         self.cluster.form()
+        self.addCleanup(self.check_that_the_board_loads)
         for user in ("ana", "bia", "caio"):
             self.ask("login", user=user)
         self.ask("channel", channel="geral")
+
+    def check_that_the_board_loads(self):
+        """A row that can be written but not read would otherwise show only at a real board's next start."""
+        self.cluster.run(1)
+        for server in self.cluster.alive[:1]:
+            load_state_machine(server.disk.database)
 
     def ask(self, service, **data):
         return self.cluster.ask(service, **data)

@@ -10,7 +10,12 @@ from bulletin.core.store.records import SEEDS, VALUES_MAX, RowDamaged, decode_se
 from bulletin.core.store.settings_scan import decode_settings, verify_settings
 
 VALUES = (1, True, 1.0, 1, "membro", "membro", b"\0\n", [1, [2]], 0, "", [], 2**53, "x" * 300)
-KEYS = [f"{name}\n{subject}\n{which}" for name in "ab" for subject in ("", "é 1") for which in ("", *"xy👍")]
+KEYS = [
+    f"{name}\n{subject}\n{which}"
+    for name in "ab"
+    for subject in ("", "é 1")
+    for which in ("", "w\nv\nu", *"xy👍")
+]
 ROWS = [(key, encode_row("settings", key, (VALUES[at % len(VALUES)],))) for at, key in enumerate(KEYS)]
 KEY = "c\ngeral\nana"
 
@@ -52,5 +57,5 @@ class SettingsScanTests(SynchronousTestCase):
         for packed in (b"", b"\x90", b"\x91", b"\x92\1\2", b"\xa1x", b"\x91\1\x91", b"\x91\x81\xa1x\1"):
             self.assert_named(decode_all, with_checksum(KEY, packed))
         self.assert_named(decode_all, (KEY, encode_row("settings", KEY, ([0] * (VALUES_MAX + 1),))))
-        for key in ("c", "c\nd", "c\nd\ne\nf"):
+        for key in ("c", "c\nd"):
             self.assert_named(decode_all, with_checksum(key, b"\x91\1"))

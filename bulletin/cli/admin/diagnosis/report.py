@@ -6,6 +6,7 @@ import attrs
 
 from bulletin.cli.admin.diagnosis.clocks import check_clocks
 from bulletin.cli.admin.diagnosis.copies import check_copies
+from bulletin.cli.admin.diagnosis.erasures import check_erasures
 from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.presence import check_presence
 from bulletin.cli.admin.diagnosis.room import check_room
@@ -44,6 +45,7 @@ def diagnose(evidence: Evidence) -> tuple[list[Finding], list[Unchecked]]:
     checks = check_presence, check_copies, check_room, check_clocks
     verdicts = [verdict for check in checks for verdict in check(evidence)]
     verdicts += check_reports(evidence.probe, name_list)
+    verdicts += check_erasures(evidence.probe)
     if evidence.cluster.uses_etcd or evidence.probe.get("etcd"):
         verdicts += check_etcd(evidence.probe)
     findings = [each for each in verdicts if isinstance(each, Finding)]

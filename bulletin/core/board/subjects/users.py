@@ -33,6 +33,10 @@ class Users:
     def is_erased(self, user: str) -> bool:
         return user in self._store.get_all(ERASED)
 
+    def unfinished_erasures(self) -> list[str]:
+        """Return the erased users who still have a password, which the last step of an erasure removes."""
+        return sorted(filter(self.has_password, self._store.get_all(ERASED)))
+
     def display_name(self, user: str) -> str:
         """Return a user's display name, or else their name."""
         return self._store.get(DISPLAY_NAME, user) or user

@@ -205,6 +205,17 @@ class AnonymousQuestionTests(QuestionsTestCase):
         self.assertEqual(list(self.cluster.leader.replica.board.settings.get_all(ASKER, "duvidas")), ["2"])
         self.assertEqual(self.done("reports", **self.marta)["reports"], [])
 
+    def test_open_reports_survive_a_restart(self):
+        for seq in 1, self.write(self.bia), 2:
+            self.done("report", **self.rui, **HERE, seq=seq)
+        before = self.done("reports", **self.marta)["reports"]
+        self.cluster.run(1)
+        for server in self.cluster.servers:
+            server.kill()
+            server.start()
+        self.cluster.run(5)
+        self.assertEqual(self.done("reports", **self.marta)["reports"], before)
+
     def test_claiming_the_pseudonym_gives_no_right_of_the_asker(self):
         self.change(self.ana, "politica", "aberto")
         reply, before = self.write(self.rui, reply=1), self.post_at(1)
