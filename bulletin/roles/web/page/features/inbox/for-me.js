@@ -21,6 +21,8 @@ const UNREAD_LOADED_MAX = 200;
 const THREAD_NAME_MAX = 60; // characters
 const AT_SIGN = 'M13 10a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM13 7v4a2.1 2.1 0 0 0 4.2 0v-1a7.2 7.2 0 1 0-2.9 5.8';
 
+const threadKey = (/** @type {Post} */ post) => placeKey(`#${post.channel}`, rootOf(post) ?? post.seq);
+
 export class ForMe {
   /** @type {Post[] | null} Null until the board has answered. */
   #posts = null;
@@ -83,7 +85,9 @@ export class ForMe {
     const mayJoinOrLeave = !post.deleted && (!isForMe || (isEdit && !isListed));
     const needsOlder = !posts.length && !this.#older.hidden;
     if (mayJoinOrLeave || needsOlder) this.refreshSoon();
-    if (!isListed && this.#wanted < UNREAD_LOADED_MAX) this.#wanted += 1;
+    // A post in a listed thread adds no entry, so it must push out none.
+    const joinsThread = !isListed && this.#posts.some((each) => threadKey(each) === threadKey(post));
+    if (joinsThread && this.#wanted < UNREAD_LOADED_MAX) this.#wanted += 1;
     if (posts.length > this.#wanted) this.#older.hidden = false;
     this.#posts = posts.sort((a, b) => b.clock - a.clock).slice(0, this.#wanted);
     this.show();
@@ -122,7 +126,7 @@ export class ForMe {
     /** @type {Map<string, Post>} */
     const threads = new Map();
     for (const post of this.#posts ?? []) {
-      const key = placeKey(`#${post.channel}`, rootOf(post) ?? post.seq);
+      const key = threadKey(post);
       if (channels.has(post.channel ?? '') && (!threads.has(key) || unread.has(post))) threads.set(key, post);
     }
     return [...threads.values()];
