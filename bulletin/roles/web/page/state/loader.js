@@ -18,6 +18,9 @@ const FIRST_CURSOR_WAIT_MS = 1000;
 const HEDGE_AFTER_MS = 2000;
 const STALE_MS_MIN = 500;
 const STALE_MS_MAX = 8000;
+// In costly reads. With less, a mass erasure overloads a board that has 1,000 open pages.
+const RECOUNT_COST = 4;
+const RELOAD_COST = 8;
 
 /** @type {(operation: string, fields?: object) => Promise<any>} */
 const ask = (operation, fields) => insist(() => read(operation, fields));
@@ -58,8 +61,8 @@ export class Loader {
     this.follower = new Follower(store, (board, hasGoneBack) => this.#loadAll(board, hasGoneBack));
     /** Asks which posts are unread. On a new board, the user may not be registered yet. */
     this.recount = coalesced(() => insist(() => store.count(() => fetchUnread(store))).catch(ignoreRefusal));
-    this.recountSoon = spread(this.recount, () => store.online);
-    this.reloadSoon = spread(() => this.follower.reload(), () => store.online);
+    this.recountSoon = spread(this.recount, () => RECOUNT_COST * store.online);
+    this.reloadSoon = spread(() => this.follower.reload(), () => RELOAD_COST * store.online);
     /** Reads the user's settings and the channels again. */
     this.reloadLists = coalesced(() => this.follower.inTurn(() => this.#loadLists()).catch(ignoreRefusal));
     this.reloadSettings = coalesced(() => this.follower.inTurn(() => this.#loadSettings()).catch(ignoreRefusal));

@@ -101,12 +101,12 @@ export class ThreadList {
     this.#isClosed = true;
   }
 
-  loadOlder() {
+  loadOlder(count = PAGE) {
     return this.#inTurn(async () => {
       const page =
         this.hasOlder &&
         (await this.#read(
-          PAGE,
+          count,
           this.#cursor((this.view === 'replies' ? this.threads : this.#threads).at(-1)),
         ));
       if (!page) return;

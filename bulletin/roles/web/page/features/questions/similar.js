@@ -2,6 +2,7 @@
 // Suggests earlier questions while the user types a title. They are ranked here, so drafts stay on the device.
 
 import { arrange, element } from '../../basics/dom.js';
+import { spread } from '../../basics/spread.js';
 import { inWords } from '../../model/files.js';
 import { QuestionIndex, SIMILAR } from '../../model/similarity.js';
 import { ThreadList } from '../../state/thread-list.js';
@@ -10,6 +11,7 @@ import { say } from './sentences.js';
 
 const SUGGESTIONS_MAX = 3;
 const TITLE_LENGTH_MIN = 5;
+const QUESTIONS_FIRST = 100;
 const QUESTIONS_MAX = 500;
 const INDEXED_AT_ONCE = 25; // all at once would hold up typing on a phone
 
@@ -55,9 +57,17 @@ export class SimilarQuestions {
     this.element.hidden = !cards.length;
   }
 
+  /** A whole class may begin to type at once, so the older questions load after a random delay. */
+  #load() {
+    const list = new ThreadList(this.board, this.#channel, 'all', () => this.show(), QUESTIONS_FIRST);
+    const loadOlder = () => list === this.#list && list.loadOlder(QUESTIONS_MAX - QUESTIONS_FIRST);
+    spread(loadOlder, () => this.board.online)();
+    return list;
+  }
+
   /** @param {string} title */
   #find(title) {
-    this.#list ??= new ThreadList(this.board, this.#channel, 'all', () => this.show(), QUESTIONS_MAX);
+    this.#list ??= this.#load();
     const readable = this.#list.threads.filter(({ post }) => !post.deleted && !this.board.isBlocked(post));
     const threads = new Map(readable.map((thread) => [`${thread.post.seq} ${thread.post.editada}`, thread]));
     const indexed = new Set(this.#indexed);
