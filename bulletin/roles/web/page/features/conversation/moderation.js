@@ -68,7 +68,8 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
       toast(say('saved'));
     };
     const title = say(`${action}Question`, names);
-    const help = action === 'demote' && board.hasLevel21 ? say('demoteHelp') : '';
+    const changesRole = board.hasLevel21 && (action === 'promote' || action === 'demote');
+    const help = changesRole ? say(action === 'promote' ? 'moderatorHelp' : 'demoteHelp') : '';
     return button(action, () => question({ title, help, details, button: say('confirm'), send }));
   };
   return name === board.user ? [] : [
