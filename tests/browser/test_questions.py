@@ -56,6 +56,10 @@ class QuestionTests(BrowserCase):
         person.expect_all(f"#ask-audience [value={audience}]:disabled").to_be_absent()
         Select(person.find("#ask-audience")).select_by_value(audience)
 
+    def expect_draft(self, person, title, details, audience):
+        for field, value in ("#ask-title", title), ("#text", details), ("#ask-audience", audience):
+            person.expect_value(field).to_equal(value)
+
     def test_an_anonymous_question_is_asked_answered_and_reopened(self):
         self.act("marta", "pin", seq=1)
         pupil = self.enter("bia", PHONE)
@@ -184,12 +188,7 @@ class QuestionTests(BrowserCase):
         self.assertNotIn("Beatriz", texts(pupil, "#threads .waiting")[0])
         self.check_screen(pupil, "offline")
         pupil.find("#threads .cancel").click()
-        for field, value in (
-            ("#ask-title", "O que é **isto**?"),
-            ("#text", "Detalhes"),
-            ("#ask-audience", "anonymous"),
-        ):
-            pupil.expect_value(field).to_equal(value)
+        self.expect_draft(pupil, "O que é **isto**?", "Detalhes", "anonymous")
         pupil.find("#ask-send").click()
         self.page.role.start()
         pupil.find(post(8))
@@ -219,6 +218,50 @@ class QuestionTests(BrowserCase):
         pupil.find("#ask-send").click()
         pupil.find(post(8))
         pupil.find("#send")
+
+    def test_a_closed_tabs_draft_arrives_with_its_audience(self):
+        self.act("tiago", "set", channel=None, setting="bloqueado", which="bia", value=True)
+        pupil = self.enter("bia", COMPUTER, full_browser=True)
+        pupil.find("#ask-title").send_keys("Para todos")
+        first = pupil.driver.current_window_handle
+        pupil.open_tab()
+        pupil.open(f"/#{self.channel}")
+        pupil.find("#ask-title").send_keys("Segredo", Keys.ENTER)
+        pupil.press("Detalhes")
+        self.choose(pupil, "staff")
+        pupil.find("#ask-send").click()
+        pupil.expect_text("#ask-foot .error").to_be_true()
+        self.check_screen(pupil, "staff-unreachable")
+        pupil.driver.get("about:blank")
+        pupil.driver.switch_to.window(first)
+        pupil.find(card(1)).click()
+        pupil.find(post(1))
+        pupil.open(f"/#{self.channel}")
+        self.expect_draft(pupil, "Para todos", "", "named")
+        pupil.find("#ask-send").click()
+        pupil.find(card(8))
+        self.expect_draft(pupil, "Segredo", "Detalhes", "staff")
+
+    def test_a_cancelled_question_stays_anonymous_after_the_end_of_threads(self):
+        pupil = self.enter("bia", COMPUTER)
+        pupil.find("#ask-title").send_keys("Segredo")
+        self.choose(pupil, "anonymous")
+        self.act("marta", "set", setting="fios")
+        pupil.find(post(7))
+        self.page.role.kill()
+        pupil.find(".offline")
+        pupil.find("#ask-send").click()
+        pupil.find("#send")
+        pupil.find(".cancel").click()
+        self.expect_draft(pupil, "Segredo", "", "anonymous")
+
+    def test_a_similar_question_is_found_behind_a_hundred_newer_ones(self):
+        for number in range(100):
+            self.act(list(NAMES)[number % len(NAMES)], "publish", message=f"Não entendi o item {number}")
+        pupil = self.person("bia", size=COMPUTER)
+        pupil.log_in_with_password(PASSWORD, f"/#{self.channel}")
+        pupil.find("#ask-title").send_keys("Pode usar calculadora?")
+        wait_for_texts(pupil, "#similar .excerpt", [QUESTIONS[0]])
 
     def test_an_answer_is_found_behind_a_busy_thread_and_marked_as_unread(self):
         for root in [1] + [2] * 24:

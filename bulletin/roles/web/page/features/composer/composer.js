@@ -211,7 +211,13 @@ export class Composer {
     if (answered) this.answers.set(draft, { ...answered });
     this.drafts.giveBack(draft, chain ? text : this.ask.giveBack(name, text, files.isAnonymous));
     this.attachments.giveBack(draft, files, expired);
-    if (draft === this.draft) this.#showDraft();
+    this.#reloadDraft(draft, true);
+  }
+
+  #reloadDraft(draft, takesFocus) {
+    if (draft !== this.draft) return;
+    this.ask.open(this.name, this.chain);
+    this.#showDraft(takesFocus);
   }
 
   #submit() {
@@ -242,8 +248,9 @@ export class Composer {
     const question = await this.ask.prepare(text);
     if (!question) return;
     this.attachments.whenReady(name, text, (files) => {
-      this.ask.clear(name);
       this.#removeSent(name, text);
+      this.ask.clear(name);
+      this.#reloadDraft(name, false);
       this.send(question.to, question.text, { ...files, isAnonymous: question.isAnonymous }, name);
     });
   }

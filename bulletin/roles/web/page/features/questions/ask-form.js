@@ -7,6 +7,7 @@ import { local } from '../../basics/storage.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { LIST, placeKey } from '../../model/places.js';
 import { TITLE_LENGTH_MAX, splitTitle } from '../../model/questions.js';
+import { audienceKey } from '../../state/writing/drafts.js';
 import { reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
 import { anonymityNote } from './follow-up.js';
@@ -14,9 +15,6 @@ import { say } from './sentences.js';
 import { SimilarQuestions } from './similar.js';
 
 const AUDIENCES = /** @type {const} */ (['named', 'anonymous', 'staff']);
-
-/** A draft's audience is stored like its text, so that no reload or other tab can separate the two. */
-const audienceKey = (/** @type {string} */ name) => `audience${name}`;
 
 export class AskForm {
   /** The conversation whose list of threads is open, or ''. */
@@ -68,6 +66,7 @@ export class AskForm {
     this.#audience.onchange = () => {
       const { value } = this.#audience;
       if (value !== 'staff') local.set(this.#defaultKey(this.name), value); // 'staff' is for one question
+      drafts.set(audienceKey(this.name), '');
       this.#unfold(true);
     };
   }
@@ -128,7 +127,8 @@ export class AskForm {
     this.#similar.show(name && this.#isUnfolded ? title.value : '');
     if (!name) return;
     const isConfidential = audience === 'staff' || (audience === 'anonymous' && hasDraft);
-    this.drafts.set(audienceKey(name), isConfidential ? audience : '');
+    // Only the user's choice removes it: the stored draft may be another tab's, and not yet on the screen.
+    if (isConfidential) this.drafts.set(audienceKey(name), audience);
     const staff = this.#staff(name);
     const isStaff = staff.includes(board.user) || Boolean(board.settings.administrador);
     const offers = {
@@ -190,7 +190,6 @@ export class AskForm {
     this.#similar.close();
     this.drafts.set(placeKey(name, LIST), '');
     this.drafts.set(audienceKey(name), '');
-    if (name === this.name) this.open(name);
   }
 
   /**
@@ -198,12 +197,11 @@ export class AskForm {
    * @type {(name: string, text: string, isAnonymous?: boolean) => string}
    */
   giveBack = (name, text, isAnonymous) => {
-    if (!this.board.isThreaded(name)) return text;
+    if (!isAnonymous && !this.board.isThreaded(name)) return text;
     const newer = this.drafts.get(placeKey(name, LIST));
     const [title, rest] = newer ? [newer, text] : splitTitle(text);
     this.drafts.set(placeKey(name, LIST), title);
     if (isAnonymous) this.drafts.giveBack(audienceKey(name), 'anonymous');
-    if (name === this.name) this.open(name);
     return rest;
   };
 }

@@ -6,6 +6,7 @@ import { choose, fold } from '../../basics/text.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
 import { parsePlace } from '../../model/places.js';
+import { audienceKey } from '../../state/writing/drafts.js';
 
 const RECENT = 20; // conversations that are listed although they have nothing unread
 
@@ -15,7 +16,7 @@ const RECENT = 20; // conversations that are listed although they have nothing u
 export function withDrafts({ user }) {
   const prefix = `draft/${encodeURIComponent(user)}/`;
   return [...session.keys(prefix), ...local.keys(prefix)]
-    .filter((key) => !key.startsWith(`${prefix}audience`)) // A question's audience alone is no draft.
+    .filter((key) => !key.startsWith(prefix + audienceKey(''))) // A question's audience alone is no draft.
     .map((key) => parsePlace(key.slice(prefix.length)).name);
 }
 

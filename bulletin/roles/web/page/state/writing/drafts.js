@@ -2,6 +2,10 @@
 // A tab that is closed leaves them to the next one that opens the conversation.
 
 import { joined, local, session } from '../../basics/storage.js';
+import { LIST, parsePlace, placeKey } from '../../model/places.js';
+
+/** @param {string} name Names the part of its draft that says who may see a question, and its author. */
+export const audienceKey = (name) => `audience${name}`;
 
 export class Drafts {
   /** current() is the open conversation. */
@@ -21,13 +25,25 @@ export class Drafts {
   }
 
   get(name) {
-    const key = this.prefix + name;
-    const left = local.get(key);
-    if (session.get(key) === null && left !== null) {
-      session.set(key, left);
+    this.#adopt(name);
+    return session.get(this.prefix + name) ?? '';
+  }
+
+  /**
+   * Takes the draft that a tab has left, unless this tab has its own. A question's title, details and
+   * audience move together, or a confidential text could be sent with its author's name.
+   * @param {string} part
+   */
+  #adopt(part) {
+    const { name, root } = parsePlace(part);
+    const texts = root ? [part] : [name, placeKey(name, LIST)];
+    if (texts.some((each) => session.get(this.prefix + each))) return;
+    for (const each of root ? texts : [...texts, audienceKey(name)]) {
+      const key = this.prefix + each;
+      if (local.get(key) === null) continue;
+      session.set(key, joined(local.get(key), session.get(key)));
       local.remove(key);
     }
-    return session.get(key) ?? '';
   }
 
   set(name, text) {
