@@ -428,7 +428,16 @@ class EnrolmentFileTests(SynchronousTestCase):
             self.assertEqual(row.role, role, end)
 
     def test_end_date_that_may_or_may_not_have_passed_is_refused(self):
-        for end in "07/12/2027", "13/13/2027", "junho", "46203":
+        for end in (
+            "07/12/2027",
+            "13/13/2027",
+            "junho",
+            "46203",
+            "31122026",
+            "01122027",
+            "2027-31-01",
+            "0000-00-00",
+        ):
             text = f"space,user,role,end_date\n7A,bia,owner,{end}"
             error = self.assertRaises(UserError, parse_enrolments, text, today="2027-08-20")
             self.assertEqual(error.values["line"], 2, end)

@@ -146,12 +146,15 @@ def _has_passed(line: int, date: str, today: str) -> bool:
 def _iso_dates(text: str) -> list[str]:
     """Return each reading of a date. A spreadsheet may save the day or the month first."""
     if match := _YEAR_FIRST_DATE.match(text):
-        return ["-".join(part.zfill(2) for part in match.groups() if part)]
-    if (match := _LOCAL_DATE.match(text)) is None:
+        year, month, day = (int(part) for part in match.groups() if part)
+        readings = [(month, day)]
+    elif match := _LOCAL_DATE.match(text):
+        first, second, year = map(int, match.groups())
+        year += 2000 if year < 100 else 0
+        readings = [(first, second), (second, first)]
+    else:
         return []
-    first, second, year = map(int, match.groups())
-    year += 2000 if year < 100 else 0
-    return [f"{year}-{month:02}-{day:02}" for month, day in ((first, second), (second, first)) if month <= 12]
+    return [f"{year:04}-{month:02}-{day:02}" for month, day in readings if 0 < month <= 12 and 0 < day <= 31]
 
 
 def _check_names(line: int, space: str, user: str) -> None:
