@@ -78,9 +78,11 @@ def say_old_copies(admin: Admin, *, with_current: bool = False) -> None:
                 copies += _lasting_backups(place, find_board_id(servers))
             elif place.exists() and (with_current or place != current):
                 copies.append(place)
-            # The current one may be on a volume that only the backup's container mounts.
-            # Another directory may be abandoned, or be the nightly one after a manual backup.
-            if (with_current and not place.is_file()) if place == current else place.is_dir():
+            # It may be on a volume that only the backup's container mounts.
+            is_current_directory = place == current and not place.is_file()
+            # It may be abandoned, or be the nightly one after a manual backup.
+            is_other_directory = place != current and place.is_dir()
+            if is_other_directory or (with_current and is_current_directory):
                 say(
                     N_("The backups in {directory} keep erased data until they are deleted."), directory=place
                 )

@@ -129,7 +129,10 @@ async def _inspect_answer(context: RequestContext, draft: Draft) -> Findings:
 
 
 def _known_author(context: RequestContext, post: Post) -> str:
-    """Return a post's author. Of an anonymous post, that is the pseudonym for everybody but its asker."""
+    """Return a post's author, or "" if the requester merely has the name that the post shows.
+
+    The author of an anonymous post is the pseudonym for everybody but its asker.
+    """
     user, claimed = context.request.user, getattr(context.request.operation, "user", "")
     if post.user in (user, claimed) and post.auth in (AuthMethod.WEBHOOK, AuthMethod.ANONYMOUS):
         return ""  # Claiming the pseudonym, or the name of a revoked webhook, makes nobody an author.
