@@ -13,8 +13,10 @@ from bulletin.client.connection import Refused
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.publications import Published
 
-PAUSE_SECONDS: Final = 1.0
+PAUSE_SECONDS_MIN: Final = 0.5
 """The replies that arrive during this pause share one request."""
+PAUSE_SECONDS_MAX: Final = 8.0
+"""Every chat in a busy channel asks, so the pause doubles while no reply is for the user."""
 
 
 class RepliesForUser:
@@ -25,6 +27,7 @@ class RepliesForUser:
         self._unchecked: dict[int, tuple[Published, bool]] = {}
         """By Lamport clock, each reply and whether it has just arrived."""
         self._is_asking = False
+        self._pause = PAUSE_SECONDS_MIN
 
     def check(self, post: Published, *, new: bool) -> None:
         if self._board.is_interactive and self._board.renderer.needs_verdict(post):
@@ -39,11 +42,13 @@ class RepliesForUser:
                 batch, self._unchecked = self._unchecked, {}
                 limit = min(PAGE_POSTS_MAX, max(batch) - min(batch) + 1)
                 request = partial(self._board.mentions, before=max(batch) + 1, limit=limit)
+                self._pause = min(2 * self._pause, PAUSE_SECONDS_MAX)
                 with suppress(Refused):  # Following the channel reports a lost login.
                     listed = {post.clock for post in (await self._board.retry(request)).posts}
                     for clock in sorted(listed & batch.keys()):
                         post, new = batch[clock]
                         self._board.renderer.point_out(post, new=new)
-                await self._board.link.sleep(PAUSE_SECONDS)
+                        self._pause = PAUSE_SECONDS_MIN
+                await self._board.link.sleep(self._pause)
         finally:
             self._is_asking = False

@@ -3,6 +3,7 @@
 from bulletin.cli.chat.line_parser import complete
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.core.board.model import StreamKind
+from bulletin.core.wire.channel_requests import ListMentions
 from bulletin.core.wire.publications import ChangeNotice, Head, write, write_heads
 from tests.cli.chat.test_unread import UnreadTestCase
 
@@ -116,6 +117,16 @@ class ConversationTests(UnreadTestCase):
         self.assertFalse(self.post(self.caio, "d", reply=3))
         self.type("/follow #1")
         self.assertTrue(self.post(self.caio, "e", reply=1))
+
+    def test_replies_for_others_cost_few_requests_and_ones_own_still_rings(self):
+        self.post(self.bia, "pergunta")
+        self.type("minha pergunta", seconds=1)
+        for _ in range(20):
+            self.post(self.caio, "para bia", reply=1)
+        self.assertLess(sum(isinstance(each.request, ListMentions) for each in self.board.seen), 10)
+        self.post(self.caio, "para ana", reply=2)
+        self.pass_time(8)
+        self.assertEqual(self.screen.bells, 1)
 
     def test_resolved_thread_is_shown_again_and_is_not_open(self):
         self.post(self.bia, "um")
