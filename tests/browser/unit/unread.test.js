@@ -230,7 +230,7 @@ test('a crowd spreads the recount after a shared gap, but a page that was away r
   store.applyAll([CROWD, stale], true);
   assert.equal(await requestsIn(2), 1);
   store.apply(stale);
-  assert.deepEqual([await requestsIn(10), await requestsIn(10)], [0, 1]);
+  assert.deepEqual([await requestsIn(55), await requestsIn(10)], [0, 1]);
 });
 
 test('a private message whose event was lost notifies once', async (t) => {
