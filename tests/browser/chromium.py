@@ -14,6 +14,7 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.remote.command import Command
 from selenium.webdriver.remote.switch_to import SwitchTo
 
+from bulletin.torture.waiting import until
 from tests.support.optional import CHROMEDRIVER, CHROMIUM, HEADLESS_SHELL
 
 DEVTOOLS_TIMEOUT_SECONDS = 60
@@ -115,7 +116,7 @@ class Context(webdriver.Chrome):
         self._tab = call("Target.createTarget", url="about:blank", newWindow=True, **self._context)[
             "targetId"
         ]
-        session = call("Target.attachToTarget", targetId=self._tab, flatten=True)
+        session = self._tab_session = call("Target.attachToTarget", targetId=self._tab, flatten=True)
         call("Log.enable", session)
         call("Runtime.enable", session)
         call("Emulation.setFocusEmulationEnabled", session, enabled=True)
@@ -135,6 +136,18 @@ class Context(webdriver.Chrome):
         behaviour = {"behavior": "allow", "downloadPath": str(folder)}
         self._devtools.call("Browser.setDownloadBehavior", **behaviour, **self._context)
 
+    def count_restyled_elements(self, action):
+        """Call a function, and return how often the browser computes an element's style meanwhile."""
+        call, events = self._devtools.call, self._devtools.events
+        call("Tracing.start", self._tab_session, traceConfig={"includedCategories": ["devtools.timeline"]})
+        action()
+        call("Tracing.end", self._tab_session)
+        until(lambda: call("Browser.getVersion") and _params(events, "Tracing.tracingComplete"), "the trace")
+        trace = [entry for each in _params(events, "Tracing.dataCollected") for entry in each["value"]]
+        events[:] = [event for event in events if not event["method"].startswith("Tracing.")]
+        updates = [entry["args"] for entry in trace if entry["name"] == "UpdateLayoutTree"]
+        return sum(update.get("elementCount", 0) for update in updates)
+
     def get_log(self, _log_type):
         """Return this context's console entries since the last call, in ChromeDriver's format."""
         self._devtools.call("Browser.getVersion")
@@ -144,6 +157,10 @@ class Context(webdriver.Chrome):
     def quit(self):
         self._devtools.call("Target.disposeBrowserContext", **self._context)
         self._devtools.close()
+
+
+def _params(events, method):
+    return [event["params"] for event in events if event["method"] == method]
 
 
 def _console_entry(event):
