@@ -100,7 +100,9 @@ class Process(MultiService):
 
     def stopService(self) -> Deferred[None]:
         if self.running:
-            self._notifier.send(STOPPING=1)
+            # A ping during shutdown would restart systemd's watchdog, which then aborts a slow exit.
+            # This turns it off until the next start. TimeoutStopSec= still ends a shutdown that hangs.
+            self._notifier.send(STOPPING=1, WATCHDOG_USEC=0)
         return maybeDeferred(super().stopService)
 
 

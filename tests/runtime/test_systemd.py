@@ -58,7 +58,7 @@ class NotifyTests(SynchronousTestCase):
         self.reactor.advance(0.5)
         self.assertEqual(self.received_lines(), ["WATCHDOG=1", "STATUS=Two lines."])
         self.successResultOf(process.stopService())
-        self.assertIn("STOPPING=1", self.received_lines())
+        self.assertEqual(self.received_lines(), ["STOPPING=1", "WATCHDOG_USEC=0"])
 
     def test_abstract_notify_socket_is_supported(self):
         self.listen(f"@bulletin-{os.getpid()}-{id(self)}")
