@@ -101,7 +101,7 @@ class Process(MultiService):
     def stopService(self) -> Deferred[None]:
         if self.running:
             # A ping during shutdown would restart systemd's watchdog, which then aborts a slow exit.
-            # This turns it off until the next start. TimeoutStopSec= still ends a shutdown that hangs.
+            # WATCHDOG_USEC=0 turns it off until the next start. TimeoutStopSec= still ends a hung shutdown.
             self._notifier.send(STOPPING=1, WATCHDOG_USEC=0)
         return maybeDeferred(super().stopService)
 

@@ -2,12 +2,14 @@
 
 The modules ``test_*``, by subject::
 
-    walkthroughs    chat, daily_use, running_a_class, firefox_and_webkit
-    posts           conversation, attachments, formatting, display, typed_input, unusual_text
+    walkthroughs    chat, daily_use, running_a_class, firefox_and_webkit, large_board
+    posts           conversation, attachments, formatting, display, typed_input, unusual_text, voice
+    drawing         rendering, restyling
     channels        channel, threads, threads_on_a_phone, group_conversation, import, retention
-    people          passwords, authority, bots, flood
-    unread posts    unread, inbox, devices, push
-    connection      loading, refresh, convergence, offline, storage, new_build
+    classes         spaces, questions
+    people          passwords, authority, bots, flood, sso, shared_computer, blocking, reports, erasure
+    unread posts    unread, inbox, attention, devices, push
+    connection      loading, early_reads, refresh, convergence, offline, storage, new_build, proxies
     other pages     cluster_page, laboratory, cross_origin
     no browser      javascript_units, which runs ``unit/`` with Node.js
 

@@ -137,7 +137,7 @@ class Context(webdriver.Chrome):
         self._devtools.call("Browser.setDownloadBehavior", **behaviour, **self._context)
 
     def count_restyled_elements(self, action):
-        """Call a function, and return how often the browser computes an element's style meanwhile."""
+        """Call a function, and return how many elements the newest window restyles meanwhile."""
         call, events = self._devtools.call, self._devtools.events
         call("Tracing.start", self._tab_session, traceConfig={"includedCategories": ["devtools.timeline"]})
         action()

@@ -16,6 +16,10 @@ FITS = """
     const isWhole = arguments[0].scrollWidth <= arguments[0].clientWidth;
     return isWhole && top >= 0 && left >= 0 && bottom <= innerHeight + 1 && right <= innerWidth + 1;
 """
+IS_BESIDE_THE_CONVERSATION = """
+    const edges = (selector) => document.querySelector(selector).getBoundingClientRect();
+    return edges('#conversation').right <= edges('.beside[open]').left;
+"""
 UNDECIDED_PERMISSION = "Object.defineProperty(Notification, 'permission', { value: 'default' })"
 IPHONE_SAFARI = """
     Object.defineProperty(navigator, 'userAgent', { value: 'iPhone' });
@@ -115,6 +119,7 @@ class DailyUseTests(BrowserCase):
         marta.find("[href='#@sam'] .draft")
         marta.expect_text("[href='#@sam'] .last-line").to_contain("Yes")
         self.check_screen(marta, "for-me")
+        marta.expect(lambda: marta.run(IS_BESIDE_THE_CONVERSATION)).to_be_true()
         marta.press("It is.", Keys.ENTER, Keys.ESCAPE)
         marta.wait_for_posts(["It is."])
         marta.wait_until_gone("#for-me")
@@ -122,6 +127,7 @@ class DailyUseTests(BrowserCase):
         self.reach("#search-open")
         marta.press(Keys.ENTER)
         self.check_screen(marta, "search")
+        marta.expect(lambda: marta.run(IS_BESIDE_THE_CONVERSATION)).to_be_true()
         marta.press("from:me in:@Sam", Keys.ENTER)
         marta.find("#found .preview")
         marta.press(Keys.ARROW_DOWN, Keys.ENTER)

@@ -2,7 +2,7 @@
 
 from tests.browser.base import BrowserCase
 
-POSTS = 50
+POSTS = 100
 
 
 class RestylingTests(BrowserCase):
@@ -21,4 +21,4 @@ class RestylingTests(BrowserCase):
 
         receive("the page has finished loading")
         restyled = ana.driver.count_restyled_elements(lambda: receive("one more"))
-        self.assertIn(restyled, range(1, POSTS))
+        self.assertIn(restyled, range(1, POSTS))  # 0 would mean that the trace has missed the post
