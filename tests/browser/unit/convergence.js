@@ -1,21 +1,49 @@
 // The page's side of tests/browser/test_convergence.py, with which it exchanges lines of JSON.
 
-import { createInterface } from 'node:readline';
+import { readSync, writeFileSync } from 'node:fs';
 import { setImmediate as settled } from 'node:timers/promises';
 
 import { load, newStorage } from './page.js';
 
-const lines = createInterface({ input: process.stdin });
-const answers = [];
-lines.on('line', (line) => answers.shift()(JSON.parse(line)));
+const [STDIN, STDOUT, LINE_FEED] = [0, 1, 10];
 
-let lastAnswer;
-
-function call(message) {
-  console.log(JSON.stringify(message));
-  lastAnswer = new Promise((resolve) => answers.push(resolve));
-  return lastAnswer;
+/** Blocks until the test has answered. It sends one line for each call. */
+function readLine() {
+  let line = Buffer.alloc(0);
+  while (line.at(-1) !== LINE_FEED) {
+    const chunk = Buffer.allocUnsafe(65536);
+    const size = readSync(STDIN, chunk);
+    if (!size) throw new Error('the test has ended');
+    line = Buffer.concat([line, chunk.subarray(0, size)]);
+  }
+  return line.toString();
 }
+
+function exchange(message) {
+  try {
+    writeFileSync(STDOUT, `${JSON.stringify(message)}\n`);
+    return JSON.parse(readLine());
+  } catch (error) {
+    console.error(error.message);
+    return process.exit(1); // the page would take an exception for an outage, and retry forever
+  }
+}
+
+let pendingAnswers = 0;
+
+/**
+ * Returns the test's answer in a later task. The exchange blocks, so that the speed of the two processes
+ * can't change the order of events, and a seed always gives the same run.
+ */
+async function call(message) {
+  const answer = exchange(message);
+  pendingAnswers += 1;
+  await settled();
+  pendingAnswers -= 1;
+  return answer;
+}
+
+Date.now = () => 0; // with a running clock, cached names would expire in a slow run
 
 let timers = [];
 let isDown = false;
@@ -37,11 +65,10 @@ askAs('bia', () => {});
 
 /** Runs requests and timers until nothing is left. */
 async function settle() {
-  for (let quiet = 0; quiet < 20; quiet = answers.length || timers.length ? 0 : quiet + 1) {
+  for (let quiet = 0; quiet < 20; quiet = pendingAnswers || timers.length ? 0 : quiet + 1) {
     const due = timers;
     timers = [];
     for (const job of due) job();
-    await lastAnswer; // polling would take a processor from the board
     await settled();
   }
 }
@@ -153,4 +180,3 @@ for (let round = 0; round < Number(process.argv[2]); round += 1) {
   await settle();
   await call({ states: pages.map(({ state }) => state) });
 }
-lines.close();
