@@ -271,6 +271,34 @@ test('an answer of the board does not undo what happened while it was on its way
   assert.deepEqual([...store.unread.mentions(NAME).keys()], [2, 4]);
 });
 
+for (const [where, mark] of Object.entries({
+  here: (store) => store.unread.markUnread(NAME, 1),
+  elsewhere: (store) => store.apply({ event: 'read', conversation: 'geral', generation: 1, seq: 0 }),
+})) {
+  test(`a post that is marked as unread ${where} outlasts a count in which it was read`, async (t) => {
+    const marked = { name: 'geral', generation: 1, read: 0, ranges: [1, 3] };
+    const { store, requestsAfter } = watch(t, {}, { conversations: [marked] });
+    await requestsAfter('post', [post(1), post(2), post(3)]);
+    await store.count(async () => {
+      mark(store);
+      return { conversations: [{ name: 'geral', read: 3 }] }; // this page has not heard of that reading
+    });
+    assert.deepEqual([await requestsAfter('post', []), counts(store)], [1, [3, 0]]);
+  });
+}
+
+test('reading on another device causes no request, but marking a post as unread there does', async (t) => {
+  const marked = { name: 'geral', generation: 1, read: 1, ranges: [2, 3] };
+  const { store, requestsAfter } = watch(t, {}, { conversations: [marked] });
+  await requestsAfter('post', [post(1), post(2), reply(3, 2)]);
+  // The other device has read the thread. Its mark will remove that position before an event tells of it.
+  await store.count(async () => ({ conversations: [{ name: 'geral', read: 0, ranges: [1, 1] }] }));
+  store.apply({ event: 'read', conversation: 'geral', generation: 0, seq: 1 });
+  assert.deepEqual([await requestsAfter('post', []), counts(store)], [0, [0, 0]]);
+  store.apply({ event: 'read', conversation: 'geral', generation: 1, seq: 1 });
+  assert.deepEqual([await requestsAfter('post', []), counts(store)], [1, [2, 0]]);
+});
+
 test('the list marks first posts as read unless they are for the user, and a thread all its posts', () => {
   const store = newStore(0, { settings: { fios: ['geral'], seguindo: { 'geral 1': 1 } } });
   for (const each of [post(1), reply(2, 1, FOR_ANA), post(3, FOR_ANA), reply(4, 3)]) {

@@ -34,7 +34,8 @@ export class Positions {
   /**
    * @param {string} user
    * @param {Storage} storage
-   * @param {(key: string, before: number) => void} moved Called for each position whose `seq` changes.
+   * @param {(key: string, before: number, hasNewGeneration: boolean) => void} moved Called for each position
+   *   whose `seq` changes, or whose generation rises because a post was marked as unread.
    */
   constructor(user, storage, moved) {
     this.key = `positions/${user}`;
@@ -118,10 +119,11 @@ export class Positions {
   /** @param {[string, Position | undefined][]} changes */
   #apply(changes) {
     for (const [key, position] of changes) {
-      const before = this.seq(key);
+      const [generation, before] = this.get(key);
       this.all.delete(key);
       if (position) this.all.set(key, position);
-      if (this.seq(key) !== before) this.moved(key, before);
+      const hasNewGeneration = this.get(key)[0] > generation;
+      if (this.seq(key) !== before || hasNewGeneration) this.moved(key, before, hasNewGeneration);
     }
   }
 }

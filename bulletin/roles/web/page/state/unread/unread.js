@@ -43,7 +43,7 @@ export class Unread {
    */
   constructor(store, storage) {
     this.store = store;
-    this.positions = new Positions(store.user, storage, (key, before) => this.#moved(key, before));
+    this.positions = new Positions(store.user, storage, (...change) => this.#moved(...change));
   }
 
   // Replies and events
@@ -282,8 +282,8 @@ export class Unread {
     this.store.signal({ event: 'unread', name });
   }
 
-  /** @type {(key: string, before: number) => void} */
-  #moved = (key, before) => {
+  /** @type {(key: string, before: number, hasNewGeneration?: boolean) => void} */
+  #moved = (key, before, hasNewGeneration = false) => {
     const { name, root } = parsePlace(key);
     const seq = this.positions.seq(key);
     const hasFallen = seq < before;
@@ -292,9 +292,10 @@ export class Unread {
     if (!this.store.ready || !this.store.mayExist(name)) return;
     const isWhole = root === undefined || (root === LIST && this.positions.all.has(key));
     if (hasFallen && isWhole) this.store.signal({ event: 'unread', name });
-    // Only the board knows which posts there are below the old position.
-    if (hasFallen) this.#recount();
-    else this.store.signal({ event: 'counts' });
+    // Only the board knows which posts there are below the old position. After "mark as unread", that may be
+    // another device's position, which the board's count has used although this page never heard of it.
+    if (hasFallen || hasNewGeneration) this.#recount();
+    if (!hasFallen) this.store.signal({ event: 'counts' });
   };
 
   /**
