@@ -22,6 +22,7 @@ from bulletin.core.board.handlers import joining, posts
 from bulletin.core.board.model import Post
 from bulletin.core.board.retries import Retries
 from bulletin.core.board.settings import OWNER, VOTE
+from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.groups import Groups
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.compaction_holds import Holds
@@ -428,7 +429,7 @@ async def _take_parent_for_root(_: object, _request: Request, parent: Post) -> F
     return Findings(thread=parent.seq, thread_authors=(parent.user,))
 
 
-def _keep_first_vote(store: Callable[..., None], settings: BoardSettings, *row: Any) -> None:
+def _keep_first_vote(store: Callable[..., None], settings: SettingsStore, *row: Any) -> None:
     setting, post, user, choices = row
     if not (setting == VOTE and choices and settings.get(VOTE, post, user)):
         store(settings, *row)
@@ -486,7 +487,7 @@ BOARD_BUGS: Final = (
         _take_parent_for_root,
         "board",
     ),
-    Bug("C4", "a changed vote is ignored", BoardSettings, "set", _keep_first_vote, "board"),
+    Bug("C4", "a changed vote is ignored", SettingsStore, "set", _keep_first_vote, "board"),
     Bug("SP1", "a space's events reach everybody", Listeners, "of_channel", _broadcast_spaces, "board"),
     Bug("SP2", "a removed member returns by link", joining, "check_admission", lambda *_: None, "board"),
     Bug("F1", "an upload is acknowledged with one copy", uploads, "is_quorum", lambda *_: True, "board"),

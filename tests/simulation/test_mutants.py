@@ -6,6 +6,12 @@ from bulletin.simulation import mutants
 from tests.simulation.capture import capture_main
 
 
+class BugTests(SynchronousTestCase):
+    def test_every_bug_replaces_a_function_that_its_owner_defines(self) -> None:
+        moved = [bug.number for bug in mutants.BUGS.values() if bug.function not in vars(bug.owner)]
+        self.assertEqual(moved, [])
+
+
 class CommandTests(SynchronousTestCase):
     def run_mutants(self, *argv: str) -> tuple[int, list[str], str]:
         """Run the command and return its exit status, output lines and standard error."""
