@@ -89,9 +89,11 @@ class ConvergenceTests(FeedTestCase):
             for key, value in state.items():
                 self.assertEqual({key: value}, {key: states[-1][key]})
         settings = self.cluster.leader.replica.board.settings
-        expected = unread_model(
-            partial(self.done, **self.bia), "bia", lambda name: starting_position(settings, name, "bia")[1]
-        )
+        # An arrival stays stored when a role ends in a channel that has become public, but no longer applies.
+        starts = {
+            name: starting_position(settings, name, "bia").seq for name in settings.roles.channels_of("bia")
+        }
+        expected = unread_model(partial(self.done, **self.bia), "bia", lambda name: starts.get(name, 0))
         self.assertEqual(states[-1]["unread"], expected)
         for name, position in self.intended:
             self.assertGreaterEqual(stored_position(settings, "bia", name) or (0, 0), position)
