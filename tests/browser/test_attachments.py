@@ -39,6 +39,16 @@ RECORD_UPLOADS = """
 """
 HOLD_SECOND_PIECE = "window.secondPiece = new Promise((resolve) => (window.release = resolve))"
 
+ROUTE_OF_A_POST = """
+    return new Promise((resolve) => {
+      new PerformanceObserver((entries) => {
+        const probe = entries.getEntries().find(({ name }) => name.endsWith('?probe'));
+        if (probe) resolve(probe.workerMatchedSourceType);
+      }).observe({ type: 'resource' });
+      fetch('api/settings?probe', { method: 'POST' }).then((response) => response.text());
+    });
+"""
+
 POSITION = b"GPS 48.8584 2.2945"
 HEIC = b"\0\0\0\x18ftypheic\0\0\0\0mif1heic" + POSITION
 TWO_PIECES = bytes(100_000)
@@ -257,5 +267,8 @@ class AttachmentTests(BrowserCase):
         ana = self.ana
         ana.run(HOLD_SECOND_PIECE)
         file = self.start_upload()
+        # Unless POSTs bypass the service worker, one reload in about fifty loses the cancellation.
+        ana.wait_until(lambda: ana.run("return !!navigator.serviceWorker.controller"), "a service worker")
+        self.assertEqual(ana.run(ROUTE_OF_A_POST), "network", "Chromium reports this from version 140")
         ana.driver.refresh()
         ana.wait_until(lambda: not self.has_upload(file), "the board has dropped the file")

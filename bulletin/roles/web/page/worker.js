@@ -182,7 +182,12 @@ worker.addEventListener('activate', (event) => event.waitUntil(worker.clients.cl
 /** @type {Promise<unknown>} Pushes are handled one by one, so that a repetition finds the record of its original. */
 let previousPush = Promise.resolve();
 
-worker.addEventListener('install', () => worker.skipWaiting());
+worker.addEventListener('install', (event) => {
+  worker.skipWaiting();
+  // POSTs bypass the `fetch` listener. Otherwise Chromium sometimes loses the one that a closing page sends.
+  // The installation doesn't wait for this route, so that it succeeds in a browser that rejects it.
+  event.addRoutes?.({ condition: { requestMethod: 'POST' }, source: 'network' }).catch(console.warn);
+});
 
 worker.addEventListener('push', (event) => {
   const showThis = () => show(event.notification ?? event.data.json().notification, Boolean(event.notification));
