@@ -5,8 +5,8 @@ Usage: python -m tests.deployment.push_probe BOARD_URL CERTIFICATE_FOLDER
 
 import json
 import sys
-from urllib.request import urlopen
 
+from tests.deployment.fetching import fetch
 from tests.support.push_service import MockPushService
 
 HOST, PORT = "push.test", 8443
@@ -20,8 +20,7 @@ MAKE_CERTIFICATE = (
 
 def main(board, folder):
     def call(operation, **fields):
-        with urlopen(f"{board}/api/{operation}", json.dumps(fields).encode(), timeout=60) as response:
-            return json.load(response)
+        return json.loads(fetch(f"{board}/api/{operation}", id=f"probe-{operation}", **fields))
 
     service = MockPushService(("", PORT), host=HOST, certificate=(f"{folder}/push.pem", f"{folder}/push.key"))
     service.board_key = call("push_key")["key"]

@@ -2,18 +2,17 @@
 
 import json
 import sys
-from urllib.request import urlopen
 
 from bulletin.torture.waiting import until
+from tests.deployment.fetching import fetch
 
 SOURCES = [["", "$x^2$"], ["python", "pass"]]
 
 
 def check(address):
     def results():
-        body = json.dumps({"sources": SOURCES}).encode()
-        with urlopen(f"{address}/api/render?user=ana", body, timeout=60) as response:
-            found = {language: result for language, _, result in json.load(response)["results"]}
+        reply = json.loads(fetch(f"{address}/api/render?user=ana", sources=SOURCES))
+        found = {language: result for language, _, result in reply["results"]}
         return len(found) == len(SOURCES) and found
 
     found = until(results, "the worker answers")

@@ -18,11 +18,10 @@ from contextlib import contextmanager
 from itertools import cycle, islice, pairwise
 from pathlib import Path
 from threading import Event
-from urllib.error import HTTPError
-from urllib.request import Request, urlopen
 
 from bulletin.torture.waiting import until
 from tests.deployment.docker_engine import ROOT, run
+from tests.deployment.fetching import fetch
 
 ADDRESS = "127.0.0.1"
 CHANNEL = "escala"
@@ -62,7 +61,7 @@ class ComposeBoard:
         self.sh("docker compose restart servidor")
         expected = {container: [*names, names[-1]] for container, names in before.items()}
         self.wait(lambda: self.names() == expected, lambda: f"no container swaps its server: {self.names()}")
-        self.retry("channels")
+        self.call("channels")
 
     def upgrade(self):
         self.scale_up("--force-recreate servidor")
@@ -85,23 +84,15 @@ class ComposeBoard:
     def wait_for_voters(self):
         self.wait(lambda: sorted(self.servers().values()) == VOTERS, "the voters run")
 
-    def request(self, path, **fields):
-        """Return the reply, or None if the board is unavailable."""
-        body = json.dumps({"user": "ana", "channel": CHANNEL, **fields}).encode() if fields else None
-        request = Request(f"{self.url}/api/{path}", body, {"Content-Type": "application/json"})
-        try:
-            with urlopen(request, timeout=TIMEOUT_SECONDS) as response:
-                return json.load(response)
-        except HTTPError as error:
-            assert error.code in {503, 504}, error.read()
-            return None
-
-    def retry(self, path, **fields):
-        return until(lambda: self.request(path, **fields), f"{path} succeeds", TIMEOUT_SECONDS, every=0.2)
+    def call(self, path, **fields):
+        """Return the reply of the HTTP API, waiting while the board is unavailable."""
+        if fields:
+            fields |= {"user": "ana", "channel": CHANNEL}
+        return json.loads(fetch(f"{self.url}/api/{path}", **fields))
 
     def history(self):
         posts = []
-        while page := self.retry(f"history?channel={CHANNEL}&since={len(posts)}")["messages"]:
+        while page := self.call(f"history?channel={CHANNEL}&since={len(posts)}")["messages"]:
             posts += [post["message"] for post in page]
         return posts
 
@@ -112,11 +103,11 @@ class ComposeBoard:
 
         def post():
             while not stopped.wait(POST_INTERVAL_SECONDS):
-                self.retry("publish", message=f"post {len(times)}", id=f"scaling-{len(times)}")
+                self.call("publish", message=f"post {len(times)}", id=f"scaling-{len(times)}")
                 times.append(time.monotonic())
 
-        self.retry("login", id="scaling-login")
-        self.retry("channel", id="scaling-channel")
+        self.call("login", id="scaling-login")
+        self.call("channel", id="scaling-channel")
         with ThreadPoolExecutor(1) as threads:
             client = threads.submit(post)
             try:

@@ -7,13 +7,13 @@ import sys
 import tempfile
 from itertools import permutations
 from pathlib import Path
-from urllib.request import urlopen
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
 from tests.deployment import push_probe, render_probe
 from tests.deployment.docker_engine import ROOT, documented_commands, run, with_retries
+from tests.deployment.fetching import fetch
 from tests.deployment.scaling import ComposeBoard
 from tests.support.optional import DOCKER, require
 
@@ -149,8 +149,7 @@ class BoardTests(ContainerCase):
 
     def http_get(self, path):
         """Fetch a path from the web role's published port."""
-        with urlopen(f"http://{ADDRESS}:5559/{path}", timeout=60) as response:
-            return response.read()
+        return fetch(f"http://{ADDRESS}:5559/{path}")
 
     def post(self, text):
         self.sh(f"docker compose run --rm cliente publish geral {text}")

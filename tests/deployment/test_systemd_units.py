@@ -29,8 +29,8 @@ EXPOSURE_MAX = 15
 """The highest exposure that ``systemd-analyze security`` may report, in tenths: 1.5 out of 10."""
 
 READ_HISTORY = """/opt/bulletin/venv/bin/python -c '
-from urllib.request import urlopen
-print(urlopen("http://127.0.0.1:5559/api/history?channel=geral", timeout=60).read().decode())'"""
+from tests.deployment.fetching import fetch
+print(fetch("http://127.0.0.1:5559/api/history?channel=geral").decode())'"""
 """A shell command that reads the channel's history over HTTP from inside the container."""
 
 CLIENT = "/opt/bulletin/venv/bin/twistd bulletin-client --user ana --timeout 60"
