@@ -1,4 +1,4 @@
-"""An HTTP client for deployed boards, which retries as docs/reference/http.md tells clients to."""
+"""An HTTP client for deployed boards, which retries what docs/reference/http.md calls temporary."""
 
 import json
 from urllib.error import HTTPError
@@ -24,10 +24,11 @@ def fetch(url, **fields):
     def attempt():
         try:
             with urlopen(url, body, timeout=TIMEOUT_SECONDS) as response:
-                return response.read()
+                return [response.read()]  # in a list, because `until` would take an empty body for a failure
         except HTTPError as error:
             refusals.append(f"{error.code} {error.read().decode()}")
             assert error.code in TEMPORARY_STATUSES, f"{url} answered {refusals[-1]}"
             return None
 
-    return until(attempt, lambda: f"{url} succeeds; it answered {refusals[-1]}", TIMEOUT_SECONDS, every=0.2)
+    (content,) = until(attempt, lambda: f"{url} stops answering {refusals[-1]}", TIMEOUT_SECONDS, every=0.2)
+    return content
