@@ -34,11 +34,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {
-    **dict.fromkeys(("64", "65"), "anonymous questions need level 21"),
-    "66": "accept needs level 21",
-    "67": "mark_thread_unread needs level 21",
-}
+LOG_ADDITIONS = {}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 
