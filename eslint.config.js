@@ -21,7 +21,7 @@ const UNTYPED = [
   'features/composer/attachments', 'features/composer/composer', 'features/conversation/actions',
   'features/conversation/conversation', 'features/conversation/log', 'features/entry/login',
   'features/inbox/search', 'features/sidebar/sidebar', 'model/files', 'model/formatting/markup',
-  'model/posts', 'state/writing/drafts', 'widgets/attention',
+  'model/posts', 'widgets/attention',
   'widgets/posts/pictures', 'widgets/question',
 ].map((name) => `${PAGE}/${name}.js`);
 

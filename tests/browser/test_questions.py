@@ -23,6 +23,12 @@ WHOLE_CARDS = """
     const cards = [...document.querySelectorAll('#threads li')];
     return cards.filter((each) => each.getBoundingClientRect().bottom <= bottom).length;
 """
+DROP_NAMED_FILE = """
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File([arguments[1]], arguments[0]));
+    const drop = new DragEvent('drop', { dataTransfer, cancelable: true });
+    document.getElementById('conversation').dispatchEvent(drop);
+"""
 
 
 class QuestionTests(BrowserCase):
@@ -218,6 +224,27 @@ class QuestionTests(BrowserCase):
         pupil.find("#ask-send").click()
         pupil.find(post(8))
         pupil.find("#send")
+
+    def test_a_question_that_waits_for_consent_is_sent_as_it_was_last_shown(self):
+        pupil = self.enter("bia", PHONE)
+        pupil.find("#ask-title").send_keys("Segredo")
+        pupil.run(DROP_NAMED_FILE, "foto.heic", "\0\0\0\x18ftypheic")
+        pupil.run(DROP_NAMED_FILE, "lista.pdf", "%PDF-1.7")
+        wait_for_texts(pupil, "#attached .asking bdi", ["foto.heic"])
+        pupil.find("#ask-send").click()
+        waiting = pupil.find("#attached-state").text
+        self.choose(pupil, "anonymous")
+        pupil.find("#ask-title").send_keys(" meu")
+        wait_for_texts(pupil, "#attached .asking bdi", ["foto.heic", "lista.pdf"])
+        self.assertNotEqual(pupil.find("#attached-state").text, waiting)
+        self.check_screen(pupil, "hidden-properties")
+        for _ in range(2):
+            pupil.find("#attached .asking .consent").click()
+        pupil.expect_all(f"{card(8)}, .waiting").to_be_absent()
+        pupil.find("#ask-send").click()
+        pupil.find(post(8))
+        sent = self.act("jp", "history")["messages"][-1]
+        self.assertEqual((sent["user"], sent["message"]), ("(anonymous)", "Segredo meu\n1.heic\n2.pdf"))
 
     def test_a_closed_tabs_draft_arrives_with_its_audience(self):
         self.act("tiago", "set", channel=None, setting="bloqueado", which="bia", value=True)

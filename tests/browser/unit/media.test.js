@@ -4,7 +4,10 @@ import test from 'node:test';
 import { captionOf } from '../../../bulletin/roles/web/page/model/caption.js';
 import { uploadScale } from '../../../bulletin/roles/web/page/model/dimensions.js';
 import { avifHasMetadata, formatOf, videoHasLocation, withoutMetadata } from '../../../bulletin/roles/web/page/features/composer/metadata.js';
+import { load } from './page.js';
 import { Random } from './random.js';
+
+const { prepareInTurn } = await load('features/composer/prepare');
 
 // Files are written as strings with one character for each byte.
 const blob = (...runs) => new Blob([Buffer.from(runs.join(''), 'latin1')]);
@@ -48,6 +51,26 @@ test('a WebP loses Exif and XMP, and its header flags are updated', async () => 
   const pixels = webpChunk('VP8 ', 'odd');
   const tagged = webp(webpChunk('VP8X', '\x1csize'), pixels, webpChunk('EXIF', exif(1)), webpChunk('XMP ', 'GPS'));
   assert.equal(await read(await withoutMetadata(blob(tagged), 'webp')), webp(webpChunk('VP8X', '\x10size'), pixels));
+});
+
+test('for an anonymous post, a picture loses all text, and a document needs consent', async () => {
+  globalThis.createImageBitmap = () => Promise.reject(new DOMException('no decoder'));
+  const pixels = webpChunk('VP8 ', 'odd');
+  const texts = ['tEXt', 'zTXt', 'iTXt', 'iCCP', 'caBX'].map((type) => pngChunk(type, 'Author\0bia'));
+  const profiled = webp(webpChunk('VP8X', '\x30size'), webpChunk('ICCP', 'bia'), pixels);
+  const cases = [ // name, content, and what is sent anonymously without consent
+    ['a.png', png(...texts), png()],
+    ['cropped.png', `${png()}bia`, png()],
+    ['a.webp', profiled, webp(webpChunk('VP8X', '\x10size'), pixels)],
+    ['Main.JAVA', 'class Main {}', 'class Main {}'],
+    ['a.pdf', '%PDF-1.7'], ['renamed.txt', '%PDF-1.7'], ['a.docx', 'PK\x03\x04\x14\0'], ['a.svg', '<svg/>'],
+    ['a.ipynb', '{}'], ['a.gif', 'GIF89a'], ['a.mp4', box('ftyp', 'isom\0\0\0\0')], ['unknown', 'data'],
+  ];
+  for (const [name, content, expected] of cases) {
+    const { named, anonymous } = await prepareInTurn(Object.assign(blob(content), { name }));
+    assert.deepEqual([await read(named.content), named.risk], [content, undefined], name);
+    assert.equal(anonymous.risk ? undefined : await read(anonymous.content), expected, name);
+  }
 });
 
 test('a picture with an Exif rotation is not stripped, since it would be shown sideways', async () => {

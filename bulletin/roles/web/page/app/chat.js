@@ -290,8 +290,8 @@ export class Chat {
   }
 
   /** Points out mentions that reach nobody, except the one that the page puts before a reply. */
-  #checkMentions({ to, text, reply, files = [] }, seq) {
-    const edit = { target: { channel: to.slice(1), seq }, text, files };
+  #checkMentions({ to, text, reply, files = [], isAnonymous }, seq) {
+    const edit = { target: { channel: to.slice(1), seq }, text, files, isAnonymous };
     const answered = reply && this.conversation.answered(reply);
     this.hint.check(to, answered ? splitMention(text, answered.user)[1] : reply ? withoutMention(text) : text, this.#corrector(edit));
   }
@@ -307,14 +307,15 @@ export class Chat {
   // Writing
 
   /** `askedIn`: for a question, the channel whose form it comes from. One for the staff goes elsewhere. */
-  #write(name, text, more, askedIn = '') {
+  #write(entry, askedIn) {
+    const name = entry.to;
     this.askedIn = this.#ifOpen(askedIn);
     if (this.askedIn && name !== askedIn) this.go(name);
     const conversation = this.#ifOpen(name);
     if (conversation) conversation.reading.line = null;
-    this.sender.add({ to: name, text, ...more });
+    this.sender.add(entry);
     conversation?.toNewest(false);
-    if (conversation && !more.reply) this.threads.toNewest();
+    if (conversation && !entry.reply) this.threads.toNewest();
   }
 
   /** Says why, if the board refuses a request. An earlier refusal goes away. */

@@ -165,7 +165,8 @@ async function start() {
   onChange(leaveWithOthers);
   addEventListener('pageshow', leaveWithOthers); // the browser may show a page again as it was before
   addEventListener('beforeunload', (event) => {
-    if (chat.outbox.isVolatile || local.risks('unsent/') || session.risks('draft/')) event.preventDefault();
+    const { outbox, composer } = chat;
+    if (outbox.isVolatile || local.risks('unsent/') || composer.drafts.own.isVolatile) event.preventDefault();
   });
   if (!isChecked) await check(); // the board may be a new one
 }

@@ -226,6 +226,10 @@ const ENGLISH = {
   sendsLater: 'Your message will be sent when its files are ready.',
   photoNotCleaned: 'This browser can’t remove the location and camera data that this photo may contain. Save it as a JPEG or PNG first, or send it as it is.',
   videoHasLocation: 'This video contains the location where it was recorded, which can’t be removed here. Export it without the location, or send it as it is.',
+  fileNamesAuthor: 'This file’s hidden properties can show your name, its original title, or where it was '
+    + 'made. Attach a screenshot instead, or send it as it is.',
+  recordingIdentifies: 'Your voice would show who you are. Remove the recording, or send it as it is.',
+  sendCancelled: 'Not sent, because the draft changed. Check it, and send it again.',
   sendAnyway: 'Send as it is',
   answerFirst: 'Not sent yet. For each marked file, choose “Send as it is” or remove it.',
   tooManyFiles: 'A post can have up to {count} files. Send the rest in another post.',
@@ -499,6 +503,10 @@ const PORTUGUESE = {
   sendsLater: 'Sua mensagem será enviada quando os arquivos estiverem prontos.',
   photoNotCleaned: 'Este navegador não consegue remover o local e os dados da câmera que esta foto pode conter. Salve-a antes como JPEG ou PNG ou envie-a como está.',
   videoHasLocation: 'Este vídeo informa onde foi gravado, e a página não consegue remover isso. Exporte-o sem o local ou envie-o como está.',
+  fileNamesAuthor: 'As propriedades ocultas deste arquivo podem mostrar seu nome, o título original ou onde '
+    + 'ele foi feito. Anexe uma captura de tela no lugar dele ou envie-o como está.',
+  recordingIdentifies: 'Sua voz mostraria quem você é. Remova a gravação ou envie-a como está.',
+  sendCancelled: 'Não foi enviada, porque o rascunho mudou. Confira-o e envie de novo.',
   sendAnyway: 'Enviar como está',
   answerFirst: 'Ainda não foi enviada. Para cada arquivo marcado, escolha “Enviar como está” ou remova-o.',
   tooManyFiles: 'Uma mensagem pode ter até {count} arquivos. Envie os demais em outra.',

@@ -2,15 +2,12 @@
 
 import { find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
-import { session } from '../../basics/storage.js';
 import { direction } from '../../model/formatting/direction.js';
 import { isInFormulaBlock } from '../../model/formatting/formulas.js';
 import { isProgram } from '../../model/formatting/markup.js';
-import { withMention } from '../../model/formatting/mention.js';
 import { displayName } from '../../model/names/directory.js';
 import { isSamePost } from '../../model/pending.js';
-import { place } from '../../model/posts.js';
-import { Answers } from '../../state/writing/answers.js';
+import { placeKey } from '../../model/places.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
@@ -25,10 +22,8 @@ import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
 import { formulaPreview } from './formula-preview.js';
 import { fittedLabel } from './placeholder.js';
+import { prepareInTurn } from './prepare.js';
 import { isInCodeBlock } from './suggestions.js';
-
-/** Names a draft. A reply chain has its own, by the number of its first post. A conversation's name never begins with a digit. */
-const draftOf = (name, chain) => `${chain ?? ''}${name}`;
 
 export class Composer {
   /**
@@ -39,11 +34,19 @@ export class Composer {
    */
   constructor(user, { sender, send, save, editLast, latest, chainRoot, typed, conversationWith, ...sources }) {
     Object.assign(this, { user, send, save, editLast, latest, chainRoot, typed });
-    this.answers = new Answers(user);
-    this.attachments = new Attachments(sender, () => this.draft, () => this.focus());
-    this.drafts = new Drafts(user, () => this.draft);
+    this.board = sender.board;
+    this.drafts = new Drafts(user, {
+      uploads: sender.outbox.uploads,
+      prepare: prepareInTurn,
+      bytesMax: () => this.board.settings.arquivo_max,
+      isThreaded: (place) => this.board.isThreaded(place),
+      findStaff: (place) => this.ask.findStaff(place),
+      send: (...post) => this.#send(...post),
+      changed: (place) => place === this.draft && this.#render(),
+    });
+    this.attachments = new Attachments(sender, this.drafts, () => this.draft, () => this.focus());
     this.ask = new AskForm(sender.board, this.drafts, conversationWith);
-    this.followUp = new FollowUpOptions(sender);
+    this.followUp = new FollowUpOptions(sender, (reopens) => this.drafts.update(this.draft, { reopens }));
     this.edits = new Edits(user);
     this.editing = null; // the edit that the field shows
     this.name = this.chain = this.draft = null;
@@ -66,6 +69,17 @@ export class Composer {
     find('record').onclick = () => this.#record(sender.board);
     find('editing-cancel').onclick = () => this.#endEdit();
     find('answering-cancel').onclick = () => this.answer(null);
+    this.#keepDraftsAfterClosing();
+  }
+
+  #keepDraftsAfterClosing() {
+    const { drafts } = this;
+    addEventListener('pagehide', () => drafts.leave({ keepsWaiting: false }));
+    addEventListener('pageshow', () => drafts.comeBack());
+    if (!this.touch.matches) return;
+    // A phone ends a page in the background without telling it.
+    document.addEventListener('visibilitychange', () =>
+      (document.hidden ? drafts.leave({ keepsWaiting: true }) : drafts.comeBack()));
   }
 
   /** Another conversation or reply chain, with its own draft. `chain`: the number of any post of the chain. */
@@ -74,8 +88,10 @@ export class Composer {
     // On a slow connection, the user may be busy elsewhere by the time the first conversation opens.
     const isBusy = find('search').open || !find('my-menu').hidden || find('filter').value !== '';
     const takesFocus = Boolean(this.name) || !isBusy;
-    Object.assign(this, { name, chain, draft: draftOf(name, chain) });
-    this.ask.open(name, chain);
+    const draft = placeKey(name, chain);
+    this.drafts.open(draft);
+    Object.assign(this, { name, chain, draft });
+    this.ask.open(name);
     this.#showDraft(takesFocus);
   }
 
@@ -83,10 +99,10 @@ export class Composer {
   chainLoaded() {
     const root = this.chainRoot()?.seq;
     if (!root || root === this.chain) return;
-    this.drafts.giveBack(draftOf(this.name, root), this.drafts.get(this.draft));
-    this.drafts.set(this.draft, '');
-    this.attachments.move(this.draft, draftOf(this.name, root));
-    this.voice?.move(this.draft, draftOf(this.name, root));
+    const draft = placeKey(this.name, root);
+    this.drafts.open(draft);
+    this.drafts.move(this.draft, draft);
+    this.voice?.move(this.draft, draft);
     this.open(this.name, root);
   }
 
@@ -116,12 +132,31 @@ export class Composer {
   #showDraft(takesFocus = true) {
     this.editing = this.edits.get(this.draft);
     find('editing').hidden = !this.editing;
-    this.text.value = this.editing?.text ?? this.drafts.get(this.draft);
-    this.attachments.show();
+    this.text.value = this.editing?.text ?? this.drafts.get(this.draft).text;
     this.voice?.show();
     this.showAnswered();
-    this.#changed();
+    this.#fitText();
     if (takesFocus) this.focus();
+  }
+
+  /** Makes the composer show the open draft's record. */
+  #render() {
+    const { drafts, draft: place } = this;
+    if (drafts.isLeft(place)) return; // the page is hidden, and the field keeps its caret and undo history
+    const draft = drafts.get(place);
+    const post = drafts.isQuestion(place) ? undefined : draft.answered;
+    const repliesTo = this.chainRoot() ?? post;
+    if (repliesTo && draft.audience === 'named' && this.board.hasAskedAnonymously(repliesTo)) {
+      return drafts.update(place, { audience: 'anonymous' }); // which renders again
+    }
+    find('composer').dataset.audience = draft.audience;
+    this.attachments.show();
+    this.ask.show(place);
+    this.followUp.show(draft, this.chainRoot(), Boolean(this.chain || post));
+    if (post !== this.shownAnswered) this.#renderAnswered(post); // not for each keystroke
+    if (this.editing || this.text.value === draft.text) return;
+    this.text.value = draft.text;
+    this.#fitText();
   }
 
   /** Has a post edited. The draft waits. */
@@ -160,15 +195,15 @@ export class Composer {
       this.edits.set(edit);
       if (draft === this.draft) this.#showDraft();
     } else if (!isSamePost(current.target, target)) {
-      this.drafts.giveBack(draft, text);
-      this.attachments.draftChanged(draft, this.drafts.get(draft));
+      this.drafts.prepend(draft, { text, audience: edit.isAnonymous ? 'anonymous' : 'named' });
     }
   }
 
   /** Ends all replies and edits, whose post numbers are no longer valid. Returns the edits that have a new text. */
   forgetPosts() {
     const edits = this.edits.all();
-    for (const key of [this.edits, this.answers].flatMap(({ prefix }) => session.keys(prefix))) session.remove(key);
+    for (const { draft } of edits) this.edits.delete(draft);
+    this.drafts.forgetPosts();
     if (this.draft) this.#showDraft();
     return edits.filter(({ text, original }) => text !== original);
   }
@@ -177,18 +212,26 @@ export class Composer {
   answer(post) {
     if (post && this.#hasUnsavedEdit()) return this.#askToDiscardEdit(() => this.answer(post));
     if (post && this.editing) this.#endEdit();
-    if (post) this.answers.set(this.draft, { ...post });
-    else this.answers.delete(this.draft);
-    this.showAnswered();
-    this.#changed();
+    this.drafts.replyTo(this.draft, post ?? undefined);
     this.text.focus();
   }
 
   showAnswered() {
-    const post = this.answers.get(this.draft);
-    if (post) this.answers.set(this.draft, Object.assign(post, this.latest(post)));
-    this.ask.show();
-    this.followUp.show(this.chainRoot() ?? post);
+    if (!this.draft) return;
+    const { answered } = this.drafts.get(this.draft);
+    this.#store({ answered: answered && { ...answered, ...this.latest(answered) } });
+  }
+
+  /** Stores the field's text, which an extension of the browser may have written without an event. */
+  #store(changes = {}) {
+    const text = this.text.value; // as it is: program text begins with blanks
+    if (this.editing) this.edits.set({ ...this.editing, text });
+    if (this.drafts.isLeft(this.draft)) return;
+    this.drafts.update(this.draft, this.editing ? changes : { ...changes, text });
+  }
+
+  #renderAnswered(post) {
+    this.shownAnswered = post;
     find('answering').hidden = !post;
     const [who, words] = find('answering').querySelectorAll('bdi, span');
     who.textContent = post ? displayName(post.src ?? post.user) : '';
@@ -205,74 +248,46 @@ export class Composer {
     if (!this.touch.matches) this.field.focus();
   }
 
-  /** The board refused this text. */
-  giveBack(name, chain, text, files, answered, expired) {
-    const draft = draftOf(name, chain);
-    if (answered) this.answers.set(draft, { ...answered });
-    this.drafts.giveBack(draft, chain ? text : this.ask.giveBack(name, text, files.isAnonymous));
-    this.attachments.giveBack(draft, files, expired);
-    this.#reloadDraft(draft, true);
-  }
-
-  #reloadDraft(draft, takesFocus) {
-    if (draft !== this.draft) return;
-    this.ask.open(this.name, this.chain);
-    this.#showDraft(takesFocus);
+  /** The board refused this post, or the user cancelled it. */
+  giveBack(entry, options) {
+    this.drafts.takeBack(entry, options);
+    if (placeKey(entry.to, entry.chain) !== this.draft) return;
+    this.ask.open(this.name);
+    this.#showDraft();
   }
 
   #submit() {
-    const text = this.text.value; // as it is: program text begins with blanks
-    const { name, draft, editing } = this;
+    const { draft, editing } = this;
     if (this.completion.pending) {
       this.completion.pending.then(() => draft === this.draft && editing === this.editing && this.#submit());
       return;
     }
-    const isAsking = Boolean(this.ask.name) && !editing;
-    if (isAsking && !this.ask.isValid()) return;
-    if (!editing && this.voice && !this.voice.attach()) return;
-    if (isAsking) return this.#ask(name, text);
-    if (!text.trim() && !(editing ? editing.files.length : this.attachments.any())) return;
     if (editing) {
+      const text = this.text.value;
+      if (!text.trim() && !editing.files.length) return;
       this.#endEdit();
       this.save({ ...editing, text });
       return;
     }
-    this.drafts.set(draft, text); // an extension of the browser may have written it without an event
+    if (this.drafts.isLeft(draft)) return;
+    this.#store();
+    if (this.ask.name && !this.ask.isValid()) return;
+    if (this.voice && !this.voice.attach()) return;
     const root = this.chainRoot();
-    if (this.chain && !root) return; // it is not loaded yet, and the post would be no reply
-    const chosen = this.answers.get(draft);
-    this.attachments.whenReady(draft, text, (files) => this.#send({ name, root, text, chosen, files }));
+    if (this.chain && !root) return; // it is not loaded yet, and may be the user's anonymous question
+    if (root?.anonymous && !this.board.ready) return; // only the user's settings say whose it is
+    this.chainLoaded();
+    this.drafts.send(this.draft);
   }
 
-  async #ask(name, text) {
-    const question = await this.ask.prepare(text);
-    if (!question) return;
-    this.attachments.whenReady(name, text, (files) => {
-      this.#removeSent(name, text);
-      this.ask.clear(name);
-      this.#reloadDraft(name, false);
-      this.send(question.to, question.text, { ...files, isAnonymous: question.isAnonymous }, name);
-    });
-  }
-
-  /** While files were on their way, the person may have gone elsewhere, or begun the next post. That one stays in the draft. */
-  #send({ name, root, text, chosen, files }) {
-    const draft = draftOf(name, root?.seq);
-    const answered = chosen ?? root;
-    const reply = answered && { reply: place(answered), isAnonymous: this.followUp.isAnonymous(answered) };
-    // Only a chosen post's author is mentioned: the root's would otherwise be notified of every reply, even after they stopped following.
-    this.send(name, withMention(text, chosen, this.user), { ...files, ...reply, chain: root?.seq });
-    this.followUp.reopenIfChosen(root);
-    if (this.answers.get(draft)?.id === chosen?.id) this.answers.delete(draft);
-    this.#removeSent(draft, text);
-  }
-
-  #removeSent(draft, text) {
-    this.drafts.remove(draft, text);
-    if (this.editing || draft !== this.draft) return;
-    this.text.setRangeText('', 0, text.length);
-    this.showAnswered();
-    this.#changed();
+  /** While files were on their way, the person may have gone elsewhere. */
+  #send(entry, { title, reopens }, place) {
+    if (title && place === this.draft) {
+      this.ask.reset();
+      this.drafts.open(place);
+    }
+    this.send(entry, title && place);
+    if (reopens) this.followUp.reopen(entry);
   }
 
   /** Offers to keep a pasted program or log together, until something else is typed. */
@@ -294,15 +309,15 @@ export class Composer {
   }
 
   #changed() {
+    this.#store();
+    this.#fitText();
+  }
+
+  /** Updates what depends on the field's text. */
+  #fitText() {
     const { text } = this;
     find('block').hidden = true;
-    this.ask.show();
     text.dir = direction(text.value);
-    if (this.editing) this.edits.set({ ...this.editing, text: text.value });
-    else {
-      this.drafts.set(this.draft, text.value);
-      this.attachments.draftChanged(this.draft, text.value);
-    }
     const { placeholder } = text;
     if (!text.value) text.placeholder = ''; // one that wraps would be measured
     const field = find('field');
@@ -325,7 +340,7 @@ export class Composer {
     if (this.completion.press(event)) event.preventDefault();
     else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches || this.ask.name || this.#isInBlock()))) this.#submit(); // a tablet may have a keyboard, too
     else if (event.key === 'Escape' && this.editing) this.#endEdit();
-    else if (event.key === 'Escape' && this.answers.has(this.draft)) this.answer(null);
+    else if (event.key === 'Escape' && this.drafts.get(this.draft).answered) this.answer(null);
     else if (event.key === 'ArrowUp' && !event.altKey && !this.text.value) this.editLast();
     else return;
     event.preventDefault();

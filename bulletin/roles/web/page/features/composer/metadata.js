@@ -22,6 +22,15 @@ const METADATA_BYTES_MAX = 16 * 1024 * 1024;
 const BOXES_MAX = 100; // a fragmented video has thousands, but its `moov` is among the first
 const EXIF_ORIENTATION = 0x0112;
 const WEBP_METADATA_FLAGS = 0b1100;
+const WEBP_PROFILE_FLAG = 0b100000;
+/** The chunks that draw a picture, and hold no text. A colour profile has a name, such as a computer's. */
+const PIXEL_CHUNKS = {
+  png: /IHDR|PLTE|IDAT|IEND|tRNS|gAMA|cHRM|sRGB|sBIT|cICP|pHYs|bKGD|acTL|fcTL|fdAT/,
+  webp: /VP8[ LX]|ALPH|ANIM|ANMF/,
+};
+/** SVG, RTF, HTML and notebooks are text too, but their editors hide some of it. */
+const PLAIN_TEXT_NAME =
+  /\.(?:txt|md|tex|log|[ct]sv|ya?ml|css|py|java|[jt]s|[ch](?:pp)?|cs|rs|go|sh|sql|r|m)$/i;
 
 /** @param {Blob} blob */
 const bytesOf = async (blob) => new Uint8Array(await blob.arrayBuffer());
@@ -40,6 +49,13 @@ export async function formatOf(file) {
   const head = characters(await bytesOf(file.slice(0, 36)));
   return SIGNATURES.find(([, signature]) => signature.test(head))?.[0];
 }
+
+/**
+ * Whether a file has no hidden properties, because an editor shows all of it.
+ * @param {File} file
+ */
+export const isPlainText = async (file) => PLAIN_TEXT_NAME.test(file.name)
+  && !(await contains(file.slice(0, 1024), /^(?:%PDF|\{\\rtf)|\0{3}|^PK.{3}\0/s)); // a renamed document
 
 /**
  * The top-level boxes of these types in an MP4, QuickTime or AVIF file. Only box headers are read, so a large video costs little.
@@ -75,18 +91,21 @@ export const avifHasMetadata = async (file) => contains(await boxes(file, 'meta'
  * A PNG or WebP image without its Exif, XMP and IPTC data. The pixels stay as they are.
  * @param {Blob} file
  * @param {'png' | 'webp'} format
+ * @param {{keepsOnlyPixels?: boolean}} options Whether to remove all other text too, such as an author.
  * @returns {Promise<Blob | null>} Null if dropping chunks is not enough: the file is damaged, or its Exif data rotates it.
  */
-export async function withoutMetadata(file, format) {
+export async function withoutMetadata(file, format, { keepsOnlyPixels = false } = {}) {
   const bytes = await bytesOf(file);
   const chunks = chunksOf(bytes, format);
   if (!chunks || chunks.some(({ type, data }) => type.toUpperCase() === 'EXIF' && isRotated(data))) return null;
-  const kept = chunks.filter((chunk) => !isMetadata(chunk));
-  if (kept.length === chunks.length) return file;
+  const kept = chunks.filter((chunk) =>
+    (keepsOnlyPixels ? PIXEL_CHUNKS[format].test(chunk.type) : !isMetadata(chunk)));
+  const dropsTrailer = keepsOnlyPixels && (chunks.at(-1)?.end ?? Infinity) < bytes.length;
+  if (kept.length === chunks.length && !dropsTrailer) return file;
   if (format === 'webp') {
     viewOf(bytes).setUint32(4, kept.reduce((sum, { start, end }) => sum + end - start, 4), true);
     const features = kept.find(({ type }) => type === 'VP8X');
-    if (features) features.data[0] &= ~WEBP_METADATA_FLAGS;
+    if (features) features.data[0] &= ~(WEBP_METADATA_FLAGS | (keepsOnlyPixels ? WEBP_PROFILE_FLAG : 0));
   }
   return new Blob([bytes.subarray(0, chunks[0].start), ...kept.map(({ start, end }) => bytes.subarray(start, end))], { type: file.type });
 }

@@ -1,59 +1,89 @@
 // @ts-check
 // Prepares a file for upload: photos are scaled down and rotated upright, and camera metadata is removed.
+// For an anonymous post, pictures also lose all other text, and documents need the user's consent.
 
 import { uploadScale } from '../../model/dimensions.js';
-import { avifHasMetadata, formatOf, videoHasLocation, withoutMetadata } from './metadata.js';
+import { durationInName } from '../../model/recordings.js';
+import { avifHasMetadata, formatOf, isPlainText, videoHasLocation, withoutMetadata } from './metadata.js';
 
 /**
- * @typedef {object} Prepared
- * @property {Blob} content
- * @property {{nome: string, tipo?: string, largura?: number, altura?: number}} about The file's entry in the post.
- * @property {HTMLCanvasElement} [preview]
- * @property {boolean} [isPhoto] Whether the option to send originals affects this file.
- * @property {'photo' | 'video'} [uncleaned] The content may reveal where it was taken: ask before uploading it.
+ * @typedef {import('../../state/writing/draft-file.js').Prepared} Prepared
+ * @typedef {import('../../state/writing/draft-file.js').Version} Version
  */
 
 const PREVIEW_SIDE = 96; // device pixels, for a device pixel ratio of 2
 const JPEG_QUALITY = 0.85;
 
+/** @type {Promise<unknown>} */
+let queue = Promise.resolve();
+
+/** @param {File} file Waits for the earlier files, since a photo takes much memory. */
+export function prepareInTurn(file) {
+  const prepared = queue.then(() => prepare(file));
+  queue = Promise.allSettled([prepared]); // a failure is its caller's
+  return prepared;
+}
+
 /**
  * @param {File} file
- * @param {boolean} original The user chose to send photos as they are.
  * @returns {Promise<Prepared>}
  */
-export async function prepare(file, original) {
-  /** @type {Prepared} */
+async function prepare(file) {
+  /** @type {Version} */
   const unchanged = { content: file, about: { nome: acceptedName(file.name), tipo: file.type || undefined } };
   const format = await formatOf(file);
-  if (format === 'video') return (await videoHasLocation(file)) ? { ...unchanged, uncleaned: 'video' } : unchanged;
-  if (!format && file.type !== 'image/gif') return unchanged;
+  if (format === 'video' && (await videoHasLocation(file))) return uncleaned(unchanged, 'videoHasLocation');
+  if (format === 'video') return uncleaned(unchanged);
+  if (!format && file.type !== 'image/gif') {
+    return (await isPlainText(file)) ? { named: unchanged, anonymous: unchanged } : uncleaned(unchanged);
+  }
 
   // Safari decodes TIFF, but a JPEG of its first page is no substitute for the file.
   const bitmap = format === 'raw' ? null : await decode(file);
   try {
+    let preview;
     if (bitmap) {
-      unchanged.preview = draw(bitmap, Math.min(1, PREVIEW_SIDE / Math.min(bitmap.width, bitmap.height), uploadScale(bitmap)));
-      Object.assign(unchanged.about, { largura: bitmap.width, altura: bitmap.height });
+      const { width, height } = bitmap;
+      preview = draw(bitmap, Math.min(1, PREVIEW_SIDE / Math.min(width, height), uploadScale(bitmap)));
+      Object.assign(unchanged.about, { largura: width, altura: height });
     }
-    const stripped = format ? await strip(file, format) : file;
-    if (stripped === file) return unchanged;
-    const photo = { ...unchanged, isPhoto: true };
-    if (original) return photo;
-    if (stripped) return { ...photo, content: stripped };
-    return { ...photo, ...((bitmap && (await asJpeg(bitmap, photo.about.nome))) ?? { uncleaned: 'photo' }) };
+    return { ...(format ? await cleanPicture(unchanged, format, bitmap) : uncleaned(unchanged)), preview };
   } finally {
     bitmap?.close();
   }
 }
 
 /**
- * @param {Blob} file
- * @param {import('./metadata.js').Format} format
- * @returns {Promise<Blob | null>} The picture without metadata and with the same pixels; null if it has to be re-encoded.
+ * Returns the versions of a file that the page can't rewrite.
+ * @param {Version} version
+ * @param {Version['risk']} [risk] What it reveals even in a post that has its author's name.
+ * @returns {Prepared}
  */
-async function strip(file, format) {
-  if (format === 'png' || format === 'webp') return withoutMetadata(file, format);
-  return format === 'avif' && !(await avifHasMetadata(file)) ? file : null;
+function uncleaned(version, risk) {
+  const toAsker = durationInName(version.about.nome) ? 'recordingIdentifies' : 'fileNamesAuthor';
+  return { named: { ...version, risk }, anonymous: { ...version, risk: toAsker } };
+}
+
+/**
+ * Removes a picture's metadata. It is re-encoded only if that is the only way.
+ * @param {Version} original
+ * @param {import('./metadata.js').Format} format
+ * @param {ImageBitmap | null} bitmap
+ * @returns {Promise<Prepared>}
+ */
+async function cleanPicture(original, format, bitmap) {
+  const { content, about } = original;
+  if (format === 'avif' && !(await avifHasMetadata(content))) return { named: original, anonymous: original };
+  if (format === 'png' || format === 'webp') {
+    const stripped = await withoutMetadata(content, format);
+    const bare = stripped && (await withoutMetadata(stripped, format, { keepsOnlyPixels: true }));
+    if (bare) {
+      const versions = { named: { about, content: stripped }, anonymous: { about, content: bare } };
+      return stripped === content ? versions : { ...versions, original };
+    }
+  }
+  const jpeg = bitmap && (await asJpeg(bitmap, about.nome));
+  return { ...(jpeg ? { named: jpeg, anonymous: jpeg } : uncleaned(original, 'photoNotCleaned')), original };
 }
 
 /**
@@ -72,7 +102,7 @@ async function decode(file) {
 /**
  * @param {ImageBitmap} bitmap
  * @param {string} name
- * @returns {Promise<Pick<Prepared, 'content' | 'about'> | null>} Null if the browser can't encode it, for lack of memory for example.
+ * @returns {Promise<Version | null>} Null if the browser can't encode it, for lack of memory for example.
  */
 async function asJpeg(bitmap, name) {
   if (!isCanvasReadable()) return null;

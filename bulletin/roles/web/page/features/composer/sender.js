@@ -187,8 +187,6 @@ export class Sender {
     const [{ board }, name] = [this, conversationOf(entry)];
     if ('operation' in entry && !entry.edit) return false;
     if ('to' in entry && entry.chain && code === 'mensagem_inexistente') return true;
-    // The composer of a channel that is no longer threaded would send it under the user's name.
-    if ('to' in entry && entry.isAnonymous && !board.isThreaded(name)) return true;
     if (reason === 'sem_anonimas') return false;
     return NO_ACCESS.includes(code) || board.isArchived(name) || (board.isLoaded && !board.mayExist(name));
   };
@@ -209,9 +207,9 @@ export class Sender {
 
   /** @type {(entry: PostEntry, haveFilesExpired: boolean) => void} */
   #giveBack = (entry, haveFilesExpired) => {
-    const { to, chain, text, reply } = entry;
+    const { to, text, reply } = entry;
     const answered = reply ? this.hooks.loaded(to, reply) : undefined;
     const [, typed] = splitMention(text, to[0] === '#' ? answered?.user : undefined);
-    this.hooks.composer().giveBack(to, chain, typed, entry, answered, haveFilesExpired);
+    this.hooks.composer().giveBack({ ...entry, text: typed }, { answered, haveFilesExpired });
   };
 }

@@ -159,7 +159,8 @@ export class PostActions {
       post.type === 'channel' && post.responde ? conversation.answered(post.responde) : undefined;
     const [mention, text] = splitMention(captionOf(post), quoted?.user, post);
     const answered = mention ? { type: post.type, user: mention.slice(1, -1) } : undefined;
-    this.composer.edit({ target: targetOf(post), text, original: text, files: post.arquivos ?? [], answered });
+    const { arquivos: files = [], anonymous: isAnonymous } = post;
+    this.composer.edit({ target: targetOf(post), text, original: text, files, answered, isAnonymous });
   };
 
   /** @param {Post} post */

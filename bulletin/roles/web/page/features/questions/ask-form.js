@@ -3,21 +3,17 @@
 
 import { Refused } from '../../api/ask.js';
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
-import { local } from '../../basics/storage.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
-import { LIST, placeKey } from '../../model/places.js';
 import { TITLE_LENGTH_MAX, splitTitle } from '../../model/questions.js';
-import { audienceKey } from '../../state/writing/drafts.js';
+import { AUDIENCES, hasContent } from '../../state/writing/draft.js';
 import { reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
 import { anonymityNote } from './follow-up.js';
 import { say } from './sentences.js';
 import { SimilarQuestions } from './similar.js';
 
-const AUDIENCES = /** @type {const} */ (['named', 'anonymous', 'staff']);
-
 export class AskForm {
-  /** The conversation whose list of threads is open, or ''. */
+  /** The conversation whose draft the form shows, or ''. */
   name = '';
   /** @type {HTMLInputElement} */
   title = element('input', { id: 'ask-title', dir: 'auto', autocomplete: 'off', enterKeyHint: 'next' });
@@ -52,7 +48,7 @@ export class AskForm {
       this.#anonymityNote, this.#staffNote, this.#problem, this.#audience, this.#submit));
     this.title.onclick = () => this.#unfold(true);
     this.title.oninput = () => {
-      drafts.set(placeKey(this.name, LIST), this.title.value);
+      drafts.update(this.name, { title: this.title.value });
       this.#unfold(true);
     };
     this.title.onpaste = (event) => this.#paste(event);
@@ -64,27 +60,13 @@ export class AskForm {
       else this.#details.focus();
     };
     this.#audience.onchange = () => {
-      const { value } = this.#audience;
-      if (value !== 'staff') local.set(this.#defaultKey(this.name), value); // 'staff' is for one question
-      drafts.set(audienceKey(this.name), '');
+      drafts.chooseAudience(this.name, AUDIENCES[this.#audience.selectedIndex]);
       this.#unfold(true);
     };
   }
 
-  /** Where all tabs keep the audience with which a new question begins. */
-  #defaultKey = (/** @type {string} */ name) => `audience/${encodeURIComponent(this.board.user)}/${name}`;
-
-  /**
-   * @param {string} name The open conversation.
-   * @param {number} [thread]
-   */
-  open(name, thread) {
-    // If the drafts of two closed tabs were joined, the smaller audience counts.
-    const drafted = ['staff', 'anonymous'].find((each) => this.drafts.get(audienceKey(name)).includes(each));
-    // Such a draft keeps its form even without threads, since the plain composer would send it with a name.
-    this.name = (drafted || this.board.isThreaded(name)) && !thread ? name : '';
-    this.title.value = this.name && this.drafts.get(placeKey(name, LIST));
-    this.#audience.value = (this.name && (drafted ?? local.get(this.#defaultKey(name)))) || 'named';
+  /** @param {string} name The open conversation. */
+  open(name) {
     this.#similar.open(name.slice(1));
     this.#isUnfolded = undefined;
     this.#problem.textContent = '';
@@ -95,7 +77,7 @@ export class AskForm {
     this.#isUnfolded = isUnfolded;
     if (!isUnfolded) this.#similar.close();
     this.#problem.textContent = '';
-    this.show();
+    if (this.name) this.show(this.name);
   }
 
   /** @param {ClipboardEvent} event A field of one line would join the lines of a whole pasted question. */
@@ -104,9 +86,10 @@ export class AskForm {
     if (!pasted.includes('\n') && pasted.length <= TITLE_LENGTH_MAX) return;
     event.preventDefault();
     const [title, rest] = this.title.value ? [this.title.value, pasted] : splitTitle(pasted);
-    this.title.value = title;
     this.#details.setRangeText(rest);
-    for (const field of [this.title, this.#details]) field.dispatchEvent(new Event('input'));
+    this.#details.dispatchEvent(new Event('input'));
+    this.title.value = title;
+    this.title.dispatchEvent(new Event('input'));
   }
 
   /** @param {string} name Returns its owners and moderators, except known bots. */
@@ -115,20 +98,22 @@ export class AskForm {
     return details.get(name.slice(1))?.moderators.filter((user) => !profiles.get(user)?.owner) ?? [];
   }
 
-  show() {
+  /** @param {string} place Shows its draft, or hides the form if that is no question. */
+  show(place) {
+    this.name = this.drafts.isQuestion(place) ? place : '';
     const { board, name, title } = this;
-    const hasDraft = title.value || this.#details.value || this.#form.querySelector('#attached li, #voice *');
-    if (hasDraft) this.#isUnfolded ??= true;
-    const audience = this.#audience.value;
+    const draft = this.drafts.get(place);
+    const { audience } = draft;
+    if (hasContent(draft) || this.#form.querySelector('#voice *, #editing:not([hidden])')) {
+      this.#isUnfolded ??= true;
+    }
+    if (title.value !== draft.title) title.value = draft.title;
+    if (this.#audience.value !== audience) this.#audience.value = audience;
     this.#form.classList.toggle('asking', Boolean(name));
     this.#form.classList.toggle('folded', Boolean(name) && !this.#isUnfolded);
-    this.#form.dataset.audience = audience;
     this.#anonymityNote.hidden = audience !== 'anonymous';
     this.#similar.show(name && this.#isUnfolded ? title.value : '');
     if (!name) return;
-    const isConfidential = audience === 'staff' || (audience === 'anonymous' && hasDraft);
-    // Only the user's choice removes it: the stored draft may be another tab's, and not yet on the screen.
-    if (isConfidential) this.drafts.set(audienceKey(name), audience);
     const staff = this.#staff(name);
     const isStaff = staff.includes(board.user) || Boolean(board.settings.administrador);
     const offers = {
@@ -151,30 +136,27 @@ export class AskForm {
 
   /** Returns whether the question can be sent, and otherwise says why not. */
   isValid() {
+    const { title, audience } = this.drafts.get(this.name);
     const hasVoice = this.#form.querySelector('#voice [role=group]');
     this.#problem.textContent = '';
-    if (!this.title.value.trim()) {
+    if (!title.trim()) {
       this.#problem.textContent = say('needsTitle');
       this.title.focus();
-    } else if (hasVoice && this.#audience.value === 'anonymous') this.#problem.textContent = say('voiceIdentifies');
+    } else if (hasVoice && audience === 'anonymous') this.#problem.textContent = say('voiceIdentifies');
     return !this.#problem.textContent && !this.#submit.disabled;
   }
 
   /**
-   * Returns the post to send, or nothing if the staff can't be reached.
-   * @param {string} details
-   * @returns {Promise<{to: string, text: string, isAnonymous?: boolean} | undefined>}
+   * Returns where a channel's staff get a question. If they can't be reached, the form says why.
+   * @param {string} name
+   * @returns {Promise<import('../../state/writing/draft.js').Staff | undefined>}
    */
-  async prepare(details) {
-    const { name } = this;
-    const audience = this.#audience.value;
-    const text = `${this.title.value.trim()}\n\n${details}`.replace(/\n\s*$/, '');
-    if (audience !== 'staff') return { to: name, text, isAnonymous: audience === 'anonymous' };
+  async findStaff(name) {
     this.#submit.disabled = true;
     try {
       await loadNames(this.#staff(name)); // tells which of them are bots
       const [staff, course] = [this.#staff(name), rosterTitle(this.board, name.slice(1))];
-      if (staff.length) return { to: await this.conversationWith(staff), text: `${course}: ${text}` };
+      if (staff.length) return { conversation: await this.conversationWith(staff), course };
       this.#problem.textContent = say('noStaff');
     } catch (error) {
       const isBlocked = error instanceof Refused && error.reason === 'inalcancavel';
@@ -185,23 +167,9 @@ export class AskForm {
     return undefined;
   }
 
-  /** @param {string} name Its question was sent. Anonymity stays selected for the next one. */
-  clear(name) {
+  /** Folds the form after its question was sent. */
+  reset() {
     this.#similar.close();
-    this.drafts.set(placeKey(name, LIST), '');
-    this.drafts.set(audienceKey(name), '');
+    this.#isUnfolded = undefined;
   }
-
-  /**
-   * Takes back the title and the audience of a post that was refused or cancelled, and returns the rest.
-   * @type {(name: string, text: string, isAnonymous?: boolean) => string}
-   */
-  giveBack = (name, text, isAnonymous) => {
-    if (!isAnonymous && !this.board.isThreaded(name)) return text;
-    const newer = this.drafts.get(placeKey(name, LIST));
-    const [title, rest] = newer ? [newer, text] : splitTitle(text);
-    this.drafts.set(placeKey(name, LIST), title);
-    if (isAnonymous) this.drafts.giveBack(audienceKey(name), 'anonymous');
-    return rest;
-  };
 }

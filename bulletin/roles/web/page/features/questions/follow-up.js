@@ -13,32 +13,33 @@ export class FollowUpOptions {
   #note = anonymityNote(say('staysAnonymous'));
   #reopens = element('input', { type: 'checkbox', id: 'reopens' });
   #choice = element('label', { className: 'tick', hidden: true }, this.#reopens, say('reopen'));
-  /** @type {number | undefined} The clock of the question that the choice is for. */
-  #question;
 
-  /** @param {import('../composer/sender.js').Sender} sender */
-  constructor(sender) {
+  /**
+   * @param {import('../composer/sender.js').Sender} sender
+   * @param {(reopens: boolean) => void} chosen
+   */
+  constructor(sender, chosen) {
     this.sender = sender;
-    /** Whether a reply to a post is sent anonymously. */
-    this.isAnonymous = sender.board.hasAskedAnonymously;
+    this.#reopens.onchange = () => chosen(this.#reopens.checked);
     find('answering')?.before(element('div', { id: 'follow-up' }, this.#note, this.#choice));
   }
 
-  /** @param {Post} [post] The first post of the open thread, or else the post that the draft replies to. */
-  show(post) {
+  /**
+   * @param {import('../../state/writing/draft.js').Draft} draft
+   * @param {Post | undefined} root The first post of the open thread.
+   * @param {boolean} isReply
+   */
+  show({ audience, reopens }, root, isReply) {
     const { board, outbox } = this.sender;
-    const isOwnQuestion = post && board.threaded.has(post.channel ?? '') && board.isOwn(post);
-    this.#note.hidden = !(post && this.isAnonymous(post));
-    find('composer')?.classList.toggle('follows-up-anonymously', !this.#note.hidden);
-    this.#choice.hidden = !(isOwnQuestion && withChanges(post, outbox.changes(), board.user).resolved);
-    if (this.#choice.hidden || post?.clock !== this.#question) this.#reopens.checked = false;
-    this.#question = post?.clock;
+    const isOwnQuestion = root && board.threaded.has(root.channel ?? '') && board.isOwn(root);
+    const isResolved = isOwnQuestion && withChanges(root, outbox.changes(), board.user).resolved;
+    this.#note.hidden = !(isReply && audience === 'anonymous');
+    this.#choice.hidden = !(isResolved || reopens);
+    this.#reopens.checked = reopens;
   }
 
-  /** @param {Post} [question] The user has replied in its thread. */
-  reopenIfChosen(question) {
-    if (question && question.clock === this.#question && this.#reopens.checked) {
-      this.sender.change('resolve', question, { remove: true });
-    }
+  /** @param {import('../../state/writing/outbox.js').NewPost} reply Reopens the question of its thread. */
+  reopen({ to, chain }) {
+    if (chain) this.sender.change('resolve', { channel: to.slice(1), seq: chain }, { remove: true });
   }
 }

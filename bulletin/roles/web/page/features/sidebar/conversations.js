@@ -6,7 +6,7 @@ import { choose, fold } from '../../basics/text.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
 import { parsePlace } from '../../model/places.js';
-import { audienceKey } from '../../state/writing/drafts.js';
+import { DraftStorage } from '../../state/writing/draft-storage.js';
 
 const RECENT = 20; // conversations that are listed although they have nothing unread
 
@@ -14,10 +14,8 @@ const RECENT = 20; // conversations that are listed although they have nothing u
 
 /** @param {Store} board */
 export function withDrafts({ user }) {
-  const prefix = `draft/${encodeURIComponent(user)}/`;
-  return [...session.keys(prefix), ...local.keys(prefix)]
-    .filter((key) => !key.startsWith(prefix + audienceKey(''))) // A question's audience alone is no draft.
-    .map((key) => parsePlace(key.slice(prefix.length)).name);
+  return [session, local].flatMap((storage) => new DraftStorage(storage, user).placesWithText())
+    .map((place) => parsePlace(place).name);
 }
 
 /** @type {(board: Store) => string[]} A group appears with its first post or draft. */

@@ -1,74 +1,245 @@
+// @ts-check
 // Drafts. Each tab has its own, so that two tabs can write in one conversation.
 // A tab that is closed leaves them to the next one that opens the conversation.
+// A draft is named by its place: see model/places.js.
 
-import { joined, local, session } from '../../basics/storage.js';
-import { LIST, parsePlace, placeKey } from '../../model/places.js';
+import { random } from '../../api/ask.js';
+import { local, session } from '../../basics/storage.js';
+import { placeKey } from '../../model/places.js';
+import { splitTitle } from '../../model/questions.js';
+import { DraftFile } from './draft-file.js';
+import { DraftStorage } from './draft-storage.js';
+import { BLANK, hasContent, hasText, isQuestion, isSame, merge, narrowest, toEntry } from './draft.js';
 
-/** @param {string} name Names the part of its draft that says who may see a question, and its author. */
-export const audienceKey = (name) => `audience${name}`;
+/**
+ * @typedef {import('./draft.js').Draft} Draft
+ * @typedef {import('./outbox.js').NewPost} NewPost
+ * @typedef {import('./draft-storage.js').Storage} Storage
+ *
+ * @typedef {object} Hooks
+ * @property {(place: string) => boolean} isThreaded Whether a place is a list of threads.
+ * @property {(place: string) => Promise<import('./draft.js').Staff | undefined>} findStaff Gives nothing if
+ *   they can't be reached.
+ * @property {(entry: NewPost, draft: Draft, place: string) => void} send Puts a post into the outbox.
+ * @property {(place: string) => void} changed The draft must be shown again, if it is open.
+ */
 
 export class Drafts {
-  /** current() is the open conversation. */
-  constructor(user, current) {
-    this.prefix = `draft/${encodeURIComponent(user)}/`;
-    const left = []; // A question has several parts, so the open conversation's text is not enough.
-    const leave = () => {
-      left.push(...session.keys(this.prefix).map((key) => key.slice(this.prefix.length)));
-      this.#leave();
-    };
-    const comeBack = () => [current(), ...left.splice(0)].forEach((name) => name && this.get(name));
-    addEventListener('pagehide', leave);
-    addEventListener('pageshow', (event) => event.persisted && comeBack());
-    if (!matchMedia('(pointer: coarse)').matches) return;
-    // A phone ends a page in the background without telling it.
-    document.addEventListener('visibilitychange', () => (document.hidden ? leave() : comeBack()));
+  /** @type {Map<string, Draft>} */
+  #all = new Map();
+  /** @type {Map<string, {isFindingStaff?: boolean}>} The drafts that go out once they are ready. */
+  #waiting = new Map();
+  /** @type {Set<string>} The drafts whose send was cancelled by a change. */
+  #cancelled = new Set();
+  /** @type {Set<string>} The drafts whose text this tab has left to others, and takes back if it survives. */
+  #left = new Set();
+
+  /**
+   * @param {string} user
+   * @param {Hooks & Omit<import('./draft-file.js').Services, 'progressed'>} hooks
+   * @param {{session: Storage, local: Storage}} storages
+   */
+  constructor(user, hooks, storages = { session, local }) {
+    this.user = user;
+    this.hooks = hooks;
+    this.own = new DraftStorage(storages.session, user);
+    this.shared = new DraftStorage(storages.local, user);
+    this.fileServices = { ...hooks, progressed: this.#progressed };
   }
 
-  get(name) {
-    this.#adopt(name);
-    return session.get(this.prefix + name) ?? '';
+  /** @type {(place: string) => Draft} */
+  get = (place) => this.#all.get(place) ?? this.own.read(place);
+
+  files = () => [...this.#all.values()].flatMap(({ files }) => files);
+
+  /** @param {string} place */
+  isWaiting = (place) => this.#waiting.has(place);
+
+  /** @param {string} place */
+  wasCancelled = (place) => this.#cancelled.has(place);
+
+  /** @param {string} place */
+  isLeft = (place) => this.#left.has(place);
+
+  /** @param {string} place */
+  isQuestion = (place) => isQuestion(this.get(place), place, this.hooks.isThreaded(place));
+
+  /**
+   * Changes a draft. If it was waiting to be sent, the send is cancelled.
+   * @param {string} place
+   * @param {Partial<Draft>} changes
+   */
+  update(place, changes) {
+    const before = this.get(place);
+    const draft = { ...before, ...changes };
+    draft.sendsOriginals &&= draft.files.length > 0;
+    if (!isSame(before, draft) && this.#waiting.delete(place)) this.#cancelled.add(place);
+    if (!hasContent(draft)) this.#cancelled.delete(place);
+    this.#all.set(place, draft);
+    this.own.write(place, draft);
+    for (const file of draft.files) file.syncUpload(draft);
+    this.hooks.changed(place);
   }
 
   /**
-   * Takes the draft that a tab has left, unless this tab has its own. A question's title, details and
-   * audience move together, or a confidential text could be sent with its author's name.
-   * @param {string} part
+   * Puts another draft before the one that a place has.
+   * @param {string} place
+   * @param {Partial<Draft>} earlier
    */
-  #adopt(part) {
-    const { name, root } = parsePlace(part);
-    const texts = root ? [part] : [name, placeKey(name, LIST)];
-    if (texts.some((each) => session.get(this.prefix + each))) return;
-    for (const each of root ? texts : [...texts, audienceKey(name)]) {
-      const key = this.prefix + each;
-      if (local.get(key) === null) continue;
-      session.set(key, joined(local.get(key), session.get(key)));
-      local.remove(key);
+  prepend(place, earlier) {
+    this.update(place, merge({ ...BLANK, ...earlier }, this.get(place)));
+  }
+
+  /** @type {(from: string, to: string) => void} */
+  move = (from, to) => {
+    const draft = this.get(from);
+    this.update(from, BLANK);
+    this.prepend(to, draft);
+  };
+
+  // Audiences and replies
+
+  /** @param {string} place Returns where all tabs keep the audience with which a new question begins. */
+  #defaultKey = (place) => `audience/${encodeURIComponent(this.user)}/${place}`;
+
+  /** @param {string} place */
+  #defaultAudience = (place) =>
+    (this.hooks.isThreaded(place) ? narrowest(this.shared.storage.get(this.#defaultKey(place))) : 'named');
+
+  /** @type {(place: string, audience: import('./draft.js').Audience) => void} */
+  chooseAudience = (place, audience) => {
+    // The choice of the staff holds for one question.
+    if (audience !== 'staff') this.shared.storage.set(this.#defaultKey(place), audience);
+    this.update(place, { audience });
+  };
+
+  /** @type {(place: string, answered?: Post) => void} Without a post, the draft stops being a reply. */
+  replyTo = (place, answered) => {
+    const draft = this.get(place);
+    const audience = hasContent(draft) ? draft.audience : this.#defaultAudience(place);
+    this.update(place, { answered, audience });
+  };
+
+  /** Ends all replies, because the numbers of their posts are no longer valid. */
+  forgetPosts() {
+    for (const place of this.own.places()) this.replyTo(place, undefined);
+  }
+
+  // Attachments
+
+  /** @type {(place: string, files: File[]) => void} */
+  attach = (place, files) => {
+    const added = files.map((file) => DraftFile.chosen(this.fileServices, file));
+    this.update(place, { files: [...this.get(place).files, ...added] });
+  };
+
+  /** @type {(place: string, file: DraftFile) => void} */
+  detach = (place, file) => {
+    file.cancelUpload();
+    this.update(place, { files: this.get(place).files.filter((each) => each !== file) });
+  };
+
+  /** @type {(place: string, file: DraftFile) => void} Accepts the risk that the file has in the draft now. */
+  consent = (place, file) => {
+    file.accepted.add(file.riskFor(this.get(place)));
+    this.#progressed(file);
+  };
+
+  /** @param {DraftFile} file */
+  #progressed = (file) => {
+    for (const [place, draft] of this.#all) {
+      if (!draft.files.includes(file)) continue;
+      file.syncUpload(draft);
+      if (file.error) this.#waiting.delete(place); // the user decides what to do without this file
+      this.#sendIfReady(place);
+    }
+  };
+
+  // Sending
+
+  /** @param {string} place Sends its draft once the attachments are ready, unless it changes before that. */
+  send(place) {
+    const { title, text, files } = this.get(place);
+    if (!(title + text).trim() && files.every(({ error }) => error)) return;
+    this.#cancelled.delete(place);
+    if (!this.#waiting.has(place)) this.#waiting.set(place, {});
+    this.#sendIfReady(place);
+  }
+
+  /** @param {string} place */
+  async #sendIfReady(place) {
+    this.hooks.changed(place);
+    const [draft, wait] = [this.get(place), this.#waiting.get(place)];
+    if (!wait || wait.isFindingStaff) return;
+    if (!draft.files.every((file) => file.error || file.uploadFor(draft))) return;
+    wait.isFindingStaff = draft.audience === 'staff';
+    const staff = wait.isFindingStaff ? await this.hooks.findStaff(place) : undefined;
+    if (this.#waiting.get(place) !== wait) return;
+    this.#waiting.delete(place);
+    if (wait.isFindingStaff && !staff) return this.hooks.changed(place);
+    const entry = toEntry(draft, { place, user: this.user, staff });
+    for (const file of draft.files) if (file.error) file.cancelUpload();
+    this.update(place, { ...BLANK, audience: this.#defaultAudience(place) });
+    this.hooks.send(entry, draft, place);
+  }
+
+  /**
+   * Returns a post that was refused or cancelled to the draft of its place.
+   * @param {NewPost} entry
+   * @param {{answered?: Post, haveFilesExpired?: boolean}} options
+   */
+  takeBack(entry, { answered, haveFilesExpired }) {
+    const { isAnonymous = false, uploads = [] } = entry;
+    const place = placeKey(entry.to, entry.chain);
+    const hasTitle = !entry.reply && (isAnonymous || this.hooks.isThreaded(place));
+    const [title, text] = hasTitle ? splitTitle(entry.text) : ['', entry.text];
+    const files = (entry.files ?? []).map((about, index) => {
+      const id = haveFilesExpired ? '' : about.id;
+      const upload = { key: uploads[index] ?? random(16), about: { ...about, id } };
+      return DraftFile.returned(this.fileServices, upload, isAnonymous);
+    });
+    this.prepend(place, { title, text, files, answered, audience: isAnonymous ? 'anonymous' : 'named' });
+  }
+
+  // Other tabs
+
+  /** @param {string} place Unless this tab has a draft there, it takes the one that a tab has left. */
+  open(place) {
+    if (this.isLeft(place)) return this.#adopt(place);
+    const draft = this.get(place);
+    if (hasContent(draft)) return;
+    if (draft.audience !== 'staff') this.update(place, { audience: this.#defaultAudience(place) });
+    this.#adopt(place);
+  }
+
+  /** @param {string} place */
+  #adopt(place) {
+    const left = this.shared.read(place);
+    this.shared.write(place, BLANK);
+    this.#left.delete(place);
+    this.prepend(place, left);
+  }
+
+  /**
+   * Moves the texts to where they outlast this tab. The post that a draft replies to stays in the tab, since
+   * nothing would remove its copy after a deletion.
+   * @param {{keepsWaiting: boolean}} options Whether the page still runs, and can send the drafts that wait.
+   */
+  leave({ keepsWaiting }) {
+    for (const place of this.own.places()) {
+      const draft = this.get(place);
+      if (!hasText(draft) || (keepsWaiting && this.isWaiting(place))) continue;
+      const { title, text, audience } = draft;
+      const before = this.shared.read(place);
+      if (this.shared.write(place, merge(before, { ...BLANK, title, text, audience }))) {
+        this.#left.add(place);
+        this.update(place, { title: '', text: '' });
+      } else this.shared.write(place, before); // the storage is full or blocked
     }
   }
 
-  set(name, text) {
-    if (text) session.set(this.prefix + name, text);
-    else session.remove(this.prefix + name);
-  }
-
-  /** Takes a text that was sent out of its draft. */
-  remove(name, text) {
-    if (text) this.set(name, this.get(name).replace(text, ''));
-  }
-
-  /** A text that the board refused comes back, before what was written since. */
-  giveBack(name, text) {
-    this.set(name, joined(text, this.get(name)));
-  }
-
-  #leave() {
-    for (const key of session.keys(this.prefix)) {
-      const text = joined(local.get(key), session.get(key));
-      if (local.set(key, text)) session.remove(key);
-      else {
-        session.set(key, text);
-        local.remove(key);
-      }
-    }
+  /** Undoes `leave`, except for the texts that another tab has taken. */
+  comeBack() {
+    for (const place of this.#left) this.#adopt(place);
   }
 }

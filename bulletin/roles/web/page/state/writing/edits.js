@@ -10,6 +10,7 @@ import { session } from '../../basics/storage.js';
  * @property {string} text
  * @property {string} original
  * @property {Attachment[]} files
+ * @property {boolean} [isAnonymous]
  * @property {Pick<Post, 'type' | 'user' | 'bot'>} [answered] The post whose author the hidden mention names.
  */
 
