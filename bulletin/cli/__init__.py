@@ -17,6 +17,7 @@
     spaces/, space_names              the command ``space``; naming its channels as ``SPACE/TITLE``
     output, progress                  print results, and show progress
     post_warnings                     warns of unreachable mentions, archives and unprotected inboxes
+    anonymity                         keeps an anonymous asker's name out of their own thread
     outage_notice, start_advice       report outages, and name the command that starts a missing role
     chat/, admin/, export/            the chat session; the administration commands; ``export``
 """

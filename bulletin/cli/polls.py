@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 import attrs
 
+from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
 from bulletin.cli.arguments import CHANNEL, CHOICES, NUMBER
 from bulletin.cli.output import CommandContext, show_post
 from bulletin.cli.parser import command
@@ -35,6 +36,8 @@ async def vote(host: CommandContext, channel: str, seq: int, choices: Sequence[s
     post = await board.fetch(stream, seq)
     if post is None or post.poll is None:
         raise Refused(Refusal(Code.NO_SUCH_POST, "seq", None if post is None else Reason.NOT_A_POLL), "")
+    if not remove:
+        await refuse_in_own_anonymous_thread(board, channel, seq)
     await board.vote(channel, seq, *(number for typed in choices for number in _numbers(post.poll, typed)))
     await show_post(host, await board.fetch(stream, seq) or post)
 

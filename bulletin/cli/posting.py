@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from bulletin import invocation
+from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
 from bulletin.cli.arguments import CHANNEL, CHOICES, EMOJI, FILE, ID, NUMBER, POST_TEXT, RECEIPT, REPLY, USER
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.parser import Argument, command
@@ -123,6 +124,8 @@ def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int)
     needs_user=True,
 )
 async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
+    if not remove:
+        await refuse_in_own_anonymous_thread(client.board, channel, seq)
     await client.board.react(channel, seq, emoji, remove=remove)
     _confirm_change(
         client,

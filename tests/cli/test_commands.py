@@ -493,7 +493,7 @@ class PostChangeTests(CoreCommandTestCase):
     def test_react_targets_a_channel_or_the_users_own_inbox(self):
         self.run_command("react", "geral", "1", "👍")
         self.run_command("react", "ana", "1", "👍", "--remove")
-        sent = [each.request for each in self.board.seen]
+        sent = [each.request for each in self.board.seen if isinstance(each.request, requests.React)]
         self.assertEqual(
             sent,
             [

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from bulletin.cli import blocking, finding, moderation, profile, quiet, reading, reports, take_back
+from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
 from bulletin.cli.arguments import CHANNEL, EMOJI, NAME_WORDS, NUMBER, USER, WHEN
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
@@ -358,6 +359,8 @@ async def react(session: Session, seq: int, emoji: str, partner: str = "") -> No
         board.user in users and _strip_variation_selector(other) == _strip_variation_selector(emoji)
         for other, users in post.reactions
     )
+    if not reacted:
+        await refuse_in_own_anonymous_thread(board, stream.name, seq)
     await board.react(stream.name, seq, emoji, remove=reacted)
     await _print_revision(session, stream, seq)
 

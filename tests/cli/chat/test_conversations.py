@@ -162,3 +162,38 @@ class ConversationTests(UnreadTestCase):
         self.assertEqual(self.position("geral"), 1)
         self.type("/read all")
         self.assertEqual(self.position("geral"), 3)
+
+
+class AnonymousAskerTests(UnreadTestCase):
+    """While her chat is open, ``ana`` asks #1 on another device. #2 is a poll in that thread, and #3 is not."""
+
+    def setUp(self):
+        super().setUp()
+        teacher = self.bia | {"channel": "geral"}
+        self.board.do("channel", **teacher, threads=True)
+        self.board.do("set", **teacher, setting="anonimas", value=True)
+        self.begin()
+        self.set_password()
+        self.type("/join geral", seconds=1)
+        self.ana = {"token": self.board.account("ana", "segredos"), "channel": "geral"}
+        self.board.do("ask_anonymously", **self.ana, message="Como?")
+        for reply in 1, 0:
+            self.board.do("poll", **teacher, question="Qual?", options=["a", "b"], reply=reply)
+
+    def posts_with_her_name(self):
+        return [post["seq"] for post in self.board.posts() if "'ana'" in repr(post)]
+
+    def test_no_action_in_her_thread_shows_her_name(self):
+        for line in "/react 1 👍", "/react 2 👍", "/vote 2 1", "/reply 2 Obrigada":
+            self.type(line, seconds=1)
+        self.assertEqual(sum("anonymously" in error for error in self.errors), 4)
+        self.type("/edit #1 Por quê?", "/resolve 1", "/reopen 1", "/follow 1", "/delete #1", seconds=1)
+        self.assertTrue(self.board.posts()[0]["deleted"])
+        self.type("/react 2 👍", seconds=1)
+        self.assertEqual(self.posts_with_her_name(), [])
+
+    def test_she_can_take_her_name_back_and_act_in_other_threads(self):
+        self.board.do("react", **self.ana, seq=1, emoji="👍")
+        self.board.do("vote", **self.ana, seq=2, options=[1])
+        self.type("/react 1 👍", "/vote 2 -", "/react 3 👍", "/vote 3 1", seconds=1)
+        self.assertEqual((self.posts_with_her_name(), self.errors), ([3], []))
