@@ -192,7 +192,9 @@ class BotOperations(ConversationOperations):
                 )
             for post in page.posts:
                 self._reply_counts.pop(post.clock, None)
-                if include_bots or not post.bot:
+                if post.unreadable:
+                    log.warning("Skipping %s, which can't be read.", describe(post))
+                elif include_bots or not post.bot:
                     yield post, page.cursor_after(post)
             cursor = page.cursor
             yield None, cursor

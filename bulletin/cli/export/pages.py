@@ -106,10 +106,16 @@ class ConversationPage:
         return f"{_head(self._show, conversation.label)}{header}\n<main>\n"
 
     def post(self, post: Published, paths: Sequence[PurePosixPath | None]) -> str:
-        """Return the markup of the next post.
+        """Return the markup of the next post, and warn if it is only a placeholder.
 
         :param paths: where each attachment is saved, or None if it was no longer available.
         """
+        if post.unreadable:
+            message = N_(
+                "Post #{seq} in {channel} can't be read, so the export has a placeholder for it. "
+                "Tell the board's operator."
+            )
+            self._show.notice(message, seq=post.seq, channel=self._conversation.label)
         day, _, time = format_time(post.written, self._show.zone).partition(" ")
         heading = "" if day == self._day else element("h2", day, class_="day")
         self._day = day

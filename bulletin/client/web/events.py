@@ -15,7 +15,14 @@ from bulletin.client.web.session import WebSession
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import KIB, MIB
-from bulletin.core.wire.publications import ChangeNotice, Head, Heads, Presence, Publication, read_flat
+from bulletin.core.wire.publications import (
+    ChangeNotice,
+    Head,
+    Heads,
+    Presence,
+    Publication,
+    read_flat_or_placeholder,
+)
 
 RETRY_SECONDS_MIN: Final = 0.25
 RETRY_SECONDS_MAX: Final = 5.0
@@ -118,12 +125,12 @@ class _Converter:
                 inbox = [Head(StreamKind.INBOX, self._user, data["user"])] if "user" in data else []
                 yield Heads((*heads, *inbox), 0, 0.0)
             case "post":
-                post = read_flat(data)
+                post = read_flat_or_placeholder(data)
                 self._last_post = Head(post.kind, post.stream, post.seq)
                 yield post
                 yield Heads((self._last_post,), 0, 0.0)
             case "changed":
-                post = read_flat(data)
+                post = read_flat_or_placeholder(data)
                 self._last_post = Head(post.kind, post.stream, post.seq)
                 yield ChangeNotice((self._last_post,), 0, 0.0)
             case "fetch" | "channel":

@@ -165,6 +165,11 @@ class Post:
         return self.auth is _ANONYMOUS
 
     @property
+    def unreadable(self) -> bool:
+        """Always false. Only a client replaces a post with a placeholder."""
+        return False
+
+    @property
     def imported(self) -> bool:
         """Whether the post was imported from another service, where it was written at ``timestamp``.
 

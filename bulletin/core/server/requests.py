@@ -37,6 +37,7 @@ from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.writing.findings import inspect_text, with_findings_of
+from bulletin.core.server.writing.read_back import check_readable
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.operations import SECRETS, Query, Write, check_new_names
 from bulletin.core.wire.replies import Result, refuse, write
@@ -135,7 +136,10 @@ class Requests:
             draft = request.operation.draft()  # Authentication may have added the user to it.
             if draft is not None and self.features.inspector_of(draft) is None:
                 request.finding = check_new_names(board, request.operation)
-                return self.command(request, now, draft)
+                try:
+                    return self.command(request, now, draft)
+                except Refusal as refusal:
+                    return refusal.as_value()
         request.steps = self._run(request, board, is_authenticated=is_authenticated)
         return self.resume(request, None)
 
@@ -203,6 +207,7 @@ class Requests:
 
         :param deduplicate: whether the command carries the request's id, so that the state machine recognizes
             retries.
+        :raises Refusal: the command could not be read back.
         """
         incoming, operation, payload = request.incoming, request.operation, draft.payload
         assert isinstance(operation, Write)
@@ -236,8 +241,9 @@ class Requests:
             revision=REVISION_OF_LEVEL[self.board.level],
             findings=b"" if findings is NO_FINDINGS else findings.pack(),
         )
-        command = inspect_text(self.board, request, draft, command, findings)
-        return Propose(encode(command))
+        encoded = encode(inspect_text(self.board, request, draft, command, findings))
+        check_readable(encoded)
+        return Propose(encoded)
 
     # Requests with several steps
 

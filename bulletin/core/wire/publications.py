@@ -15,6 +15,8 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Annotated, Any, Final
 
+import attrs
+
 from bulletin.core.board.model import File, Poll, Post, ReactionCounts, Reactions, StreamKind, Votes
 from bulletin.core.board.text import validation
 from bulletin.core.codec import pack, unpack
@@ -23,6 +25,7 @@ from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import (
     CLOCK_MAX,
     HEADS_PER_FRAME_MAX,
+    MESSAGE_BYTES_MAX,
     NESTING_MAX,
     PUBLICATION_BYTES_MAX,
     PUBLICATION_ITEMS_MAX,
@@ -53,6 +56,15 @@ ELECTION_TOPIC: Final = b"servers"
 
 DELETED_TEXT: Final = "(mensagem apagada)"
 """The placeholder text of a deleted post. Some clients reject a page that has an empty text."""
+
+UNREADABLE_TEXT: Final = "(mensagem ilegível / unreadable message)"
+"""The text of the placeholder for a post that fails validation."""
+
+_PLACEHOLDER_VALUES: Final = {"user": "(?)", "src": "(?)", "id": "?", "timestamp": 0.0, "recebido": 0.0}
+"""What a placeholder has instead of a required field that is invalid."""
+
+_CUT_MARK: Final = "…"
+_CHARACTERS_THAT_ALWAYS_FIT: Final = MESSAGE_BYTES_MAX // 4
 
 Frames = tuple[bytes, bytes]
 """The two frames of a publication: topic and body."""
@@ -169,6 +181,7 @@ class Published:
     :param imported: whether it was imported from another service.
     :param poll: its poll, or None.
     :param anonymous: whether ``user`` is the pseudonym of the person who asked its thread's question.
+    :param unreadable: whether the board sent an invalid post, in which case the text is a placeholder.
     """
 
     kind: StreamKind
@@ -213,6 +226,7 @@ class Published:
     reply_mention: Annotated[str, Field("mencao_resposta", string, "")] = ""
     accepted: Annotated[int, Field("aceita accepted", _COUNT, 0)] = 0
     anonymous: Annotated[bool, Field("anonima anonymous", FLAG, default=False)] = False
+    unreadable: Annotated[bool, Field("ilegivel unreadable", FLAG, default=False)] = False
 
     @property
     def text(self) -> str:
@@ -347,6 +361,8 @@ def to_flat_fields(post: Post | Published) -> dict[str, Any]:
         fields["message"] = DELETED_TEXT
     elif post.message is None:
         del fields["message"]
+    elif len(post.message) > _CHARACTERS_THAT_ALWAYS_FIT:
+        fields["message"] = _within_limit(post.message)
     rare = _rare_values(post)
     if rare != _RARE_DEFAULT_VALUES:
         for (_, field), rare_value in zip(_RARE_FIELDS, rare, strict=True):
@@ -354,6 +370,17 @@ def to_flat_fields(post: Post | Published) -> dict[str, Any]:
                 packed = rare_value if field.pack is None else field.pack(rare_value)
                 fields |= dict.fromkeys(field.names, packed)
     return fields
+
+
+def _within_limit(text: str) -> str:
+    """Visibly shorten a text that is over the limit, for which older clients would reject the whole reply.
+
+    Version 1.1.0 could store one. The excess is in its attachment lines, so the author's words are kept.
+    """
+    encoded = text.encode()
+    if len(encoded) <= MESSAGE_BYTES_MAX:
+        return text
+    return encoded[: MESSAGE_BYTES_MAX - len(_CUT_MARK.encode())].decode(errors="ignore") + _CUT_MARK
 
 
 def _pack_file(file: File) -> dict[str, Any]:
@@ -414,6 +441,36 @@ def read_flat(fields: object) -> Published:
     values["sent"] = None  # It is the only rare field for which the class has no default.
     values |= {name: field.read(fields) for name, field in _RARE_FIELDS if field.name in fields}
     return Published(kind=kind, stream=name, user=user, **values)
+
+
+def read_flat_or_placeholder(fields: object) -> Published:
+    """Like `read_flat`, but return a placeholder for an invalid post, so that it hides no other post.
+
+    The placeholder keeps the valid fields, such as the author and the thread. So paging and deletion work.
+
+    :raises Refusal: the post has no valid stream, ``seq`` or ``clock``.
+    """
+    try:
+        return read_flat(fields)
+    except Refusal:
+        if not isinstance(fields, dict):
+            raise
+    place = {name: fields.get(name) for name in ("type", "channel", "dst", "seq", "clock")}
+    kept = {**_PLACEHOLDER_VALUES, **place}
+    for name in ("user", "src", *(field.name for _, field in fields_of(Published))):
+        if name in fields and _is_valid_post(kept | {name: fields[name]}):
+            kept[name] = fields[name]
+    return attrs.evolve(
+        read_flat(kept), message=UNREADABLE_TEXT, poll=None, reply_mention="", unreadable=True
+    )
+
+
+def _is_valid_post(fields: Fields) -> bool:
+    try:
+        read_flat(fields)
+    except Refusal:
+        return False
+    return True
 
 
 _POST_TYPES: Final[dict[object, tuple[StreamKind, str, str]]] = {

@@ -58,7 +58,7 @@ from bulletin.core.wire.fields import (
     string,
     to_fields,
 )
-from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
+from bulletin.core.wire.publications import Published, read_flat_or_placeholder, to_flat_fields
 from bulletin.core.wire.timestamps import parse_timestamp
 
 _NATIVE: Final = Dialect.NATIVE
@@ -239,7 +239,7 @@ def _pack_filters(filters: tuple[TypedFilter, ...]) -> list[dict[str, Any]]:
     return [to_fields(each, TYPED_FILTER_FIELDS) for each in filters]
 
 
-_read_posts: Final = list_of(lambda post, _: read_flat(post))
+_read_posts: Final = list_of(lambda post, _: read_flat_or_placeholder(post))
 
 
 def _pack_posts(posts: tuple[Published, ...]) -> list[dict[str, Any]]:
