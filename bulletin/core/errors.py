@@ -839,6 +839,16 @@ class Reason(Enum):
         "Isto só funciona depois que a atualização do mural terminar. Avise quem o administra.",
         "This works only once the board's upgrade is finished. Tell the board's administrator.",
     )
+    COMMAND_CUT = (
+        "comando_cortado",
+        "Este pedido foi descartado quando o mural se recuperou de uma falha. Fale com quem o opera antes de repeti-lo.",
+        "This request was dropped when the board recovered from a failure. Ask its operator before you repeat it.",
+    )
+    COMMAND_REFUSED = (
+        "comando_desligado",
+        "Quem opera o mural desligou esta ação até que um defeito seja corrigido. Tente de novo depois.",
+        "The board's operator has switched this action off until a bug is fixed. Try again later.",
+    )
     PROXY_NOT_FOUND = (
         "pagina_de_erro_do_proxy",
         "Um proxy respondeu com sua própria página 404. Confira os nomes, ou avise quem opera o mural.",

@@ -10,11 +10,13 @@ from typing import Final
 import apsw
 import attrs
 
+from bulletin.core.board.failures import CommandFailure
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery, conversation_sides
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import StreamRow, WriteBatch
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import LogDamaged, WriteAheadLog
 from bulletin.core.store.blobs import BlobUsers
@@ -56,6 +58,7 @@ class SimulatedDisk:
         self.blobs = SimulatedBlobs()
         self.database = apsw.Connection(":memory:")
         self.database.deserialize("main", _empty_tables())
+        self.failure: CommandFailure | None = None
         self.synced = b""
         """The serialized database as of the last sync."""
         self.sync()
@@ -130,7 +133,7 @@ class SimulatedStore:
         if tables.needs_new_raft_log(database):
             tables.set_needs_new_raft_log(database, needed=False)
             disk.sync()
-        return OpenedStore(disk.member, document, board, raft_log, term)
+        return OpenedStore(disk.member, document, board, raft_log, term, failure=disk.failure)
 
     def bootstrap(self, document: BootstrapDocument, done: Callable[[OpenedStore], object]) -> None:
         tables.write_bootstrap(self.disk.database, document)
@@ -244,6 +247,13 @@ class SimulatedStore:
 
     def mark_damaged(self, why: str) -> None:
         self.distrusted = why
+
+    def record_failure(self, failure: CommandFailure, entries: Sequence[Entry]) -> None:  # noqa: ARG002 - only a rescue reads them
+        self.disk.sync()
+        self.disk.failure = failure
+
+    def clear_failure(self) -> None:
+        self.disk.failure = None
 
     def close(self, done: Callable[[], object]) -> None:
         self._call(done)

@@ -34,6 +34,7 @@ import attrs
 
 from bulletin.core.log.membership import Membership
 from bulletin.core.store.errors import StoreBusy, StoreError
+from bulletin.core.store.records import RowUnreadable
 from bulletin.storage.disk.directory_lock import (
     LOCK_FILE,
     DirectoryLock,
@@ -351,7 +352,7 @@ def _priority(directory: Path, membership: Membership | None = None) -> _Priorit
                 membership = Membership.from_stored(document, read_applied_state(connection).membership)
             is_learner = membership.voters and not membership.is_voter(read_member(connection))
             return _Priority.LEARNER if is_learner else _Priority.VOTER  # with etcd, all servers are equal
-    except (*DAMAGE_ERRORS, apsw.Error, ValueError):
+    except (*DAMAGE_ERRORS, RowUnreadable, apsw.Error, ValueError):
         return None
 
 

@@ -24,23 +24,26 @@ import apsw
 import attrs
 
 from bulletin import invocation
+from bulletin.core.board.failures import CommandFailure
 from bulletin.core.board.reading.history import HistoryPage, PageQuery, conversation_sides
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClassList
 from bulletin.core.board.rows import PostRow, StreamRow, WriteBatch
 from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS, MIB
+from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Membership
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
 from bulletin.core.store.blobs import BlobsUnavailable, BlobUsers, NoRoomForBlobs
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore
-from bulletin.core.store.records import RowDamaged
+from bulletin.core.store.records import RowDamaged, RowUnreadable
 from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.blobs.blob_worker import BlobWorker
 from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.storage.blobs.s3_switch import SwitchingBlobs, check_switch
 from bulletin.storage.disk.environment import CallFromThread, ClosingLogFiles, StoreEnvironment
+from bulletin.storage.disk.failure_records import FailureRecords
 from bulletin.storage.disk.log_reader import read_log
 from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY, WAL_SUFFIX, ServerDirectory, is_disk_full
 from bulletin.storage.disk.worker import Worker
@@ -139,6 +142,7 @@ class SqliteStore:
         self._tuning: Final = tuning or StoreTuning()
         self._environment: Final = environment or StoreEnvironment()
         self._directory: Final = ServerDirectory(directory, self._environment.files, self._tuning.reserve)
+        self._records: Final = FailureRecords(directory, self._environment.files)
         self._name: Final = name
         self._call_from_thread: Final = call_from_thread
         self._failed: Final = failed
@@ -205,8 +209,9 @@ class SqliteStore:
             check_switch(directory, self._bucket)  # The record of the bucket was moved away too.
             return self._open()
         except BaseException as error:
+            self._record_if_unreadable(error)
             directory.release()
-            if isinstance(error, apsw.Error | OSError | BlobsUnavailable):
+            if isinstance(error, apsw.Error | OSError | BlobsUnavailable | RowUnreadable):
                 raise self._to_store_error(error) from error
             raise
 
@@ -219,7 +224,10 @@ class SqliteStore:
             connection = database.open_reader(self._directory.database, self._directory.files)
         except apsw.Error:
             return
-        with contextlib.closing(connection), contextlib.suppress(*database.DAMAGE_ERRORS, apsw.Error):
+        with (
+            contextlib.closing(connection),
+            contextlib.suppress(*database.DAMAGE_ERRORS, RowUnreadable, apsw.Error),
+        ):
             if _count_voters(connection) == 1:
                 raise StoreError(
                     f"The data in {self._directory.path} is damaged ({reason}), and this server is the only "
@@ -266,6 +274,7 @@ class SqliteStore:
                 readers.append(database.open_reader(directory.database, files))
                 on_failure.callback(readers[-1].close)
             directory.record_database_identity()
+            self._records.clear_row()
             on_failure.pop_all()
         self._connection = connection
         self._member = opened.member
@@ -370,7 +379,9 @@ class SqliteStore:
 
     def _read(self, connection: apsw.Connection) -> OpenedStore:
         """Load the server's id, the bootstrap document and the board's state from the tables."""
-        opened = OpenedStore(read_member(connection), notes=tuple(self._notes))
+        opened = OpenedStore(
+            read_member(connection), notes=tuple(self._notes), failure=self._records.command()
+        )
         document = read_bootstrap_document(connection)
         if document is None:
             return opened
@@ -397,6 +408,11 @@ class SqliteStore:
             return error
         if isinstance(error, BlobsUnavailable):
             return (StoreFull if isinstance(error, NoRoomForBlobs) else StoreError)(str(error))
+        if isinstance(error, RowUnreadable):
+            return StoreError(
+                f"This version cannot read {error} in {path}. This is a bug, and the disk is not damaged. "
+                f"For the remedies, run: {invocation.command(invocation.ADMIN, 'doctor', data=path)}"
+            )
         if isinstance(error, database.DAMAGE_ERRORS):
             return StoreDamaged(
                 f"The data in {path} is damaged ({error}). Restart the server: it will fetch the data "
@@ -419,6 +435,7 @@ class SqliteStore:
         """Report a worker's failure to the reactor. This runs in the worker's thread."""
         if isinstance(error, database.DAMAGE_ERRORS):
             self.mark_damaged(str(error))
+        self._record_if_unreadable(error)
         store_error = self._to_store_error(error)
         if isinstance(
             store_error, StoreFull
@@ -431,6 +448,18 @@ class SqliteStore:
             OSError
         ):  # if the marker cannot be written, the next start has to detect the damage itself
             self._directory.mark_damaged(why)
+
+    def _record_if_unreadable(self, error: BaseException) -> None:
+        if isinstance(error, RowUnreadable):
+            with contextlib.suppress(OSError):  # the server's last message names the row too
+                self._records.save_row(error)
+
+    def record_failure(self, failure: CommandFailure, entries: Sequence[Entry]) -> None:
+        self._writer.submit(self._sync)
+        self._writer.submit(partial(self._records.save_command, failure, entries))
+
+    def clear_failure(self) -> None:
+        self._writer.submit(self._records.clear_command)
 
     # Writing
 

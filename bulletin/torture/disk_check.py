@@ -18,6 +18,7 @@ from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import (
     SEQ_MAX,
     RowDamaged,
+    RowUnreadable,
     decode_posts,
     post_key,
     setting_key,
@@ -111,7 +112,7 @@ def read_disk(directory: Path, name: str) -> DiskContents:
             raise RowDamaged("the log")
         _check_log(log, disk)
         _check_integrity(connection, disk)
-    except (RowDamaged, StoreError) as error:
+    except (RowDamaged, RowUnreadable, StoreError) as error:
         raise RowDamaged(f"{error} of {name}") from error
     finally:
         connection.close()
@@ -122,7 +123,7 @@ def _check_integrity(connection: apsw.Connection, disk: DiskContents) -> None:
     """Check the integrity of the SQLite file and of every row."""
     try:
         verify_tables(connection, DEDUP_WINDOW_OPERATIONS)
-    except DAMAGE_ERRORS as error:
+    except (*DAMAGE_ERRORS, RowUnreadable) as error:
         disk.violations.append(f"the database of {disk.name} is damaged: {error}")
 
 

@@ -14,7 +14,7 @@ import attrs
 
 from bulletin.core.board.content.attachments import file_stream_name
 from bulletin.core.board.model import StreamKind
-from bulletin.core.store.records import RowDamaged
+from bulletin.core.store.records import RowDamaged, RowUnreadable
 from bulletin.linearizability.anomaly import Anomaly
 from bulletin.linearizability.names import Registration, check_names
 from bulletin.linearizability.streams import StoredPost, Subscription, check_streams
@@ -171,7 +171,7 @@ def check_disks(
     for server in board.servers:
         try:
             disk = read_disk(board.data(server), server.name)
-        except (RowDamaged, ValueError, apsw.Error) as error:
+        except (RowDamaged, RowUnreadable, ValueError, apsw.Error) as error:
             violations.append(f"the database of {server.name} cannot be read at the end: {error}")
             continue
         violations += disk.violations

@@ -322,7 +322,7 @@ def _raft_log(data: bytes) -> list[bytes]:
 
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
-_DAMAGED = (records.RowDamaged,)
+_DAMAGED = (records.RowDamaged, records.RowUnreadable)
 
 TARGETS = {
     target.name: target

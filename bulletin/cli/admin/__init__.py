@@ -21,6 +21,7 @@ What they build on::
     tolerance, attachment_copies      which losses the board would survive
     backup_status                     the times of the last and the next backup
     recovery_steps, upgrade_steps     what the operator must do next
+    repairs                           what a recovery leaves out to get past a bug
     votes                             asks the leader to change the membership
 """
 

@@ -13,6 +13,7 @@ from bulletin.cli.parser import command
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.handlers.logins import GRANTS_REVOKED
+from bulletin.core.board.repairs import LOG_CUT, ROWS_DROPPED
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
@@ -144,6 +145,8 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.ALL_RECENT_DELETED, False): N_(
         "{by} deleted the reactions or new channels by {whom} of the last 24 hours"
     ),
+    (LOG_CUT, True): N_("{by} cut the replicated log at {whom}; dropped commands: {value}"),
+    (ROWS_DROPPED, True): N_("{by} dropped unreadable values of the setting {whom}: {value}"),
     (settings.EXPORTED, True): N_("{by} exported the posts of {whom}"),
     (settings.ERASED, True): N_("{by} erased an account"),
     (GRANTS_REVOKED, True): N_("{by} revoked their own bots, webhooks or links: {value}"),

@@ -6,10 +6,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from bulletin.cli.admin.backup_status import INTERVAL_SECONDS, read_status, update_status
+from bulletin.cli.admin.backup_status import INTERVAL_SECONDS, read_status, record_bug, update_status
 from bulletin.cli.admin.cluster_view import explain_outage, host_name
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import has_current_tables
+from bulletin.cli.admin.diagnosis.bugs import check_bugs
 from bulletin.cli.admin.old_copies import remember_backup
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.output import format_time
@@ -20,6 +21,7 @@ from bulletin.roles.machine.roster_file import load_roster
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, integer
+from bulletin.storage.offline.bug_errors import StoppedByBug
 from bulletin.storage.offline.offline_errors import (
     DAMAGED_SERVER_MESSAGE,
     DataDamaged,
@@ -115,7 +117,7 @@ async def _back_up_best_server(
             if is_incremental:
                 return await _back_up_incrementally(admin, server, servers, freshness, path, keep)
             work = partial(back_up, server, path, others=servers, freshness=freshness)
-            return path, _report_backup(admin, path, await admin.run_in_thread(work))
+            return path, _report_backup(admin, server, path, await admin.run_in_thread(work))
         except DataDamaged as error:  # only the copy verifies every post
             if error.values["place"] != server or usable == [server]:
                 raise
@@ -131,7 +133,7 @@ async def _back_up_incrementally(
         partial(back_up_to, server, path, others=others, keep=keep, freshness=freshness)
     )
     status = _report_backup(
-        admin, result.file, result.contents, result.behind, dropped=[*map(str, result.dropped)]
+        admin, server, result.file, result.contents, result.behind, dropped=[*map(str, result.dropped)]
     )
     for old in result.dropped:
         admin.show.say(N_("Deleted the old backup {file}."), file=old)
@@ -217,13 +219,26 @@ async def _choose_server(admin: Admin, servers: Sequence[Path]) -> tuple[Path, F
 
 
 def _report_backup(
-    admin: Admin, path: Path, contents: PostSummary, behind: Path | None = None, **fields: Any
+    admin: Admin, server: Path, path: Path, contents: PostSummary, behind: Path | None = None, **fields: Any
 ) -> int:
     """Print the outcome of a backup, and return the exit status."""
+    has_failed = contents.bug is not None
+    admin.show.record(
+        file=str(path), **json_fields(contents), missing=contents.missing_files, failed=has_failed, **fields
+    )
+    record_bug(admin, server, contents.bug)
+    if contents.bug is not None:
+        error = StoppedByBug(server, contents.bug)
+        template = N_(
+            "The backup failed its verification. {file} is kept, and no older backup was deleted. If the "
+            "servers still run, don't restart them yet, because they may not start again."
+        )
+        admin.show.notice(template, file=path)
+        admin.show.notice(error.template, **error.values)
+        return EXIT_REFUSED
     admin.show.say(
         N_("Backup saved to {file}: {contents}."), file=path, contents=describe_contents(admin, contents)
     )
-    admin.show.record(file=str(path), **json_fields(contents), missing=contents.missing_files, **fields)
     if contents.migrated_from is not None:
         template = N_(
             "The data has storage format {format}, but the backup has a newer one, which the old version "
@@ -242,6 +257,8 @@ def _report_backup(
             "if possible on another machine."
         )
         admin.show.notice(template)
+        for finding in check_bugs(admin.options["data"]):  # The log of a restarting server is not replayed.
+            admin.show.notice(finding.template, **finding.values)
     template = N_(
         "The backup lacks these attachments, because no intact copy was found. Run 'doctor', then make another "
         "backup, if possible of another server."

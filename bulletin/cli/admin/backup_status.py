@@ -13,9 +13,13 @@ import attrs
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import format_time
 from bulletin.core.errors import N_
+from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.backups import STATUS_FILE, BackupStatus, read_record
 from bulletin.roles.machine.roster_file import write_private
+from bulletin.storage.disk.failure_records import ROW_FILE, FailureRecords, encode_row_record
+from bulletin.storage.offline.bug_errors import Bug
+from bulletin.storage.offline.offline_errors import report_io_errors
 from bulletin.storage.offline.offline_reader import find_server_directories
 
 INTERVAL_SECONDS: Final = 24 * 3600
@@ -39,10 +43,30 @@ def update_status(admin: Admin, **changes: Any) -> bool:
         try:
             write_private(server / STATUS_FILE, text.encode())
         except UserError as error:  # one bad disk must not keep the record from the others
-            why = admin.show.language.translate_error(error)
-            admin.show.notice(N_("This run was not recorded for 'doctor': {why}"), why=why)
+            _say_not_recorded(admin, error)
             is_saved = False
     return is_saved
+
+
+def record_bug(admin: Admin, server: Path, bug: Bug | None) -> None:
+    """Record the bug that a backup of a server has found. None clears the unreadable row of an earlier run."""
+    try:
+        if isinstance(bug, RowUnreadable):
+            write_private(server / ROW_FILE, encode_row_record(bug))
+        if bug is not None:
+            update_status(admin, failed=admin.now().wall)
+            return
+        # An earlier run may have chosen another server. One that fails to start records its row again.
+        for each in find_server_directories(admin.options["data"]):
+            with report_io_errors(each):
+                FailureRecords(each).clear_row()
+    except UserError as error:
+        _say_not_recorded(admin, error)
+
+
+def _say_not_recorded(admin: Admin, error: UserError) -> None:
+    why = admin.show.language.translate_error(error)
+    admin.show.notice(N_("This run was not recorded for 'doctor': {why}"), why=why)
 
 
 def say_last_backup(admin: Admin, status: BackupStatus) -> None:

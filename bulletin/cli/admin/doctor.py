@@ -18,6 +18,7 @@ from bulletin.cli.admin.cluster_view import (
 )
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
+from bulletin.cli.admin.diagnosis.bugs import check_bugs
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
@@ -81,31 +82,30 @@ async def doctor(
 ) -> int:
     if dismiss_leftovers:
         leftovers.dismiss_leftovers(admin.options["data"])
+    bugs = check_bugs(admin.options["data"])
+    for finding in bugs:
+        _print_finding(admin, finding)
+    try:
+        evidence = await collect_evidence(admin, http or ())
+        evidence = attrs.evolve(evidence, expected_machines=expect_machines, expected_servers=expect_servers)
+        evidence = await _await_heartbeats(admin, evidence)
+    except UserError:
+        if bugs:  # They explain why no server answers, and starting one would not help.
+            return EXIT_REFUSED
+        raise
+    return await _report(admin, evidence, bugs)
+
+
+async def _report(admin: Admin, evidence: Evidence, printed: Sequence[Finding]) -> int:
+    """Print the diagnosis below the findings that are already printed, and return the exit status."""
     show = admin.show
-    evidence = await collect_evidence(admin, http or ())
-    evidence = attrs.evolve(evidence, expected_machines=expect_machines, expected_servers=expect_servers)
-    evidence = await _await_heartbeats(admin, evidence)
     cluster, (findings, unchecked) = evidence.cluster, diagnose(evidence)
     backups = read_status(admin.options["data"])
     findings += check_backups(backups, admin.now().wall, format_time)
     findings += await diagnose_provider(admin, evidence.reports) if cluster.leader is not None else []
     for finding in findings:
-        about = finding.about
-        values = {
-            "server": about,
-            "role": about,
-            "command": admin.command(*finding.command),
-            **finding.values,
-        }
-        if problem := values.get("problem"):
-            values["problem"] = translate_problem(problem, show.language)
-        description = escape_controls(show.language.translate(finding.template, **values))
-        show.record(code=finding.code, about=about, description=description)
-        show.line(f"- {description}")
-        if finding.code == "server_silent" and (
-            container := identify_container(cluster, about, show.language)
-        ):
-            show.line(f"  {container}")
+        _print_finding(admin, finding, cluster)
+    findings += printed
     if not findings and not unchecked:
         _say_all_is_well(admin, cluster)
     elif not findings:
@@ -124,6 +124,22 @@ async def doctor(
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))
     return EXIT_REFUSED if findings else EXIT_OK
+
+
+def _print_finding(admin: Admin, finding: Finding, cluster: ClusterView | None = None) -> None:
+    show, about = admin.show, finding.about
+    values = {"server": about, "role": about, "command": admin.command(*finding.command), **finding.values}
+    if problem := values.get("problem"):
+        values["problem"] = translate_problem(problem, show.language)
+    description = escape_controls(show.language.translate(finding.template, **values))
+    show.record(code=finding.code, about=about, description=description)
+    show.line(f"- {description}")
+    if (
+        cluster
+        and finding.code == "server_silent"
+        and (container := identify_container(cluster, about, show.language))
+    ):
+        show.line(f"  {container}")
 
 
 async def _say_page_url(admin: Admin) -> None:

@@ -19,6 +19,14 @@ from bulletin.cli.admin.backup import (
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.old_copies import remember_backup
 from bulletin.cli.admin.recovery_steps import print_next_steps, warn_of_old_address
+from bulletin.cli.admin.repairs import (
+    DROP_ROW,
+    STOP_BEFORE,
+    check_repairs,
+    report_cut,
+    report_dropped_rows,
+    warn_of_missing_servers,
+)
 from bulletin.cli.admin.restore_checks import (
     check_attachments,
     choose_backup,
@@ -37,6 +45,7 @@ from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.storage.data_pool import DEFAULT_POOL, DIRECTORY_PREFIX
 from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
 from bulletin.storage.offline.backup_file import reading_backup
+from bulletin.storage.offline.bug_errors import StoppedByBug
 from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.storage.offline.offline_errors import (
     DataDamaged,
@@ -48,6 +57,7 @@ from bulletin.storage.offline.offline_reader import (
     read_membership,
     require_one_board,
 )
+from bulletin.storage.offline.repairs import NO_REPAIRS, Repairs
 from bulletin.storage.offline.siblings import find_board_id
 from bulletin.storage.recovery.replacement import (
     REFERENCE_DIRECTORY,
@@ -61,6 +71,7 @@ from bulletin.storage.recovery.replacement import (
 from bulletin.storage.recovery.rescue import (
     ForkedData,
     SurvivingData,
+    avoid_bug,
     drop_forks,
     inspect_server,
     most_up_to_date,
@@ -113,6 +124,7 @@ _FILES: Final = Option(
         _FILES,
         Option("into-pool", FLAG, N_("--data is the --data-pool of the servers, even if it is empty")),
         Option("allow-missing", FLAG, N_("replace a board even if the backup lacks attachments")),
+        DROP_ROW,
         YES,
     ),
 )
@@ -124,10 +136,11 @@ async def restore(
     *,
     into_pool: bool,
     allow_missing: bool,
+    drop_row: tuple[str, ...] | None,
     yes: bool,
 ) -> int:
     show, chosen = admin.show, await choose_backup(admin, parse_path(file))
-    path = chosen.file
+    path, repairs = chosen.file, Repairs(drop_rows=drop_row or ())
     choose_board(admin, chosen)
     data, uses_etcd = _machine_directory(admin.options["data"]), _used_etcd(path)
     if (resumed := await deferToThread(resume_replacement, data)) is not None:
@@ -156,18 +169,26 @@ async def restore(
             show.say(warning, directory=data)
     if replaces_board:
         _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
-        work = partial(_restore_in_place, path, data, directory, name, _bucket(files))
+        work = partial(_restore_in_place, path, data, directory, name, _bucket(files), repairs)
         contents, aside = await admin.run_in_thread(work)
     else:
-        create = partial(restore_backup, path, directory, name, bucket=_bucket(files))
+        create = partial(restore_backup, path, directory, name, bucket=_bucket(files), repairs=repairs)
         contents, aside = await admin.run_in_thread(create), []
     remember_backup(admin, data, path)
+    report_dropped_rows(admin, contents.dropped_rows, repairs)
     show.say(N_("The new board has {contents}."), contents=describe_contents(admin, contents))
     _print_moved(admin, aside)
     print_next_steps(admin, directory, name, files, uses_etcd=uses_etcd)
     warn_of_old_address(admin, contents.page_url)
     missing, fields = contents.missing_files, json_fields(contents)
-    show.record(directory=str(directory), name=name, **fields, missing=missing, aside=[*map(str, aside)])
+    show.record(
+        directory=str(directory),
+        name=name,
+        **fields,
+        missing=missing,
+        aside=[*map(str, aside)],
+        dropped_rows=contents.dropped_rows,
+    )
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
 
 
@@ -206,13 +227,19 @@ def _restore_target(
 
 
 def _restore_in_place(
-    file: Path, data: Path, place: Path, name: str, bucket: Bucket | None, progress: ProgressCallback
+    file: Path,
+    data: Path,
+    place: Path,
+    name: str,
+    bucket: Bucket | None,
+    repairs: Repairs,
+    progress: ProgressCallback,
 ) -> tuple[PostSummary, list[Path]]:
     """Replace the board in ``data``. Return the new one's contents, and where the old directories are now."""
     restored: list[PostSummary] = []
 
     def build(draft: Path) -> RecoveryReport:
-        restored.append(restore_backup(file, draft, name, progress, bucket))
+        restored.append(restore_backup(file, draft, name, progress, bucket, repairs))
         return RecoveryReport(restored[0].missing_files)
 
     aside, _ = replace_board(data, place, build)
@@ -233,7 +260,8 @@ def _bucket(files: S3Address | None) -> Bucket | None:
 @command(
     "rescue",
     N_(
-        "Use this if most servers are permanently lost. Stop the whole board first. The command "
+        "Use this if most servers are permanently lost, or if a bug stops them all. Stop the whole board "
+        "first. The command "
         "compares the server data in --data and in each DIRECTORY (such as the disk of a failed "
         "machine). After confirmation, it creates a single-server board in --data from the most "
         "recent data."
@@ -243,6 +271,8 @@ def _bucket(files: S3Address | None) -> Bucket | None:
         _SERVER_NAME,
         _FILES,
         Option("prefer", DIRECTORY, N_("if histories conflict: keep the one that this directory belongs to")),
+        STOP_BEFORE,
+        DROP_ROW,
         YES,
     ),
 )
@@ -253,42 +283,78 @@ async def rescue(
     files: S3Address | None,
     prefer: Path | None,
     *,
+    stop_before: int | None,
+    drop_row: tuple[str, ...] | None,
     yes: bool,
 ) -> int:
+    repairs = Repairs(stop_before, drop_row or ())
     admin.require_unambiguous_board()
     data = _machine_directory(admin.options["data"])
     if (resumed := await deferToThread(resume_rescue, data)) is not None:
         disk, aside, report = resumed
         admin.print_item(N_("An interrupted rescue has now been finished."))
+        report_dropped_rows(admin, report.dropped_rows, repairs)
         return _report_rescue(admin, disk.directory, disk.name, aside, files, report)
     servers = _find_surviving_servers(
         admin.options["data"], [*map(parse_path, others), *filter(None, [prefer])]
     )
-    disks: list[SurvivingData] = []
-    for server in servers:
-        try:
-            disks.append(await deferToThread(inspect_server, server))
-        except DirectoryInUse:
-            raise
-        except UserError as error:
-            admin.print_item(skip_template(error), **error.values)
+    disks = await _inspect_servers(admin, servers, repairs)
+    quarantined = _find_quarantined(servers)
+    if disks:  # Quarantined data may have diverged, so the operator decides whether it competes with these.
+        for directory in quarantined:
+            template = N_("{directory} may have more posts. To compare it too, add it to this command.")
+            admin.print_item(template, directory=directory)
+    else:
+        disks = await _inspect_servers(admin, quarantined, repairs)
+        servers += quarantined
     names = {disk.directory: disk.name for disk in disks}
     local = {server: names.get(server) for server in servers if server in find_server_directories(data)}
     while disks:
         try:
             if prefer is not None and not (disks := await deferToThread(drop_forks, disks, prefer)):
                 break
-            best = await _choose_disk(admin, disks, yes=yes)
+            best = await _choose_disk(admin, disks, repairs, yes=yes)
             target, server_name = _prepare_target(data, name, best, local)
             aside, report = await admin.run_in_thread(
-                partial(rescue_disk, best, target, server_name, data, others=servers, bucket=_bucket(files))
+                partial(
+                    rescue_disk,
+                    best,
+                    target,
+                    server_name,
+                    data,
+                    others=servers,
+                    bucket=_bucket(files),
+                    repairs=repairs,
+                )
             )
         except DataDamaged as error:  # only the copy verifies every post
             admin.print_item(skip_template(error), **error.values)
             disks.remove(next(disk for disk in disks if disk.directory == error.values["place"]))
         else:
+            report_dropped_rows(admin, report.dropped_rows, repairs)
+            report_cut(admin, best)
             return _report_rescue(admin, target, server_name, aside, files, report)
     raise UserError(N_("No server has intact data. Restore a backup."))
+
+
+async def _inspect_servers(admin: Admin, servers: Sequence[Path], repairs: Repairs) -> list[SurvivingData]:
+    """Return the data of the servers that have any, and say why each of the others is left out."""
+    disks = []
+    for server in servers:
+        try:
+            disks.append(await deferToThread(inspect_server, server, repairs))
+        except (DirectoryInUse, StoppedByBug):  # Its data is intact, and may be the newest.
+            raise
+        except UserError as error:
+            admin.print_item(skip_template(error), **error.values)
+    return disks
+
+
+def _find_quarantined(servers: Sequence[Path]) -> list[Path]:
+    """Return the servers' ``damaged`` folders that have data, except those that are among the servers."""
+    named = {server.resolve() for server in servers}
+    found = (each for server in servers for each in find_server_directories(server / QUARANTINE_DIRECTORY))
+    return [each for each in found if each.resolve() not in named]
 
 
 def _find_surviving_servers(data: Path, others: Sequence[Path]) -> list[Path]:
@@ -314,16 +380,22 @@ def _machine_directory(data: Path) -> Path:
     return data.parent if is_supervised else data
 
 
-async def _choose_disk(admin: Admin, disks: list[SurvivingData], *, yes: bool) -> SurvivingData:
+async def _choose_disk(
+    admin: Admin, disks: list[SurvivingData], repairs: Repairs, *, yes: bool
+) -> SurvivingData:
     """Show what each disk has, and return the best one once the operator has confirmed it."""
     try:
         best = await deferToThread(most_up_to_date, disks)
     except ForkedData:
         _print_contents(admin, disks, None)
         raise
+    best = await deferToThread(avoid_bug, best, disks, repairs)
+    disks = [best if disk.directory == best.directory else disk for disk in disks]
     _print_contents(admin, disks, best)
-    _print_risk(admin, disks, best)
-    if not best.contents.posts:
+    is_repair = repairs != NO_REPAIRS or any(disk.bug or disk.recorded_failure for disk in disks)
+    (warn_of_missing_servers if is_repair else _print_risk)(admin, disks, best)
+    check_repairs(admin, disks, best, repairs)
+    if not (best.contents.posts or is_repair):
         raise UserError(
             N_("No posts were found, so nothing was changed. Specify another server's data directory.")
         )
@@ -373,7 +445,13 @@ def _report_rescue(
     _print_moved(admin, aside)
     print_next_steps(admin, target, name, files, uses_etcd=uses_etcd)
     warn_of_old_address(admin, report.page_url)
-    admin.show.record(directory=str(target), name=name, aside=[*map(str, aside)], missing=missing)
+    admin.show.record(
+        directory=str(target),
+        name=name,
+        aside=[*map(str, aside)],
+        missing=missing,
+        dropped_rows=report.dropped_rows,
+    )
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
 
 

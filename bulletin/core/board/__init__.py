@@ -5,6 +5,8 @@
     commands, command_rules     the commands in the log; how a kind of command is declared
     state_machine, gates        applies commands; the changes of its rules, by revision
     command_checks              what every command must pass before its handler runs
+    failures, command_names     a command that raises; how operators see commands
+    repairs                     what a recovery may drop, and its audit entries
     state, streams, model       users, channels and posts
     settings                    declares everything else that is stored
     setting_rules, _values      the terms of a declaration; the compound values

@@ -28,7 +28,8 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_checks import authenticate, check_command
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, decode_payload
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, decode
-from bulletin.core.board.gates import Gate
+from bulletin.core.board.failures import CommandFailed, UnknownCommandError, describe_cause
+from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers import (  # noqa: F401 - importing a module declares its commands
     accounts,
     anonymous_posts,
@@ -60,27 +61,11 @@ from bulletin.core.board.retries import Attempt, Retries
 from bulletin.core.board.rows import AppliedState, EditRow, PurgeRow, Row, SettingRow, StoredState, WriteBatch
 from bulletin.core.board.settings import FROZEN_STREAMS, TOKEN
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import index_of
 
 _pack: Final = msgpack.Packer().pack
-
-
-class UnknownCommandError(Exception):
-    """This version cannot decode a command in the log, so the server has to stop.
-
-    Skipping the command would make its database diverge from those of servers that can decode it.
-
-    :param position: the command's position in the log.
-    """
-
-    def __init__(self, position: int, reason: str) -> None:
-        super().__init__(
-            f"This version cannot read entry {index_of(position)} of the replicated log ({reason}). "
-            "Start the version that the other servers run."
-        )
-        self.position = position
 
 
 _INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
@@ -131,22 +116,29 @@ class StateMachine(BoardState):
 
         :param term: the term of the command's log entry.
         :param encoded: the command, encoded by :func:`bulletin.core.board.commands.encode`.
-        :raises UnknownCommandError: this version does not know the command. Nothing has changed, but the state
-            machine must not be used again.
+        :raises CommandFailed: this version does not know the command, or has a bug. The state machine must not
+            be used again.
         """
-        command, payload, findings = self._decode(position, encoded)
-        self._freeze_names_once(command)
-        auth = authenticate(self.settings, command)
-        attempt = self._retries.look_up(command, auth, findings)
-        if attempt.original is None:
-            answer, post = self._answer(command, payload, auth, findings, attempt, term)
-        else:
-            answer, post = attempt.original, None
-        if answer.code and not answer.reason:
-            answer = with_inferred_reason(answer, payload)
-        outcome = Outcome(position, answer, attempt.original is not None, tuple(self.rows), post)
-        self.rows.clear()
-        self._update_digest(outcome, attempt, command.revision)
+        assert position > self._position, "positions must increase"
+        assert index_of(position) > self._applied, "the entry is already applied"
+        try:
+            command, payload, findings = self._decode(position, encoded)
+            self._freeze_names_once(command)
+            auth = authenticate(self.settings, command)
+            attempt = self._retries.look_up(command, auth, findings)
+            if attempt.original is None:
+                answer, post = self._answer(command, payload, auth, findings, attempt, term)
+            else:
+                answer, post = attempt.original, None
+            if answer.code and not answer.reason:
+                answer = with_inferred_reason(answer, payload)
+            outcome = Outcome(position, answer, attempt.original is not None, tuple(self.rows), post)
+            self.rows.clear()
+            self._update_digest(outcome, attempt, command.revision)
+        except (UnknownCommandError, MemoryError):
+            raise
+        except Exception as error:
+            raise CommandFailed(position, encoded, describe_cause(error)) from error
         return outcome
 
     def store_membership(self, membership: bytes) -> None:
@@ -182,6 +174,35 @@ class StateMachine(BoardState):
         """
         return WriteBatch(tuple(row for outcome in outcomes for row in outcome.rows), self.applied_state())
 
+    # Repairs. They bypass the log, so they are only for the one copy from which a new board is made.
+
+    def cut(self, position: int, term: int, encoded: bytes) -> Outcome | None:
+        """Record a refusal under a command's id instead of applying it, so that a retry is refused too.
+
+        Return None if there is nothing to record: the id is unreadable, or already has an answer.
+        """
+        try:
+            command = decode(encoded)
+            findings = Findings.unpack(command.findings) if command.findings else NO_FINDINGS
+        except ValueError:
+            return None
+        auth = authenticate(self.settings, command)
+        attempt = self._retries.look_up(command, auth, findings)
+        if not attempt.key or attempt.original is not None or attempt.conflict is not None:
+            return None
+        self._position, self._clock = position, max(command.clock, self._clock + 1)
+        refusal = Refusal(Code.FORBIDDEN, reason=Reason.COMMAND_CUT)
+        answer = pack_answer(refusal, command.id, self._actor(command, auth, findings), term)
+        self._retries.record(attempt, findings, answer)
+        outcome = Outcome(position, answer, False, tuple(self.rows), None)
+        self.rows.clear()
+        return outcome
+
+    def begin_repair(self, time: float) -> Actor:
+        """Advance the clock, and return the operator as the actor of a change that has no command."""
+        self._clock += 1
+        return Actor("", AuthMethod.ADMINISTRATOR, time, self._clock, REVISION_OF_LEVEL[self.level])
+
     # Queries
 
     def would_execute(self, command: Command, payload: Any, auth: AuthMethod, findings: Findings) -> bool:
@@ -197,14 +218,12 @@ class StateMachine(BoardState):
 
     def _decode(self, position: int, encoded: bytes) -> tuple[Command, Any, Findings]:
         """Return the next command with its payload and findings, and advance to its position."""
-        assert position > self._position, "positions must increase"
-        assert index_of(position) > self._applied, "the entry is already applied"
         try:
             command = decode(encoded)
             payload = decode_payload(command)
             findings = Findings.unpack(command.findings) if command.findings else NO_FINDINGS
         except ValueError as error:
-            raise UnknownCommandError(position, str(error)) from error
+            raise UnknownCommandError(position, encoded, str(error)) from error
         self._position = position
         return command, payload, findings
 

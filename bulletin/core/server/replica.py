@@ -8,9 +8,11 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
+from bulletin.core.board.command_names import summarise_command
+from bulletin.core.board.failures import CommandFailed, CommandFailure, describe_cause
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.rows import OperationRow, SessionsRow, SettingRow, WriteBatch
+from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow, SettingRow, WriteBatch
 from bulletin.core.board.settings import REACTION, READ_POSITION, THREAD_READ, VOTE
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import (
@@ -23,6 +25,7 @@ from bulletin.core.log.interface import (
     EntryKind,
     Log,
     decode_batch,
+    index_of,
     position_of,
 )
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, RECOVERED_EPOCH, Membership
@@ -150,6 +153,7 @@ class Replica:
         """Whether the server is shutting down, so that no rows may stay in the buffer."""
         self._catch_up_index: int | None = None
         self._is_closed = False
+        self._earlier_failure = opened.failure
 
         self._applied_term = opened.term
         self._unwritten: list[Outcome] = []
@@ -229,6 +233,9 @@ class Replica:
                 for frame in frames:
                     context.trace.frame(frame, "sent to", self.peers.name_of(frame.receiver))
         self._apply(now)
+        if self._earlier_failure is not None and self.applied >= index_of(self._earlier_failure.position):
+            self._earlier_failure = None
+            context.store.clear_failure()
         if self._catch_up_index is not None and self.applied >= self._catch_up_index:
             self.is_caught_up = True
         self._read()
@@ -272,7 +279,7 @@ class Replica:
         budget, level = COMMANDS_PER_TURN, self.board.level
         for entry in self.log.drain_committed():
             if entry.kind is EntryKind.OPERATIONS:
-                budget -= self._apply_commands(entry, now)
+                budget -= self._apply_or_record_failure(entry, now)
             else:
                 self._has_only_small_writes = False
             if entry.kind is EntryKind.MEMBERSHIP:
@@ -294,6 +301,14 @@ class Replica:
             self._unwritten_since = now.monotonic
         context.lamport.restore(self.board.applied_state().clock)
 
+    def _apply_or_record_failure(self, entry: Entry, now: Instant) -> int:
+        before = self.board.applied_state()
+        try:
+            return self._apply_commands(entry, now)
+        except CommandFailed as error:
+            self._record_failure(error, entry, before)
+            raise
+
     def _apply_commands(self, entry: Entry, now: Instant) -> int:
         """Apply the commands of one entry, and return their number."""
         proposals, publisher = self._context.proposals, self._context.publisher
@@ -305,12 +320,32 @@ class Replica:
             outcome = self.board.apply(position, entry.term, command)
             self._unwritten.append(outcome)
             self._has_only_small_writes = self._has_only_small_writes and _is_small_write(outcome)
-            self.journal.record(entry.index, outcome)
+            try:
+                self.journal.record(entry.index, outcome)
+            except Exception as error:  # Like the handler, this runs on every server and after every restart.
+                raise CommandFailed(position, command, describe_cause(error)) from error
             if outcome.post is not None:
                 publisher.record_head(outcome.post, now)
             if requests:
                 proposals.complete(requests[offset], outcome, self.board, now)
         return len(commands)
+
+    def _record_failure(self, error: CommandFailed, entry: Entry, before: AppliedState) -> None:
+        """Save what a rescue needs, without reading the state machine, which is half changed.
+
+        :param before: the applied state before the failing entry.
+        """
+        store, earlier = self._context.store, self._earlier_failure
+        # These rows may be acknowledged, and a rescue can't replay them from etcd.
+        complete = (each for each in self._unwritten if index_of(each.position) < entry.index)
+        rows = tuple(row for outcome in complete for row in outcome.rows)
+        store.write(WriteBatch(rows, before), self._applied_term, lambda: None)
+        if earlier is not None and earlier.position == error.position:
+            was_new = earlier.was_new
+        else:
+            was_new = self._catch_up_index is not None and entry.index > self._catch_up_index
+        failure = CommandFailure(error.position, summarise_command(error.encoded).kind, error.cause, was_new)
+        store.record_failure(failure, [entry, *self.log.drain_committed()] if self.uses_etcd else [])
 
     def check_digests(self, now: Instant) -> None:
         """Compare the servers' state hashes, and stop this server if the majority disagrees with its hash.

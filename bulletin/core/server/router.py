@@ -6,6 +6,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.command_names import is_of_kind
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.settings import RATE_LIMITED
 from bulletin.core.clocks import Instant
@@ -225,11 +226,7 @@ class RequestRouter:
         """
         match step:
             case Propose():
-                if len(self._proposals.queued) < QUEUED_COMMANDS_MAX:
-                    self._proposals.queued.append((request, step.command))
-                    self._context.schedule_turn()
-                else:
-                    self._finished.append((request, request.refusal(Code.OVERLOADED)))
+                self._queue_command(request, step.command)
             case Reply():  # The usual result comes early, because class patterns are slow.
                 self._answer(request, step, now)
             case Read():
@@ -243,6 +240,16 @@ class RequestRouter:
             case _:
                 assert isinstance(step, Result | Refusal)
                 self._answer(request, step, now)
+
+    def _queue_command(self, request: Request, command: bytes) -> None:
+        refused = self._context.settings.refused_commands
+        if refused and is_of_kind(command, refused):
+            self._finished.append((request, Refusal(Code.FORBIDDEN, reason=Reason.COMMAND_REFUSED)))
+        elif len(self._proposals.queued) < QUEUED_COMMANDS_MAX:
+            self._proposals.queued.append((request, command))
+            self._context.schedule_turn()
+        else:
+            self._finished.append((request, request.refusal(Code.OVERLOADED)))
 
     def _start_read(self, request: Request, read: Read, now: Instant) -> None:
         replica = self.replica

@@ -15,7 +15,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from bulletin.core.board.state_machine import UnknownCommandError
+from bulletin.core.board.failures import CommandFailed, UnknownCommandError
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.group_commit import CallLater
@@ -478,6 +478,12 @@ class ServerCore:
             )
         except (UnknownCommandError, LogMismatch, StoreError) as error:
             self.fail(str(error))
+        except CommandFailed as error:
+            self._operator_log.log_exception()
+            self.fail(
+                f"{error} This is a bug; please report the traceback in the server's log. The data is "
+                f"intact. For the remedies, run: {self.settings.admin_command} doctor"
+            )
         except Exception:  # noqa: BLE001 - logged with its traceback
             self._operator_log.log_exception()
             self.fail(INTERNAL_ERROR)

@@ -44,6 +44,7 @@ class ServerSettings:
     :param requires_policy: whether to accept no client requests while the board has no stored access policy.
     :param trace: whether to log each request, replication and clock round.
     :param holds_upgrade: whether the board's level may rise only at the operator's request.
+    :param refused_commands: the names of the kinds of command that the server doesn't propose.
     :param newest_level: the highest level that the server offers. Tests lower it.
     """
 
@@ -66,3 +67,4 @@ class ServerSettings:
     trace: bool = False
     holds_upgrade: bool = False
     newest_level: int = NEWEST_LEVEL
+    refused_commands: frozenset[str] = frozenset()

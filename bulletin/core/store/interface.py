@@ -9,10 +9,12 @@ from typing import Final, Protocol
 
 import attrs
 
+from bulletin.core.board.failures import CommandFailure
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
 from bulletin.core.store.blobs import BlobStore, BlobUsers
@@ -35,6 +37,7 @@ class OpenedStore:
         etcd.
     :param term: the term of the last entry in the tables.
     :param notes: messages for the operator about this start.
+    :param failure: the command at which an earlier run stopped, unless that record was cleared.
     """
 
     member: bytes
@@ -43,6 +46,7 @@ class OpenedStore:
     raft_log: WriteAheadLog | None = None
     term: int = 0
     notes: tuple[str, ...] = ()
+    failure: CommandFailure | None = None
 
 
 class Store(Protocol):
@@ -70,8 +74,8 @@ class Store(Protocol):
         Damaged data is moved into the folder ``damaged``, and the server starts empty.
 
         :raises StoreFull: the disk has too little free space. The call may be retried.
-        :raises StoreError: the directory is in use, is from a newer version, or already has a ``damaged``
-            folder.
+        :raises StoreError: the directory is in use, is from a newer version, has a row that this version
+            can't read, or already has a ``damaged`` folder.
         """
 
     def bootstrap(self, document: BootstrapDocument, done: Callable[[OpenedStore], object]) -> None:
@@ -127,6 +131,15 @@ class Store(Protocol):
 
     def mark_damaged(self, reason: str) -> None:
         """Mark the data as damaged, so that the next start moves it into the folder ``damaged``."""
+
+    def record_failure(self, failure: CommandFailure, entries: Sequence[Entry]) -> None:
+        """Sync the tables after the pending writes, and record the command at which the server stops.
+
+        :param entries: the log from that command's entry on, if the log is not on this disk.
+        """
+
+    def clear_failure(self) -> None:
+        """Remove that record, because the command has been applied after all."""
 
     def close(self, done: Callable[[], object]) -> None:
         """Finish all pending operations, and unlock the data directory."""

@@ -6,6 +6,11 @@ inside a row.
 
 A row is one blob rather than a column per field, because SQLite would alter some values: a float without a
 fraction becomes an integer, and NaN becomes NULL.
+
+Only a row's size bounds its arrays. Versions before 1.2 refuse an array of more than 500 values, so no command
+may store a longer one below level 22.
+
+Every decoder raises `RowDamaged` for a wrong checksum, and `RowUnreadable` for contents that it refuses.
 """
 
 import struct
@@ -15,6 +20,7 @@ from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter, itemgetter
 from sys import intern
 from typing import Any, Final, TypeVar
+from urllib.parse import quote
 
 import attrs
 import msgpack
@@ -29,10 +35,10 @@ from bulletin.core.board.content.hash_chain import (
     text_hash,
 )
 from bulletin.core.board.dedup import operation_count
+from bulletin.core.board.failures import describe_cause
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.rows import AppliedState, OperationBlock, SessionsRow, SettingRow, StreamRow
 from bulletin.core.levels import FIRST_LEVEL
-from bulletin.core.limits import MENTIONS_MAX
 from bulletin.core.log.membership import BootstrapDocument
 
 SEQ_BITS: Final = 40
@@ -91,9 +97,6 @@ SEEDS: Final = {
     )
 }
 
-VALUES_MAX: Final = MENTIONS_MAX
-"""Maximum length of an array in a row, which a post's mentions reach. A longer one is rejected before it is unpacked."""
-
 _pack: Final = msgpack.Packer().pack
 _stored_fields: Final = attrgetter(*POST_FIELDS)
 _salt_text_and_chain: Final = itemgetter(*map(POST_FIELDS.index, ("salt", "message", "chain")))
@@ -102,6 +105,7 @@ _AUTH_METHOD_INDEX: Final = POST_FIELDS.index("auth")
 _REPLY_INDEX: Final = POST_FIELDS.index("reply")
 _MENTIONS_INDEX: Final = POST_FIELDS.index("mentions")
 _DEFAULTS: Final = tuple(field.default for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)
+_REQUIRED_FIELDS: Final = _DEFAULTS.count(attrs.NOTHING)
 _AUTH_METHODS: Final = {int(method): method for method in AuthMethod}
 _KINDS: Final = {int(kind): kind for kind in StreamKind}
 
@@ -110,6 +114,23 @@ Decoded = TypeVar("Decoded")
 
 class RowDamaged(Exception):
     """A stored row is damaged or missing. The message names the row."""
+
+
+class RowUnreadable(Exception):
+    """A row has a correct checksum, but this version refuses its contents.
+
+    That is a bug and not damage: the peers have the same row, so a snapshot would not help.
+
+    :param cause: says what went wrong, without the row's contents.
+    """
+
+    def __init__(self, table: str, key: int | str, cause: str) -> None:
+        self.table, self.key, self.cause = table, key, cause
+        parts = str(key).split("\n", 2) if table == "settings" else [table, str(key)]
+        self.setting = parts[0] if table == "settings" else ""
+        self.name = "/".join(quote(part, safe="") for part in parts)
+        """How operators name the row, such as ``lido/ana/geral``. It needs no quoting in a shell."""
+        super().__init__(f"row {self.name} ({cause})")
 
 
 def _seed(table: str, key: int | str) -> int:
@@ -129,30 +150,30 @@ def decode_row(table: str, key: int | str, body: Any) -> list[Any]:
     """Verify a row's checksum, and return its values.
 
     :param body: the stored row, which is bytes unless it is damaged.
-    :raises RowDamaged: the row is missing, has a wrong checksum, or is not an array.
+    :raises RowDamaged: the row is missing or has a wrong checksum.
+    :raises RowUnreadable: it is not an array.
     """
     packed = verify_checksum(table, key, body)
     try:
-        values = msgpack.unpackb(packed, max_array_len=VALUES_MAX, max_map_len=0, max_ext_len=0)
+        values = msgpack.unpackb(packed, max_map_len=0, max_ext_len=0)
     except (ValueError, TypeError, msgpack.UnpackException) as error:
-        raise RowDamaged(f"row {key} of table {table}") from error
+        raise RowUnreadable(table, key, describe_cause(error)) from error
     if type(values) is not list:
-        raise RowDamaged(f"row {key} of table {table}")
+        raise RowUnreadable(table, key, "not an array")
     return values
 
 
 def _read(table: str, key: int | str, body: Any, factory: Callable[..., Decoded]) -> Decoded:
     """Decode a row, and return the result of calling ``factory`` with its values.
 
-    A correct checksum does not prove that the values are valid: the row may come from a peer's snapshot.
-
-    :raises RowDamaged: the checksum is wrong, or the values are invalid.
+    :raises RowDamaged: the checksum is wrong.
+    :raises RowUnreadable: the values are invalid.
     """
     values = decode_row(table, key, body)
     try:
         return factory(*values)
     except (LookupError, TypeError, ValueError) as error:
-        raise RowDamaged(f"row {key} of table {table}") from error
+        raise RowUnreadable(table, key, describe_cause(error)) from error
 
 
 def verify_checksum(table: str, key: int | str, body: Any) -> bytes:
@@ -212,14 +233,15 @@ def _unpack_posts(rows: Iterable[tuple[int, Any]]) -> Iterator[tuple[int, list[A
                 packed, seed ^ (key * _KEY_MULTIPLIER >> 32 & 0xFFFFFFFF)
             ):
                 raise ValueError("the checksum is wrong")
-            values = unpack(packed, max_array_len=VALUES_MAX, max_map_len=0, max_ext_len=0)
+            values = unpack(packed, max_map_len=0, max_ext_len=0)
             values[_AUTH_METHOD_INDEX] = _AUTH_METHODS[values[_AUTH_METHOD_INDEX]]
             if len(values) > _MENTIONS_INDEX and values[_MENTIONS_INDEX] is not None:
                 values[_MENTIONS_INDEX] = tuple(values[_MENTIONS_INDEX])
-            if len(values) > len(POST_FIELDS):
-                raise ValueError("too many fields")
+            if not _REQUIRED_FIELDS <= len(values) <= len(POST_FIELDS):
+                raise ValueError("wrong number of fields")
         except (LookupError, TypeError, ValueError, struct.error, msgpack.UnpackException) as error:
-            raise RowDamaged(f"row {key} of table posts") from error
+            verify_checksum("posts", key, body)
+            raise RowUnreadable("posts", key, describe_cause(error)) from error
         yield key, values
 
 
@@ -249,7 +271,7 @@ def verify_chain(
             hashed = salt if len(salt) == TEXT_HASH_BYTES else text_hash(salt, text)
             chain = chain_post(chain, (seq, *_header_after_seq(values)), hashed)
         except (AttributeError, LookupError, TypeError) as error:
-            raise RowDamaged(f"row {key} of table posts") from error
+            raise RowUnreadable("posts", key, describe_cause(error)) from error
         if key & SEQ_MAX != seq or stored != chain:
             raise RowDamaged(f"post {key & SEQ_MAX} of {stream.name} contradicts those before it")
         yield key, text

@@ -6,21 +6,25 @@ and do what they can only once for each subject, key or value.
 
 import struct
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
-from sys import intern
+from collections.abc import Callable, Iterable, Iterator
+from sys import intern, maxsize
 from typing import Any, Final
 from zlib import crc32
 
 import msgpack
 
 from bulletin.core.board.rows import SettingGroup
-from bulletin.core.store.records import CHECKSUM, SEEDS, VALUES_MAX, RowDamaged
+from bulletin.core.limits import KIB
+from bulletin.core.store.records import CHECKSUM, SEEDS, RowDamaged, RowUnreadable, decode_setting
 
 RawRow = tuple[bytes, Any]
 """A key in UTF-8, and a body, which is bytes unless it is damaged."""
 
 SHARED_VALUES_MAX: Final = 256
 """The first distinct values of each setting are decoded only once. That covers most roles and votes."""
+
+_FAST_ROW_BYTES: Final = 16 * KIB
+"""The buffer of the shared unpacker, which also bounds its arrays. A larger row is decoded on its own."""
 
 _DAMAGE: Final = (AttributeError, TypeError, ValueError, struct.error, msgpack.UnpackException)
 _AFTER_CHECKSUM: Final = slice(CHECKSUM.size, None)
@@ -40,17 +44,26 @@ def verify_settings(rows: Iterable[RawRow]) -> None:
             raise _damaged(key) from error
 
 
-def decode_settings(rows: Iterable[RawRow]) -> Iterator[SettingGroup]:
+def _raise(error: RowUnreadable) -> None:
+    raise error
+
+
+def decode_settings(
+    rows: Iterable[RawRow],
+    on_unreadable: Callable[[RowUnreadable], object] = _raise,
+    shared_keys_max: int = maxsize,
+) -> Iterator[SettingGroup]:
     """Verify and decode rows that are sorted by key, and group those of each subject.
 
     Equal values may be one object, so never change one in place.
 
+    :param on_unreadable: gets the error of each row that can't be decoded. If it returns, the row is left out.
+    :param shared_keys_max: bounds the cache of decoded keys, for a caller that doesn't keep the groups.
     :raises RowDamaged: a row is damaged.
     """
     stored_checksum = CHECKSUM.unpack_from
     names: dict[bytes, str] = {}
-    unpacker = msgpack.Unpacker(max_array_len=VALUES_MAX, max_map_len=0, max_ext_len=0)
-    feed, unpack, position = unpacker.feed, unpacker.unpack, unpacker.tell
+    feed, unpack, position = _new_unpacker()
     current, setting, subject, seed, fed = None, "", "", 0, 0
     values: dict[str, Any] = {}
     shared_by_setting: defaultdict[str, dict[bytes, Any]] = defaultdict(dict)
@@ -63,6 +76,7 @@ def decode_settings(rows: Iterable[RawRow]) -> Iterator[SettingGroup]:
                 if values:
                     yield setting, subject, values
                 current, values, seed = prefix, {}, crc32(prefix + b"\n", SEEDS["settings"])
+                names = names if len(names) < shared_keys_max else {}
                 setting, subject = prefix.decode().split("\n")
                 shared = shared_by_setting[setting]
             packed = body[_AFTER_CHECKSUM]
@@ -77,10 +91,27 @@ def decode_settings(rows: Iterable[RawRow]) -> Iterator[SettingGroup]:
                     shared[packed] = array
             name = names.get(which) or names.setdefault(which, intern(which.decode()))
             (values[name],) = array
-        except _DAMAGE as error:
-            raise _damaged(key) from error
+        except _DAMAGE:
+            (feed, unpack, position), fed = _new_unpacker(), 0
+            values |= _decode_alone(key, body, on_unreadable)
     if values:
         yield setting, subject, values
+
+
+def _new_unpacker() -> tuple[Callable[[bytes], None], Callable[[], Any], Callable[[], int]]:
+    unpacker = msgpack.Unpacker(max_buffer_size=_FAST_ROW_BYTES, max_map_len=0, max_ext_len=0)
+    return unpacker.feed, unpacker.unpack, unpacker.tell
+
+
+def _decode_alone(key: bytes, body: Any, on_unreadable: Callable[[RowUnreadable], object]) -> dict[str, Any]:
+    """Decode a row that the fast loop has refused. It is damaged, unreadable or merely large."""
+    verify_settings([(key, body)])
+    try:
+        row = decode_setting(key.decode(errors="replace"), body)
+    except RowUnreadable as error:
+        on_unreadable(error)
+        return {}
+    return {row.which: row.value}
 
 
 def _split_key(key: bytes) -> tuple[bytes, bytes]:

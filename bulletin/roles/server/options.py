@@ -9,6 +9,7 @@ from urllib.parse import parse_qsl, unquote, urlencode
 
 import attrs
 
+from bulletin.core.board.command_names import is_kind_name, kind_names
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
 from bulletin.core.server.settings import JOIN_ONLY, JOIN_ONLY_WORD
 from bulletin.core.store.errors import StoreError
@@ -39,7 +40,7 @@ from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, claim_slot, has_board
 from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.system.paths import exists
-from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
+from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port, quote_input
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
 
@@ -143,6 +144,22 @@ def _parse_advertised(text: str) -> str:
     return parse_endpoint(with_scheme_and_port(text, 0), listen=True)
 
 
+def _parse_command_kinds(text: str) -> tuple[str, ...]:
+    names = tuple(text.lower().replace(",", " ").split())
+    for name in names:
+        if not is_kind_name(name):
+            known = ", ".join(sorted(kind_names().values()))
+            raise UsageError(f"{quote_input(name)} is no kind of command. Use set:SETTING, or one of {known}")
+    return names
+
+
+REFUSE_COMMANDS: Final = Option(
+    "refuse-commands",
+    OptionType(_parse_command_kinds),
+    "kinds of command to refuse because they hit a bug, as 'doctor' names them; separated by commas",
+)
+
+
 class Options(ProgramOptions):
     """The options of ``bulletin-server``."""
 
@@ -228,6 +245,7 @@ class Options(ProgramOptions):
         CLOSED_UNTIL_SETUP,
         PUSH_ORIGINS,
         NO_PUSH,
+        REFUSE_COMMANDS,
         Option(
             "push-relay",
             HOST_PORT,

@@ -240,7 +240,10 @@ class ServerRole(Role):
             requires_policy=options["closed-until-setup"],
             trace=options["trace"],
             holds_upgrade=self.holds_upgrade,
+            refused_commands=frozenset(options["refuse-commands"] or ()),
         )
+        if refused := ", ".join(sorted(settings.refused_commands)):
+            _warn(f"These kinds of command are refused (--refuse-commands): {refused}")
         if not options["no-push"]:
             self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])
         self.core = server = core.ServerCore(

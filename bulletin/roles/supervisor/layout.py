@@ -137,7 +137,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
             for skew in ("clock-offset", "clock-drift")
             if number in (options[skew] or {})
         }
-        passed = passed_on(*_SERVER_OPTIONS, "trace", "hold-upgrade")
+        passed = passed_on(*_SERVER_OPTIONS, "trace", "hold-upgrade", "refuse-commands")
         return RoleSpec(name, own | others | cluster | log | common | passed | skews)
 
     broker = {"clients": at(public_host, Port.CLIENTS), "servers": at(internal_host, Port.SERVERS)}

@@ -21,7 +21,7 @@ from bulletin.roles.machine.roster_file import (
     save_shared_options,
     update_roster,
 )
-from bulletin.roles.server.options import LOG, Options as ServerOptions, check_certificates
+from bulletin.roles.server.options import LOG, REFUSE_COMMANDS, Options as ServerOptions, check_certificates
 from bulletin.roles.supervisor import identity, join, layout, logs
 from bulletin.roles.supervisor.layout import (
     DEFAULT_DATA,
@@ -98,6 +98,7 @@ class Options(ProgramOptions):
         CLOSED_UNTIL_SETUP,
         PUSH_ORIGINS,
         NO_PUSH,
+        REFUSE_COMMANDS,
         SSO_SECRET,
         Option(
             "open",

@@ -12,6 +12,7 @@
     incoming.sqlite    a snapshot being received; renamed to snapshot.sqlite when complete
     damage             marks the data as damaged, and holds the reason
     damaged            a directory that holds quarantined data
+    failed-…           with unreadable-row.json, the bug that stops the server; see failure_records
 """
 
 import contextlib

@@ -70,6 +70,17 @@ def may_be_incomplete(tables: apsw.Connection) -> bool:
     return bool(tables.execute("SELECT value FROM meta WHERE key = 'incomplete'").get)
 
 
+def set_failed(tables: apsw.Connection, *, has_failed: bool) -> None:
+    """Record in a backup's tables whether a bug made its verification fail."""
+    tables.execute("DELETE FROM meta WHERE key = 'failed'")
+    if has_failed:
+        tables.execute("INSERT INTO meta VALUES ('failed', 1)")
+
+
+def is_failed(tables: apsw.Connection) -> bool:
+    return bool(tables.execute("SELECT value FROM meta WHERE key = 'failed'").get)
+
+
 def set_committed(tables: apsw.Connection, index: int | None) -> None:
     """Record in a backup's tables up to which index its entries are known to be committed, or remove that record."""
     tables.execute("DELETE FROM meta WHERE key = 'committed'")

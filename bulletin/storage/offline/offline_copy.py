@@ -1,20 +1,27 @@
 """Copies a server's database and verifies the copy. Backup, restore and rescue all start with this step."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 import apsw
+import attrs
 
+from bulletin.core.board.failures import CommandFailed
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.log.interface import Entry
+from bulletin.core.store.records import RowUnreadable
 from bulletin.storage.disk.filesystem import SYSTEM_FILES
 from bulletin.storage.offline.backup_file import set_committed
+from bulletin.storage.offline.bug_errors import bug_of
 from bulletin.storage.offline.offline_errors import FREE_BYTES_MIN, require_free_space
 from bulletin.storage.offline.offline_reader import OfflineData
+from bulletin.storage.offline.repairs import Repairs, replay_and_repair
 from bulletin.storage.sql import database
+from bulletin.storage.sql.load_check import find_unreadable_rows
 from bulletin.storage.sql.log_replay import PostSummary, replay, summarise_posts
 from bulletin.storage.sql.migrations import upgrade
 from bulletin.storage.sql.snapshots import copy_tables
@@ -23,6 +30,8 @@ from bulletin.storage.sql.tables import read_setting, read_streams, verify_table
 COPYING_STEP: Final = N_("Copying")
 
 CHECKING_STEP: Final = N_("Checking")
+
+LOADING_STEP: Final = N_("Checking settings")
 
 ProgressCallback = Callable[[str, int, int], object]
 """A progress callback receives the name of the current step, the amount done and the total."""
@@ -35,15 +44,15 @@ def copy_and_verify(
     blob_bytes: int,
     reserve: int = FREE_BYTES_MIN,
     *,
-    must_load: bool,
+    repairs: Repairs | None,
 ) -> tuple[apsw.Connection, PostSummary]:
     """Copy the tables to a file, replay the log entries that they lack, and verify the result.
 
     :param draft: the empty file to write to.
     :param blob_bytes: the space that the caller will need on the same disk for the contents of files.
     :param reserve: the space that must stay free after that.
-    :param must_load: whether to prove that a server can load the copy, which takes a server's memory.
-        Checksums reveal damage, but not invalid values in a file from elsewhere.
+    :param repairs: for a new board, what it may leave out. The copy is then loaded whole, and any other bug
+        raises. None makes a backup, which is checked in little memory, and whose summary names a bug.
     :returns: an open connection to the copy, and a summary of its posts.
     :raises UserError: the disk has too little free space.
     """
@@ -57,11 +66,39 @@ def copy_and_verify(
         connection.pragma("secure_delete", True)
         upgrade(connection)
         set_committed(connection, None)  # it describes only the backup that is being restored
-        if offline_data.entries or must_load:  # Even without entries, a replay proves that the board loads.
-            replay(connection, offline_data.entries)
-        contents = summarise_posts(read_streams(connection), connection, read_setting(connection, PAGE_URL))
-        progress(CHECKING_STEP, 0, contents.posts)
-        verify_tables(
-            connection, DEDUP_WINDOW_OPERATIONS, lambda posts: progress(CHECKING_STEP, posts, contents.posts)
-        )
-    return connection, contents
+        if repairs is None:
+            return connection, _replay_for_backup(connection, offline_data.entries, progress)
+        dropped = replay_and_repair(connection, offline_data.entries, repairs)
+        contents = _summarise(connection)
+        _verify(connection, contents.posts, progress)
+    return connection, attrs.evolve(contents, dropped_rows=dropped)
+
+
+def _replay_for_backup(
+    tables: apsw.Connection, entries: Sequence[Entry], progress: ProgressCallback
+) -> PostSummary:
+    """Replay and verify as far as this version can. Another version may be able to restore the result."""
+    contents, bug = PostSummary(0, 0.0), None
+    try:
+        if entries:
+            replay(tables, entries)
+    except (CommandFailed, RowUnreadable) as error:
+        bug = bug_of(error)
+    try:
+        contents = _summarise(tables)
+        _verify(tables, contents.posts, progress)
+        total = tables.execute("SELECT (SELECT count(*) FROM settings) + (SELECT count(*) FROM streams)").get
+        unreadable = find_unreadable_rows(tables, lambda done: progress(LOADING_STEP, done, total))
+        bug = bug or next(unreadable, None)
+    except RowUnreadable as error:
+        bug = bug or bug_of(error)
+    return attrs.evolve(contents, bug=bug)
+
+
+def _summarise(tables: apsw.Connection) -> PostSummary:
+    return summarise_posts(read_streams(tables), tables, read_setting(tables, PAGE_URL))
+
+
+def _verify(tables: apsw.Connection, posts: int, progress: ProgressCallback) -> None:
+    progress(CHECKING_STEP, 0, posts)
+    verify_tables(tables, DEDUP_WINDOW_OPERATIONS, lambda done: progress(CHECKING_STEP, done, posts))

@@ -7,14 +7,16 @@ from typing import Final
 
 import apsw
 
-from bulletin.core.board.state_machine import UnknownCommandError
+from bulletin.core.board.failures import CommandFailed
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.store.blobs import BlobsUnavailable, NoRoomForBlobs
 from bulletin.core.store.errors import StoreError
+from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 from bulletin.storage.disk.filesystem import SYSTEM_FILES
 from bulletin.storage.disk.server_directory import is_disk_full
+from bulletin.storage.offline.bug_errors import StoppedByBug, bug_of
 from bulletin.storage.sql import database
 
 FREE_BYTES_MIN: Final = 64 * MIB
@@ -72,15 +74,18 @@ def no_data_error(*directories: Path) -> UserError:
 
 @contextmanager
 def report_damage(place: Path, message: str) -> Iterator[None]:
-    """Convert errors that indicate damaged data into an error for the user.
+    """Convert errors that indicate damaged or unusable data into an error for the user.
 
     :param message: the error's text, with the placeholders ``place`` and ``why``.
     :raises DataDamaged: the data is damaged.
+    :raises StoppedByBug: it is intact, but this version can't use it.
     """
     try:
         yield
     except database.DAMAGE_ERRORS as error:
         raise DataDamaged(message, place=place, why=error) from error
+    except (CommandFailed, RowUnreadable) as error:
+        raise StoppedByBug(place, bug_of(error)) from error
 
 
 @contextmanager
@@ -91,10 +96,10 @@ def report_io_errors(place: Path) -> Iterator[None]:
     """
     try:
         yield
-    except (StoreError, BlobsUnavailable, UnknownCommandError, OSError, apsw.Error) as error:
+    except (StoreError, BlobsUnavailable, OSError, apsw.Error) as error:
         if is_disk_full(error) or isinstance(error, NoRoomForBlobs):
             raise disk_full_error(place) from error
-        if isinstance(error, StoreError | BlobsUnavailable | UnknownCommandError):
+        if isinstance(error, StoreError | BlobsUnavailable):
             raise UserError(str(error)) from error
         why = (isinstance(error, OSError) and error.strerror) or str(error)
         message = N_("{place} cannot be used: {why}. Check the path, its owner and the disk.")

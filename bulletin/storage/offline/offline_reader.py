@@ -4,7 +4,8 @@ If the server is running, only its tables are read. They lag behind the log, so 
 acknowledged post first asks the server for a read barrier.
 
 A stopped server's log may have entries that the tables lack. There is no way to tell whether the last ones
-were acknowledged, so all of them are used.
+were acknowledged, so all of them are used. A log in etcd is not read, except for the entries that a server has saved
+because it could not apply them.
 """
 
 import errno
@@ -25,6 +26,7 @@ from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.i18n import UserError
 from bulletin.storage.disk.directory_lock import LOCK_FILE, DirectoryLock
+from bulletin.storage.disk.failure_records import FailureRecords
 from bulletin.storage.disk.filesystem import SYSTEM_FILES
 from bulletin.storage.disk.legacy_log import LegacyLog
 from bulletin.storage.disk.log_reader import decode_entry, read_entry, read_log
@@ -293,6 +295,9 @@ def _with_unapplied_entries(directory: Path, offline_data: OfflineData) -> Offli
         entries = [decode_entry(index, *old.entries[index]) for index in indexes]
         lacks = max(old.last - applied - len(entries), int(not old.is_complete))
         return attrs.evolve(offline_data, entries=entries, unreadable_entries=lacks)
+    from_etcd = FailureRecords(directory).entries()
+    if from_etcd and from_etcd[0].index == applied + 1:
+        return attrs.evolve(offline_data, entries=from_etcd)
     log = read_log(directory)
     if not log_continues_from(log, applied, term):
         lacks = max(1, log.last + log.unreadable_entries - applied) if log.unreadable_entries else 0

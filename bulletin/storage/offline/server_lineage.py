@@ -6,9 +6,11 @@ from pathlib import Path
 
 import attrs
 
+from bulletin.core.board.failures import CommandFailed
 from bulletin.core.log.lineage import History, Relation, compare
+from bulletin.core.store.records import RowUnreadable
 from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
-from bulletin.storage.offline.offline_reader import open_offline_data
+from bulletin.storage.offline.offline_reader import OfflineData, open_offline_data
 from bulletin.storage.sql.stored_history import read_server_history
 
 
@@ -27,5 +29,12 @@ def have_forked(one: Path, other: Path) -> bool:
 def _open_history(directory: Path) -> Iterator[History]:
     naming_damage = report_damage(directory, DAMAGED_SERVER_MESSAGE)
     with open_offline_data(directory) as offline_data, report_io_errors(directory):
-        history = naming_damage(read_server_history)(offline_data.connection, offline_data.entries)
+        history = naming_damage(_read_history)(offline_data)
         yield attrs.evolve(history, chain_at=naming_damage(history.chain_at))
+
+
+def _read_history(data: OfflineData) -> History:
+    try:
+        return read_server_history(data.connection, data.entries)
+    except (CommandFailed, RowUnreadable):  # The copy reports the bug. The tables alone still reveal a fork.
+        return read_server_history(data.connection)

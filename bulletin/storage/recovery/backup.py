@@ -28,7 +28,7 @@ from bulletin.storage.disk.directory_lock import (
     sync_parent,
 )
 from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY, JOURNAL_SUFFIXES
-from bulletin.storage.offline.backup_file import set_committed, set_incomplete
+from bulletin.storage.offline.backup_file import set_committed, set_failed, set_incomplete
 from bulletin.storage.offline.blob_sources import hold_blob_sources
 from bulletin.storage.offline.offline_copy import ProgressCallback, copy_and_verify
 from bulletin.storage.offline.offline_errors import (
@@ -134,7 +134,7 @@ def copy_server(
             if offline_data.unreadable_entries:
                 raise RowDamaged("invalid end of the log")
             connection, contents = copy_and_verify(
-                offline_data, draft, progress, blob_bytes, reserve, must_load=False
+                offline_data, draft, progress, blob_bytes, reserve, repairs=None
             )
             if (format_ := offline_data.connection.pragma("user_version")) < FIRST_LEVEL:
                 contents = attrs.evolve(contents, migrated_from=format_)
@@ -143,7 +143,9 @@ def copy_server(
             store_prefixes(connection, offline_data.prefixes_in_use())
             record_backup(connection, time.time_ns())
             has_started = freshness is Freshness.STOPPED and offline_data.is_running
-            if has_started or freshness is Freshness.UNCONFIRMED:
+            set_failed(connection, has_failed=contents.bug is not None)
+            # A failed backup counts as incomplete too, so that it never displaces a good one.
+            if has_started or freshness is Freshness.UNCONFIRMED or contents.bug is not None:
                 set_incomplete(connection, is_incomplete=True)
                 contents = attrs.evolve(contents, may_be_incomplete=True)
             yield ServerCopy(connection, contents, sources, offline_data.is_running)

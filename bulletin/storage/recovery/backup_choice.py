@@ -9,11 +9,13 @@ import apsw
 import attrs
 
 from bulletin.core.board.model import StreamKind
+from bulletin.core.errors import N_
 from bulletin.core.log.lineage import Relation, compare
 from bulletin.core.log.membership import RECOVERED_EPOCH
-from bulletin.core.store.records import RowDamaged, decode_head, decode_stream
+from bulletin.core.store.records import RowDamaged, RowUnreadable, decode_head, decode_stream
 from bulletin.i18n import UserError
 from bulletin.storage.offline.backup_file import (
+    is_failed,
     may_be_incomplete,
     read_backup_history,
     reading_backup,
@@ -55,7 +57,7 @@ class BackupComparison:
 
     :param candidates: the backups that no other one supersedes, oldest first.
     :param abandoned: the newest backup of a board that a recovery has replaced, if any.
-    :param unreadable: the error of each file that could not be compared.
+    :param unreadable: the error of each file that could not be compared, or that failed its verification.
     """
 
     candidates: Sequence[Backup]
@@ -75,6 +77,7 @@ def compare_backups(directory: Path) -> BackupComparison:
             try:
                 with report_io_errors(file):
                     if not _is_unrelated(file):
+                        _refuse_if_failed(file)
                         backups.append(describe_backup(file))
             except UserError as error:
                 unreadable[file] = error
@@ -92,6 +95,15 @@ def compare_backups(directory: Path) -> BackupComparison:
         suspects = (file for file in unreadable if file.with_suffix("") not in readable)
         may_be_newer = any(all(_may_be_newer(file, each) for each in candidates) for file in suspects)
         return BackupComparison(candidates, next(abandoned, None), unreadable, may_be_newer)
+
+
+def _refuse_if_failed(file: Path) -> None:
+    with reading_backup(file) as backup:
+        if is_failed(backup.connection):
+            template = N_(
+                "{file} failed its verification when it was made. It is used only if you specify it."
+            )
+            raise UserError(template, file=file)
 
 
 def _is_unrelated(file: Path) -> bool:
@@ -183,7 +195,7 @@ def _may_be_newer(file: Path, backup: Backup) -> bool:
     if backup.is_empty:
         return True
     time = backup.provenance.backed_up
-    with suppress(apsw.Error, OSError, RowDamaged), closing(open_immutable(file)) as tables:
+    with suppress(apsw.Error, OSError, RowDamaged, RowUnreadable), closing(open_immutable(file)) as tables:
         tables.pragma("writable_schema", True)  # lets SQLite read the start of a truncated file
         # Versions before 1.0 record no time, and after a rollback their backups are the newer ones.
         if file_time := read_provenance(tables, b"").backed_up:

@@ -54,11 +54,13 @@ class RecoveryReport:
     :param missing_files: the attachments that are incomplete.
     :param uses_etcd: whether the old board kept its log in etcd.
     :param page_url: the address with which the old board's links began, or empty.
+    :param dropped_rows: the names of the unreadable rows that were left out.
     """
 
     missing_files: Sequence[str] = ()
     uses_etcd: bool = False
     page_url: str = ""
+    dropped_rows: Sequence[str] = ()
 
 
 class DirectoryInUse(UserError):
@@ -115,7 +117,12 @@ def _take_report(server: Path) -> RecoveryReport:
             return RecoveryReport()
         fields = json.loads(path.read_bytes())
         path.unlink()
-    return RecoveryReport(tuple(fields["missing_files"]), fields["uses_etcd"], fields.get("page_url", ""))
+    return RecoveryReport(
+        tuple(fields["missing_files"]),
+        fields["uses_etcd"],
+        fields.get("page_url", ""),
+        tuple(fields.get("dropped_rows", ())),
+    )
 
 
 def is_replacement_unfinished(data: Path) -> bool:

@@ -1,26 +1,34 @@
-"""Recovers a board that has lost its quorum, by making a new single-server board from the surviving data."""
+"""Recovers a board from a lost quorum or a bug, by making a new single-server board from the surviving data."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import Final
 
 import attrs
 
+from bulletin.core.board.failures import CommandFailed, CommandFailure
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
-from bulletin.core.log.membership import BootstrapDocument, Membership
+from bulletin.core.log.interface import Entry
+from bulletin.core.log.membership import BootstrapDocument, Member, Membership
+from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.blobs.s3_bucket import Bucket
+from bulletin.storage.disk.failure_records import FailureRecords
 from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY
 from bulletin.storage.offline.blob_sources import hold_blob_sources
+from bulletin.storage.offline.bug_errors import Bug, bug_of
 from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline.offline_reader import (
+    OfflineData,
     find_server_directories,
     open_offline_data,
+    read_membership,
     require_one_board,
 )
+from bulletin.storage.offline.repairs import NO_REPAIRS, Repairs
 from bulletin.storage.offline.server_lineage import have_forked
 from bulletin.storage.recovery.backup_blobs import copy_blobs
 from bulletin.storage.recovery.replacement import (
@@ -32,6 +40,7 @@ from bulletin.storage.recovery.replacement import (
 from bulletin.storage.recovery.restore import bootstrap_from
 from bulletin.storage.sql.log_replay import PostSummary, apply_entry, load_state_machine, summarise_posts
 from bulletin.storage.sql.migrations import read_member_of_any_version
+from bulletin.storage.sql.tables import read_streams
 
 _FORKED: Final = N_(
     "{one} and {other} have conflicting histories, probably because one was started from an old copy. "
@@ -54,6 +63,11 @@ class SurvivingData:
     :param unreadable_entries: a lower bound on the number of unreadable entries at the end of the log.
     :param member: the server's id.
     :param membership: the cluster's membership as this server last knew it.
+    :param applied: the index and term of the last entry in the tables.
+    :param entries: the log after that entry.
+    :param bug: what keeps this version from loading the tables and applying the entries, if anything.
+        ``contents`` then counts only the posts before it.
+    :param recorded_failure: the command at which the server itself stopped, if any.
     """
 
     directory: Path
@@ -64,11 +78,23 @@ class SurvivingData:
     unreadable_entries: int
     member: bytes
     membership: Membership
+    applied: tuple[int, int]
+    entries: Sequence[Entry]
+    bug: Bug | None
+    recorded_failure: CommandFailure | None
+
+    @property
+    def possible_leaders(self) -> Sequence[Member]:
+        """The servers that can acknowledge a write: the voters or, with etcd, all."""
+        return self.membership.voters or self.membership.members
 
 
-def inspect_server(directory: Path) -> SurvivingData:
+def inspect_server(
+    directory: Path, repairs: Repairs = NO_REPAIRS, entries: Sequence[Entry] | None = None
+) -> SurvivingData:
     """Inspect a stopped server's data without changing it.
 
+    :param entries: the log to apply to its tables, if not its own.
     :raises DirectoryInUse: the server is running.
     :raises UserError: the data can't be read.
     """
@@ -79,27 +105,82 @@ def inspect_server(directory: Path) -> SurvivingData:
     ):
         if offline_data.is_running:
             raise in_use_error(directory)
-        board = load_state_machine(offline_data.connection)
-        outcomes = [outcome for entry in offline_data.entries for outcome in apply_entry(board, entry)]
-        index, term = offline_data.last
-        if offline_data.entries:
-            index, term = offline_data.entries[-1].index, offline_data.entries[-1].term
-        name = offline_data.connection.execute("SELECT value FROM meta WHERE key = 'name'").get
+        data = offline_data if entries is None else attrs.evolve(offline_data, entries=entries)
+        contents, membership, bug = _rehearse(data, repairs)
         return SurvivingData(
             directory,
-            str(name),
-            offline_data.document,
-            (term, index),
-            summarise_posts(
-                board.streams.by_name.values(),
-                offline_data.connection,
-                board.settings.get(PAGE_URL),
-                outcomes,
-            ),
-            offline_data.unreadable_entries,
-            read_member_of_any_version(offline_data.connection),
-            Membership.from_stored(offline_data.document, board.applied_state().membership),
+            str(data.connection.execute("SELECT value FROM meta WHERE key = 'name'").get),
+            data.document,
+            _end_of(data),
+            contents,
+            data.unreadable_entries,
+            read_member_of_any_version(data.connection),
+            membership,
+            data.last,
+            data.entries,
+            bug,
+            FailureRecords(directory).command(),
         )
+
+
+def _end_of(data: OfflineData) -> tuple[int, int]:
+    """Return the term and the index of the last entry."""
+    return (data.entries[-1].term, data.entries[-1].index) if data.entries else data.last[::-1]
+
+
+def _rehearse(data: OfflineData, repairs: Repairs) -> tuple[PostSummary, Membership, Bug | None]:
+    """Apply the log in memory, up to the first bug. Return the resulting posts and membership, and that bug."""
+    try:
+        dropped = {row.key for row in repairs.rows_to_drop(data.connection)}
+        return *_apply_log(data, dropped, None), None
+    except (CommandFailed, RowUnreadable) as error:
+        bug = bug_of(error)
+    if isinstance(bug, CommandFailure):
+        return *_apply_log(data, dropped, bug.position), bug
+    return summarise_posts(read_streams(data.connection), data.connection, None), read_membership(data), bug
+
+
+def _apply_log(
+    data: OfflineData, dropped: Collection[int | str], stop_before: int | None
+) -> tuple[PostSummary, Membership]:
+    board = load_state_machine(data.connection, without=dropped)
+    outcomes = [outcome for entry in data.entries for outcome in apply_entry(board, entry, stop_before)]
+    heads, page_url = board.streams.by_name.values(), board.settings.get(PAGE_URL)
+    membership = Membership.from_stored(data.document, board.applied_state().membership)
+    return summarise_posts(heads, data.connection, page_url, outcomes), membership
+
+
+def avoid_bug(best: SurvivingData, disks: Sequence[SurvivingData], repairs: Repairs) -> SurvivingData:
+    """Return the best log together with the tables from which it can be applied furthest.
+
+    A server with a shorter log may have tables that are already past the failing command or the unreadable row.
+    """
+    log, chosen = best.entries, best
+    starts = {best.applied, *((entry.index, entry.term) for entry in log)}
+    for disk in disks:
+        if chosen.bug is not None and disk is not best and disk.applied in starts:
+            rest = [entry for entry in log if entry.index > disk.applied[0]]
+            other = disk if rest == [*disk.entries] else inspect_server(disk.directory, repairs, rest)
+            chosen = max(chosen, other, key=_reach)
+    return chosen
+
+
+def _reach(disk: SurvivingData) -> tuple[bool, int]:
+    return disk.bug is None, disk.bug.position if isinstance(disk.bug, CommandFailure) else 0
+
+
+def may_have_acknowledged(disks: Sequence[SurvivingData], best: SurvivingData, position: int) -> list[str]:
+    """Return the names of the servers that may once have applied a failing command, and so later ones too.
+
+    A reply follows the application. So a server that failed at its first attempt has acknowledged nothing
+    from there on. The tables prove nothing, because they lag behind the replies.
+    """
+    cleared = {
+        disk.member
+        for disk in disks
+        if (failure := disk.recorded_failure) and failure.position == position and failure.was_new
+    }
+    return [member.name for member in best.possible_leaders if member.id not in cleared]
 
 
 def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:
@@ -112,7 +193,7 @@ def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:
     :raises UserError: the servers belong to different boards.
     """
     require_one_board({disk.directory: disk.document.cluster for disk in disks})
-    best, *others = sorted(disks, key=lambda disk: disk.end, reverse=True)
+    best, *others = sorted(disks, key=lambda disk: (disk.end, _reach(disk)), reverse=True)
     for disk in others:
         if have_forked(disk.directory, best.directory):
             raise ForkedData(_FORKED, one=disk.directory, other=best.directory)
@@ -143,6 +224,7 @@ def rescue(
     progress: ProgressCallback,
     others: Sequence[Path] = (),
     bucket: Bucket | None = None,
+    repairs: Repairs = NO_REPAIRS,
 ) -> tuple[list[Path], RecoveryReport]:
     """Create a new single-server board from surviving data.
 
@@ -166,17 +248,23 @@ def rescue(
             hold_blob_sources(best.directory, others) as sources,
             open_offline_data(best.directory) as offline_data,
         ):
+            # A server that has run since the inspection has newer data, which must not be lost.
+            is_unchanged = offline_data.last == best.applied and _end_of(offline_data) <= best.end
             contents = bootstrap_from(
-                offline_data,
+                attrs.evolve(offline_data, entries=best.entries) if is_unchanged else offline_data,
                 draft,
                 name,
                 progress,
                 lambda tables, blobs: copy_blobs(tables, sources, blobs.put, progress),
                 BlobDirectory(best.directory / BLOBS_DIRECTORY).size(),
                 bucket,
+                repairs,
             )
         return RecoveryReport(
-            contents.missing_files, uses_etcd=not best.membership.voters, page_url=contents.page_url
+            contents.missing_files,
+            uses_etcd=not best.membership.voters,
+            page_url=contents.page_url,
+            dropped_rows=contents.dropped_rows,
         )
 
     return replace_board(data, place, build)

@@ -39,6 +39,7 @@ from bulletin.storage.offline.backup_file import (
     may_be_incomplete,
     open_backup,
     reading_backup,
+    set_failed,
     set_incomplete,
 )
 from bulletin.storage.offline.offline_copy import ProgressCallback, copy_and_verify
@@ -51,6 +52,7 @@ from bulletin.storage.offline.offline_errors import (
 from bulletin.storage.offline.offline_moves import is_mount_point, live_entries
 from bulletin.storage.offline.offline_reader import OfflineData
 from bulletin.storage.offline.provenance import record_recovery, successor_id
+from bulletin.storage.offline.repairs import NO_REPAIRS, Repairs
 from bulletin.storage.prefixes import store_prefixes
 from bulletin.storage.recovery.backup_blobs import (
     BackupTruncated,
@@ -80,7 +82,12 @@ _ReadBlobs = Callable[[apsw.Connection, Callable[[Batch], object]], tuple[str, .
 
 
 def restore(
-    file: Path, directory: Path, name: str, progress: ProgressCallback, bucket: Bucket | None = None
+    file: Path,
+    directory: Path,
+    name: str,
+    progress: ProgressCallback,
+    bucket: Bucket | None = None,
+    repairs: Repairs = NO_REPAIRS,
 ) -> PostSummary:
     """Create a new single-server board from a backup, which may be an incremental one.
 
@@ -103,6 +110,7 @@ def restore(
             lambda tables, blobs: read(tables, blobs.put),
             size,
             bucket,
+            repairs,
         )
 
 
@@ -165,6 +173,7 @@ def bootstrap_from(
     fill: CopyBlobs,
     blob_bytes: int,
     bucket: Bucket | None,
+    repairs: Repairs,
 ) -> PostSummary:
     """Bootstrap a new single-server board from existing data.
 
@@ -192,7 +201,7 @@ def bootstrap_from(
             with atomic_write(server_directory.database, SYSTEM_FILES) as draft:
                 SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would create it world-readable
                 connection, contents = copy_and_verify(
-                    offline_data, draft, progress, blob_bytes, must_load=True
+                    offline_data, draft, progress, blob_bytes, repairs=repairs
                 )
                 with database.close_on_failure(connection):
                     missing = fill(connection, blobs)
@@ -266,6 +275,7 @@ def _write_identity(connection: apsw.Connection, document: BootstrapDocument) ->
         )
         set_needs_new_raft_log(connection, needed=True)  # the first start creates the log
         set_incomplete(connection, is_incomplete=False)
+        set_failed(connection, has_failed=False)
 
 
 def change_owner(paths: Iterable[Path], owner: os.stat_result) -> None:

@@ -1,17 +1,19 @@
 """Loads the state machine from a server's database, and applies log entries to it for offline tools."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 import apsw
 import attrs
 
+from bulletin.core.board.failures import CommandFailure, describe_cause
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import PostRow
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
-from bulletin.core.store.records import RowDamaged, decode_post, post_key
+from bulletin.core.store.records import RowDamaged, RowUnreadable, decode_post, post_key
+from bulletin.storage.sql.load_check import find_unreadable_rows
 from bulletin.storage.sql.tables import (
     read_applied_state,
     read_board,
@@ -30,6 +32,8 @@ class PostSummary:
     :param may_be_incomplete: whether the copy is of a running server that no quorum confirmed to be current.
     :param migrated_from: the storage format of the original, if it predates levels and the copy has another.
     :param page_url: the address with which the board's links begin, or empty.
+    :param bug: what keeps this version from restoring all of a backup, if anything.
+    :param dropped_rows: the names of the unreadable rows that a recovery has left out.
     """
 
     posts: int
@@ -38,6 +42,8 @@ class PostSummary:
     may_be_incomplete: bool = False
     migrated_from: int | None = attrs.field(default=None, eq=False)
     page_url: str = attrs.field(default="", eq=False)
+    bug: CommandFailure | RowUnreadable | None = None
+    dropped_rows: tuple[str, ...] = ()
 
 
 def summarise_posts(
@@ -71,43 +77,65 @@ def _last_post(tables: apsw.Connection, head: StreamHead) -> Post | None:
     body = tables.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
     try:
         return decode_post(head.kind, head.name, key, body)
-    except RowDamaged:
+    except (RowDamaged, RowUnreadable):
         return None
 
 
-def load_state_machine(connection: apsw.Connection, window: int = DEDUP_WINDOW_OPERATIONS) -> StateMachine:
+def load_state_machine(
+    connection: apsw.Connection, window: int = DEDUP_WINDOW_OPERATIONS, without: Collection[int | str] = ()
+) -> StateMachine:
     """Rebuild the state machine from a server's database, which must record the initial cluster members.
 
+    :param without: the keys of settings to leave out.
     :raises RowDamaged: a row is damaged or missing.
+    :raises RowUnreadable: a decoder or an index refuses an intact row.
     """
     document = read_bootstrap_document(connection)
     assert document is not None
-    return StateMachine(read_board(connection, document, read_applied_state(connection), window), window)
+    stored = read_board(connection, document, read_applied_state(connection), window, without)
+    try:
+        return StateMachine(stored, window)
+    except (RowDamaged, RowUnreadable, apsw.Error, OSError, MemoryError):
+        raise
+    except Exception as error:
+        # The loader's loops don't track their row, because that would slow every start.
+        culprits = (row for row in find_unreadable_rows(connection) if row.key not in without)
+        raise next(culprits, RowUnreadable("several", "unknown", describe_cause(error))) from error
 
 
-def apply_entry(board: StateMachine, entry: Entry) -> list[Outcome]:
+def commands_of(entry: Entry) -> list[tuple[int, bytes]]:
+    """Return an entry's commands, each with its position."""
+    commands = decode_batch(entry.body) if entry.kind is EntryKind.OPERATIONS else []
+    return [*enumerate(commands, position_of(entry.index, 1))]
+
+
+def apply_entry(board: StateMachine, entry: Entry, stop_before: int | None = None) -> list[Outcome]:
     """Apply a log entry to the state machine.
 
-    :raises UnknownCommandError: an incompatible version wrote the entry.
+    :param stop_before: the position from which commands are refused instead.
+    :raises CommandFailed: this version can't apply a command.
     """
     outcomes = []
-    if entry.kind is EntryKind.OPERATIONS:
-        for offset, command in enumerate(decode_batch(entry.body), 1):
-            outcomes.append(board.apply(position_of(entry.index, offset), entry.term, command))
-    elif entry.kind is EntryKind.MEMBERSHIP:
+    for position, command in commands_of(entry):
+        if stop_before is None or position < stop_before:
+            outcomes.append(board.apply(position, entry.term, command))
+        elif (refused := board.cut(position, entry.term, command)) is not None:
+            outcomes.append(refused)
+    if entry.kind is EntryKind.MEMBERSHIP:
         board.store_membership(entry.body)
     board.finish_entry(entry.index)
     return outcomes
 
 
-def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> None:
+def replay(connection: apsw.Connection, entries: Sequence[Entry], stop_before: int | None = None) -> None:
     """Load the state machine from a server's database, and apply log entries to both.
 
     :param connection: a read-write connection to the tables.
-    :raises UnknownCommandError: an incompatible version wrote an entry.
+    :param stop_before: the position from which commands are refused instead.
+    :raises CommandFailed: this version can't apply a command. The tables have all entries before its entry.
     :raises RowDamaged: a row is damaged or missing.
     """
     board = load_state_machine(connection)
     for entry in entries:
-        applied = board.write_batch(apply_entry(board, entry))
+        applied = board.write_batch(apply_entry(board, entry, stop_before))
         write_rows(connection, [applied], entry.term, DEDUP_WINDOW_OPERATIONS)

@@ -18,7 +18,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.log.lineage import Relation, compare
 from bulletin.core.raft.divergence import FORKED_SNAPSHOT
 from bulletin.core.store.errors import StoreError
-from bulletin.core.store.records import RowDamaged
+from bulletin.core.store.records import RowDamaged, RowUnreadable
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.storage.disk.environment import StoreEnvironment
 from bulletin.storage.disk.filesystem import Files, OpenFile
@@ -266,7 +266,7 @@ class SnapshotReceiver:
                     return 0
                 is_forked = own is not None and compare(own, read_server_history(snapshot)) is Relation.FORKED
                 return FORKED_SNAPSHOT if is_forked else None
-        except (apsw.Error, RowDamaged):
+        except (apsw.Error, RowDamaged, RowUnreadable):
             return 0
 
     def _write(self, data: bytes, offset: int) -> None:

@@ -31,7 +31,7 @@ An edited or deleted post keeps the hash of its original text in place of the sa
 
 import json
 from collections import defaultdict, deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import groupby, starmap
 from typing import Any, Final, TypeVar
@@ -390,13 +390,18 @@ def read_last_applied(connection: apsw.Connection) -> tuple[int, int]:
 
 
 def read_board(
-    connection: apsw.Connection, document: BootstrapDocument, applied_state: AppliedState, window: int
+    connection: apsw.Connection,
+    document: BootstrapDocument,
+    applied_state: AppliedState,
+    window: int,
+    without: Collection[int | str] = (),
 ) -> StoredState:
     """Read everything that is needed to rebuild the state machine.
 
     The settings are read and verified lazily. Exhaust them before using the connection for a write.
 
     :param window: how many recent operations are kept for duplicate detection.
+    :param without: the keys of settings to leave out.
     :raises RowDamaged: a row is damaged or missing.
     """
     streams = tuple(read_streams(connection))
@@ -404,9 +409,10 @@ def read_board(
     operations = tuple(_read_operations(connection, evicted))
     _check_operations(operations, applied_state.ordinal, evicted)
     sessions = tuple(starmap(decode_sessions, _rows(connection, "sessions")))
-    settings = (
-        GroupedSettings(decode_settings(_raw_settings(connection))) if _has_settings(connection) else ()
-    )
+    rows = _raw_settings(connection) if has_settings(connection) else ()
+    if without:
+        rows = (row for row in rows if row[0].decode() not in without)
+    settings = GroupedSettings(decode_settings(rows))
     return StoredState(
         applied_state, document.users_max, document.channels_max, streams, operations, sessions, settings
     )
@@ -452,7 +458,7 @@ def _check_operations(blocks: Iterable[OperationBlock], ordinal: int, evicted: i
         raise RowDamaged("invalid rows in table operations") from None
 
 
-def _has_settings(connection: apsw.Connection) -> bool:
+def has_settings(connection: apsw.Connection) -> bool:
     """Return whether the table exists. Offline commands read old formats without migrating them."""
     return bool(connection.pragma("user_version") != 4)
 
@@ -547,7 +553,7 @@ def verify_tables(
 ) -> None:
     """Verify SQLite's file structure, every row's checksum and every stream's hash chain.
 
-    The rows are streamed, so the memory doesn't grow with the board. Settings are not decoded.
+    The rows are streamed, so the memory doesn't grow with the board. Settings are not decoded; ``load_check`` does that.
 
     :param window: the size of the deduplication window, in operations.
     :param progress: called periodically with the number of posts verified so far.

@@ -107,13 +107,14 @@ class VerificationTests(BackupTestCase):
                 self.change(statement)
                 self.assert_fails_cleanly(self.back_up)
 
-    def test_only_a_restore_decodes_settings(self):
+    def test_backup_and_restore_name_an_unreadable_setting(self):
         self.change("INSERT INTO settings VALUES (?, ?)", self.KEY, encode_row("settings", self.KEY, (1, 2)))
-        self.assertEqual(self.back_up().posts, 60)
+        contents = self.back_up()
+        self.assertEqual((contents.posts, contents.bug.key), (60, self.KEY))
         error = self.assertRaises(
             UserError, restore, self.file, self.directory / "new", "server-1", ignore_progress
         )
-        self.assertIn(self.KEY, str(error.values["why"]))
+        self.assertEqual(error.values["row"], "topico/geral/")
 
 
 class RestoredServerTests(BackupTestCase):

@@ -1,0 +1,88 @@
+"""Replays a log past a bug, by leaving out only what the operator has named and what really fails."""
+
+import time
+from collections import Counter
+from collections.abc import Sequence
+from typing import Final
+
+import apsw
+import attrs
+
+from bulletin.core.board.failures import CommandFailed
+from bulletin.core.board.repairs import DISPOSABLE, audit_cut, audit_dropped_rows
+from bulletin.core.board.rows import WriteBatch
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.log.interface import Entry
+from bulletin.core.store.records import RowUnreadable
+from bulletin.storage.sql.load_check import find_unreadable_rows
+from bulletin.storage.sql.log_replay import commands_of, load_state_machine, replay
+from bulletin.storage.sql.tables import read_last_applied, transaction, write_rows
+
+
+@attrs.frozen
+class Repairs:
+    """What the operator permits a recovery to leave out.
+
+    :param stop_before: the position of a failing command. It and all later commands are refused. Skipping
+        only that one would be unsafe: without "make private", the posts after it would be public.
+    :param drop_rows: the names of unreadable rows, or of the settings that they belong to.
+    """
+
+    stop_before: int | None = None
+    drop_rows: tuple[str, ...] = ()
+
+    def rows_to_drop(self, tables: apsw.Connection) -> list[RowUnreadable]:
+        """Return the unreadable rows, if the operator has named any.
+
+        :raises RowUnreadable: one of them was not named, or is not disposable.
+        """
+        rows = [*find_unreadable_rows(tables)] if self.drop_rows else []
+        for row in rows:
+            if row.setting not in DISPOSABLE or {row.name, row.setting}.isdisjoint(self.drop_rows):
+                raise row
+        return rows
+
+
+NO_REPAIRS: Final = Repairs()
+
+
+def commands_from(entries: Sequence[Entry], position: int) -> list[tuple[int, bytes]]:
+    """Return the commands at and after a position, each with its position."""
+    return [command for entry in entries for command in commands_of(entry) if command[0] >= position]
+
+
+def replay_and_repair(tables: apsw.Connection, entries: Sequence[Entry], repairs: Repairs) -> tuple[str, ...]:
+    """Apply entries to a copy of the tables, and prove that a server can load the result.
+
+    :returns: the names of the dropped rows.
+    :raises CommandFailed: a command fails, and the repairs don't name it.
+    :raises RowUnreadable: likewise for a row.
+    """
+    dropped, cut = _drop_rows(tables, repairs), None
+    if entries:
+        try:
+            replay(tables, entries)
+        except CommandFailed as error:
+            if error.position != repairs.stop_before:
+                raise
+            cut = error.position
+        applied, _ = read_last_applied(tables)
+        if cut is not None:
+            replay(tables, [entry for entry in entries if entry.index > applied], cut)
+        dropped += _drop_rows(tables, repairs)  # The entries may have written more.
+    board, now = load_state_machine(tables), time.time()
+    if cut is not None:
+        audit_cut(board, now, cut, len(commands_from(entries, cut)))
+    for setting, count in Counter(row.setting for row in dropped).items():
+        audit_dropped_rows(board, now, setting, count)
+    if cut is not None or dropped:
+        audited = WriteBatch(tuple(board.rows), board.applied_state())
+        write_rows(tables, [audited], read_last_applied(tables)[1], DEDUP_WINDOW_OPERATIONS)
+    return tuple(row.name for row in dropped)
+
+
+def _drop_rows(tables: apsw.Connection, repairs: Repairs) -> list[RowUnreadable]:
+    rows = repairs.rows_to_drop(tables)
+    with transaction(tables):
+        tables.executemany("DELETE FROM settings WHERE key = ?", [(row.key,) for row in rows])
+    return rows
