@@ -1,8 +1,8 @@
-"""The ``bulletin`` command with bugs that every server shares, for rehearsing a recovery on a real board.
+"""Bugs that every server shares, for rehearsing a recovery on a real board.
 
-    python -m tests.processes.shared_bugs ARGUMENTS
+    PATH=$PWD/tests/processes/planted:$PATH
 
-Use it in place of ``bulletin`` for every command. The plain ``bulletin`` is then the corrected version. Users
+From then on, ``bulletin`` has the bugs, and the installed ``bulletin`` stands for the corrected version. Users
 trigger the bugs:
 
     a post with BOOM, or the reaction 💣    fails whenever it is applied
@@ -72,7 +72,8 @@ FAILING_REPLAY = (
     Bug("", "the command never reaches the tables", Replica, "_write", _let_tables_lag),
 )
 
-if __name__ == "__main__":
+
+def run_with_bugs():
     with ExitStack() as planted:
         for bug in (FAILING_COMMAND, UNREADABLE_ROW, *FAILING_REPLAY):
             planted.enter_context(bug.planted())

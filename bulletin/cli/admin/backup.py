@@ -16,6 +16,7 @@ from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument, command
 from bulletin.core.errors import N_
+from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
@@ -229,12 +230,13 @@ def _report_backup(
     record_bug(admin, server, contents.bug)
     if contents.bug is not None:
         error = StoppedByBug(server, contents.bug)
-        template = N_(
-            "The backup failed its verification. {file} is kept, and no older backup was deleted. If the "
-            "servers still run, don't restart them yet, because they may not start again."
-        )
+        template = N_("The backup failed its verification. {file} is kept, and no older backup was deleted.")
         admin.show.notice(template, file=path)
         admin.show.notice(error.template, **error.values)
+        if isinstance(contents.bug, RowUnreadable):
+            admin.show.notice(
+                N_("If the servers still run, don't restart them yet: they may not start again.")
+            )
         return EXIT_REFUSED
     admin.show.say(
         N_("Backup saved to {file}: {contents}."), file=path, contents=describe_contents(admin, contents)

@@ -93,6 +93,8 @@ async def doctor(
         if bugs:  # They explain why no server answers, and starting one would not help.
             return EXIT_REFUSED
         raise
+    if bugs and evidence.cluster.leader is None:  # The usual remedies for an outage would mislead.
+        return EXIT_REFUSED
     return await _report(admin, evidence, bugs)
 
 

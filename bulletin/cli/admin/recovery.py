@@ -25,7 +25,7 @@ from bulletin.cli.admin.repairs import (
     check_repairs,
     report_cut,
     report_dropped_rows,
-    warn_of_missing_servers,
+    warn_of_missing_data,
 )
 from bulletin.cli.admin.restore_checks import (
     check_attachments,
@@ -393,7 +393,7 @@ async def _choose_disk(
     disks = [best if disk.directory == best.directory else disk for disk in disks]
     _print_contents(admin, disks, best)
     is_repair = repairs != NO_REPAIRS or any(disk.bug or disk.recorded_failure for disk in disks)
-    (warn_of_missing_servers if is_repair else _print_risk)(admin, disks, best)
+    (warn_of_missing_data if is_repair else _print_risk)(admin, disks, best)
     check_repairs(admin, disks, best, repairs)
     if not (best.contents.posts or is_repair):
         raise UserError(

@@ -12,7 +12,7 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, OptionType
 from bulletin.storage.offline.bug_errors import StoppedByBug
 from bulletin.storage.offline.repairs import Repairs, commands_from
-from bulletin.storage.recovery.rescue import SurvivingData, may_have_acknowledged
+from bulletin.storage.recovery.rescue import SurvivingData, find_missing_servers, may_have_acknowledged
 
 
 def _parse_position(text: str) -> int:
@@ -67,8 +67,6 @@ def _print_cut(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData
     admin.show.record(
         cut=[dict(zip(fields, row, strict=True)) for row in rows], may_be_acknowledged=bool(doubtful)
     )
-    if not best.membership.voters:
-        admin.print_item(N_("Any later commands that only etcd has are dropped too."))
     if not doubtful:
         admin.print_item(
             N_("Every server failed when it first applied this command, so no acknowledged post is lost.")
@@ -82,9 +80,14 @@ def _print_cut(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData
     admin.show.notice(template, servers=", ".join(doubtful))
 
 
-def warn_of_missing_servers(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData) -> None:
-    present = {disk.member for disk in disks}
-    if missing := [member.name for member in best.possible_leaders if member.id not in present]:
+def warn_of_missing_data(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData) -> None:
+    if not best.membership.voters:
+        template = N_(
+            "A rescue doesn't read etcd, so it keeps and lists only what these servers have stored. If all "
+            "servers were killed or lost power, that may lack their last seconds."
+        )
+        admin.print_item(template)
+    if missing := sorted(find_missing_servers(disks, best)):
         template = N_(
             "The data of these servers is missing, and may have later posts: {servers}. If you can, copy "
             "their directories here, and add them to this command."

@@ -4,6 +4,7 @@ A server never continues after one: the handler has half changed the state, and 
 """
 
 import re
+from collections.abc import Sequence
 from traceback import walk_tb
 
 import attrs
@@ -44,12 +45,14 @@ class CommandFailure:
     :param kind: the name of the command's kind.
     :param was_new: whether the command was committed while the server ran. If so, no earlier run of this
         server can have applied and acknowledged it.
+    :param servers: the names of the board's servers at the time. With etcd, the tables don't have them.
     """
 
     position: int = attrs.field(converter=int)
     kind: str
     cause: str
     was_new: bool = False
+    servers: Sequence[str] = ()
 
 
 def describe_cause(error: BaseException) -> str:

@@ -54,6 +54,9 @@ LOCAL_READS_AFTER_SECONDS: Final = 2.0
 
 LEADERSHIP_TRANSFER_RETRY_SECONDS: Final = 1.0
 
+FETCH_BEFORE_RETRY_SECONDS: Final = 5.0
+"""How long a server may read etcd before it retries a failed command. A long log doesn't fit into memory."""
+
 COMMANDS_PER_TURN: Final = 1000
 """The number of commands applied in one reactor turn. A returning server receives thousands at once, and must send heartbeats in between."""
 
@@ -154,6 +157,7 @@ class Replica:
         self._catch_up_index: int | None = None
         self._is_closed = False
         self._earlier_failure = opened.failure
+        self._retry_at = now.monotonic + FETCH_BEFORE_RETRY_SECONDS
 
         self._applied_term = opened.term
         self._unwritten: list[Outcome] = []
@@ -232,10 +236,10 @@ class Replica:
             if context.trace is not None:
                 for frame in frames:
                     context.trace.frame(frame, "sent to", self.peers.name_of(frame.receiver))
-        self._apply(now)
-        if self._earlier_failure is not None and self.applied >= index_of(self._earlier_failure.position):
-            self._earlier_failure = None
-            context.store.clear_failure()
+        if self._earlier_failure is None:
+            self._apply(now)
+        else:
+            self._retry_failed_command(self._earlier_failure, now)
         if self._catch_up_index is not None and self.applied >= self._catch_up_index:
             self.is_caught_up = True
         self._read()
@@ -301,6 +305,14 @@ class Replica:
             self._unwritten_since = now.monotonic
         context.lamport.restore(self.board.applied_state().clock)
 
+    def _retry_failed_command(self, failure: CommandFailure, now: Instant) -> None:
+        if self.uses_etcd and self._catch_up_index is None and now.monotonic < self._retry_at:
+            return  # If the command fails again, a rescue needs all later entries to list what it cuts.
+        self._apply(now)
+        if self.applied >= index_of(failure.position):
+            self._earlier_failure = None
+            self._context.store.clear_failure()
+
     def _apply_or_record_failure(self, entry: Entry, now: Instant) -> int:
         before = self.board.applied_state()
         try:
@@ -340,11 +352,15 @@ class Replica:
         complete = (each for each in self._unwritten if index_of(each.position) < entry.index)
         rows = tuple(row for outcome in complete for row in outcome.rows)
         store.write(WriteBatch(rows, before), self._applied_term, lambda: None)
+        servers = {member.name for member in self.membership.members}
         if earlier is not None and earlier.position == error.position:
-            was_new = earlier.was_new
+            was_new, servers = earlier.was_new, servers.union(earlier.servers)
         else:
-            was_new = self._catch_up_index is not None and entry.index > self._catch_up_index
-        failure = CommandFailure(error.position, summarise_command(error.encoded).kind, error.cause, was_new)
+            # Until etcd has listed the servers, a rescue could not tell whose data it lacks.
+            started_at = self._catch_up_index if servers else None
+            was_new = started_at is not None and entry.index > started_at
+        kind = summarise_command(error.encoded).kind
+        failure = CommandFailure(error.position, kind, error.cause, was_new, sorted(servers))
         store.record_failure(failure, [entry, *self.log.drain_committed()] if self.uses_etcd else [])
 
     def check_digests(self, now: Instant) -> None:

@@ -7,7 +7,7 @@ and do what they can only once for each subject, key or value.
 import struct
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
-from sys import intern, maxsize
+from sys import intern
 from typing import Any, Final
 from zlib import crc32
 
@@ -51,14 +51,15 @@ def _raise(error: RowUnreadable) -> None:
 def decode_settings(
     rows: Iterable[RawRow],
     on_unreadable: Callable[[RowUnreadable], object] = _raise,
-    shared_keys_max: int = maxsize,
+    *,
+    shares_keys: bool = True,
 ) -> Iterator[SettingGroup]:
     """Verify and decode rows that are sorted by key, and group those of each subject.
 
     Equal values may be one object, so never change one in place.
 
     :param on_unreadable: gets the error of each row that can't be decoded. If it returns, the row is left out.
-    :param shared_keys_max: bounds the cache of decoded keys, for a caller that doesn't keep the groups.
+    :param shares_keys: whether equal keys are one object. That saves memory only if the groups are kept.
     :raises RowDamaged: a row is damaged.
     """
     stored_checksum = CHECKSUM.unpack_from
@@ -76,7 +77,6 @@ def decode_settings(
                 if values:
                     yield setting, subject, values
                 current, values, seed = prefix, {}, crc32(prefix + b"\n", SEEDS["settings"])
-                names = names if len(names) < shared_keys_max else {}
                 setting, subject = prefix.decode().split("\n")
                 shared = shared_by_setting[setting]
             packed = body[_AFTER_CHECKSUM]
@@ -89,7 +89,11 @@ def decode_settings(
                     raise ValueError("the row is not exactly one array")
                 if len(shared) < SHARED_VALUES_MAX:
                     shared[packed] = array
-            name = names.get(which) or names.setdefault(which, intern(which.decode()))
+            name = (
+                (names.get(which) or names.setdefault(which, intern(which.decode())))
+                if shares_keys
+                else which.decode()
+            )
             (values[name],) = array
         except _DAMAGE:
             (feed, unpack, position), fed = _new_unpacker(), 0

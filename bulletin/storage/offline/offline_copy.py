@@ -87,9 +87,8 @@ def _replay_for_backup(
     try:
         contents = _summarise(tables)
         _verify(tables, contents.posts, progress)
-        total = tables.execute("SELECT (SELECT count(*) FROM settings) + (SELECT count(*) FROM streams)").get
-        unreadable = find_unreadable_rows(tables, lambda done: progress(LOADING_STEP, done, total))
-        bug = bug or next(unreadable, None)
+        unreadable = next(find_unreadable_rows(tables, partial(progress, LOADING_STEP)), None)
+        bug = bug or unreadable
     except RowUnreadable as error:
         bug = bug or bug_of(error)
     return attrs.evolve(contents, bug=bug)
@@ -101,4 +100,9 @@ def _summarise(tables: apsw.Connection) -> PostSummary:
 
 def _verify(tables: apsw.Connection, posts: int, progress: ProgressCallback) -> None:
     progress(CHECKING_STEP, 0, posts)
-    verify_tables(tables, DEDUP_WINDOW_OPERATIONS, lambda done: progress(CHECKING_STEP, done, posts))
+    verify_tables(
+        tables,
+        DEDUP_WINDOW_OPERATIONS,
+        lambda done: progress(CHECKING_STEP, done, posts),
+        skips_settings=True,
+    )

@@ -10,7 +10,7 @@ from bulletin.core.board.failures import CommandFailed, CommandFailure
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.log.interface import Entry
-from bulletin.core.log.membership import BootstrapDocument, Member, Membership
+from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 from bulletin.storage.blobs.blob_directory import BlobDirectory
@@ -82,11 +82,6 @@ class SurvivingData:
     entries: Sequence[Entry]
     bug: Bug | None
     recorded_failure: CommandFailure | None
-
-    @property
-    def possible_leaders(self) -> Sequence[Member]:
-        """The servers that can acknowledge a write: the voters or, with etcd, all."""
-        return self.membership.voters or self.membership.members
 
 
 def inspect_server(
@@ -169,18 +164,27 @@ def _reach(disk: SurvivingData) -> tuple[bool, int]:
     return disk.bug is None, disk.bug.position if isinstance(disk.bug, CommandFailure) else 0
 
 
+def find_missing_servers(disks: Sequence[SurvivingData], best: SurvivingData) -> set[str]:
+    """Return the names of the servers that can acknowledge writes, but whose data is not among the disks."""
+    if voters := best.membership.voters:
+        return {voter.name for voter in voters if all(disk.member != voter.id for disk in disks)}
+    known = {name for disk in disks if disk.recorded_failure for name in disk.recorded_failure.servers}
+    return known - {disk.name for disk in disks}
+
+
 def may_have_acknowledged(disks: Sequence[SurvivingData], best: SurvivingData, position: int) -> list[str]:
     """Return the names of the servers that may once have applied a failing command, and so later ones too.
 
     A reply follows the application. So a server that failed at its first attempt has acknowledged nothing
     from there on. The tables prove nothing, because they lag behind the replies.
     """
-    cleared = {
-        disk.member
-        for disk in disks
-        if (failure := disk.recorded_failure) and failure.position == position and failure.was_new
-    }
-    return [member.name for member in best.possible_leaders if member.id not in cleared]
+    doubtful, membership = find_missing_servers(disks, best), best.membership
+    for disk in disks:
+        failure = disk.recorded_failure
+        can_lead = membership.is_voter(disk.member) or not membership.voters  # With etcd, any server can.
+        if can_lead and not (failure and failure.position == position and failure.was_new):
+            doubtful.add(disk.name)
+    return sorted(doubtful)
 
 
 def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:

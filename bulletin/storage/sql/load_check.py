@@ -5,10 +5,11 @@ runs on them. All settings of a user or channel go into the same board as its st
 is a contradiction between rows in different boards.
 """
 
+import gc
 import heapq
 from array import array
 from collections.abc import Callable, Iterator, Sequence
-from itertools import groupby, pairwise
+from itertools import chain, groupby, pairwise
 from operator import itemgetter
 from typing import Any, Final
 
@@ -18,10 +19,11 @@ import attrs
 from bulletin.core.board.failures import describe_cause
 from bulletin.core.board.model import StreamHead
 from bulletin.core.board.rows import GroupedSettings, SettingGroup, StoredState
+from bulletin.core.board.setting_rules import Scope
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.log.membership import Membership
-from bulletin.core.store.records import RowUnreadable
+from bulletin.core.store.records import RowDamaged, RowUnreadable
 from bulletin.core.store.settings_scan import decode_settings
 from bulletin.storage.sql.tables import (
     has_settings,
@@ -34,19 +36,17 @@ from bulletin.storage.sql.tables import (
 BATCH_VALUES: Final = 2000
 """A board gets no further subject once it has this many values."""
 
-_SHARED_KEYS_MAX: Final = 2000
-
 _Part = SettingGroup | tuple[None, str, StreamHead]
 """A subject's values of one setting, or its stream."""
 
 
 def find_unreadable_rows(
-    tables: apsw.Connection, progress: Callable[[int], object] = lambda _values: None
+    tables: apsw.Connection, progress: Callable[[int, int], object] = lambda _done, _total: None
 ) -> Iterator[RowUnreadable]:
     """Yield an error for each stream or setting that this version can't load.
 
-    :param progress: called periodically with the number of values checked so far.
-    :raises RowDamaged: a checksum is wrong.
+    :param progress: called periodically with the number of rows checked so far, and their total.
+    :raises RowDamaged: a checksum is wrong, or a row is missing.
     :raises RowUnreadable: a row of another table than ``settings`` can't be decoded.
     """
     document, state = read_bootstrap_document(tables), read_applied_state(tables)
@@ -59,6 +59,8 @@ def find_unreadable_rows(
     undecodable: list[RowUnreadable] = []
     batch: list[list[_Part]] = []
     checked = size = 0
+    names = ("streams", "settings") if has_settings(tables) else ("streams",)
+    total = sum(tables.execute(f"SELECT count(*) FROM {name}").get for name in names)
     for _, run in groupby(_parts_by_subject(tables, undecodable.append), itemgetter(1)):
         batch.append(parts := [*run])
         for part in parts:
@@ -66,7 +68,10 @@ def find_unreadable_rows(
         if size >= BATCH_VALUES:
             yield from _check_batch(empty, batch)
             batch, checked, size = [], checked + size, 0
-            progress(checked)
+            gc.collect(1)  # A board has reference cycles, so several would pile up.
+            progress(checked, total)
+    if checked + size + len(undecodable) != total:  # A damaged key can hide rows from a search by range.
+        raise RowDamaged("invalid rows in table settings")
     yield from _check_batch(empty, batch)
     yield from undecodable
 
@@ -74,14 +79,17 @@ def find_unreadable_rows(
 def _parts_by_subject(tables: apsw.Connection, skip: Callable[[RowUnreadable], object]) -> Iterator[_Part]:
     """Merge the streams with each setting's range of keys, which is sorted by subject."""
     sources: list[Iterator[_Part]] = [_streams_by_name(tables)]
+    of_posts: list[Iterator[_Part]] = []  # These have most of the subjects, and no stream to merge with.
     if has_settings(tables):
         # The ranges have no gaps, so they include undeclared settings. In SQLite, bytes sort after all texts.
         bounds: list[str | bytes] = ["", *sorted(f"{setting}\n" for setting in RULES), b""]
         query = "SELECT CAST(key AS BLOB), body FROM settings WHERE key >= ? AND key < ? ORDER BY key"
         for pair in pairwise(bounds):
             rows: Any = tables.execute(query, pair)
-            sources.append(decode_settings(rows, skip, _SHARED_KEYS_MAX))
-    return heapq.merge(*sources, key=itemgetter(1))
+            rule = RULES.get(str(pair[0]).removesuffix("\n"))
+            is_of_post = rule is not None and rule.scope is Scope.POST
+            (of_posts if is_of_post else sources).append(decode_settings(rows, skip, shares_keys=False))
+    return chain(heapq.merge(*sources, key=itemgetter(1)), *of_posts)
 
 
 def _streams_by_name(tables: apsw.Connection) -> Iterator[_Part]:

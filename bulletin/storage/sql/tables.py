@@ -549,7 +549,11 @@ def read_attachments(connection: apsw.Connection, post: Post) -> dict[str, Store
 
 
 def verify_tables(
-    connection: apsw.Connection, window: int, progress: Callable[[int], object] = lambda _posts: None
+    connection: apsw.Connection,
+    window: int,
+    progress: Callable[[int], object] = lambda _posts: None,
+    *,
+    skips_settings: bool = False,
 ) -> None:
     """Verify SQLite's file structure, every row's checksum and every stream's hash chain.
 
@@ -557,6 +561,7 @@ def verify_tables(
 
     :param window: the size of the deduplication window, in operations.
     :param progress: called periodically with the number of posts verified so far.
+    :param skips_settings: for a caller that decodes the settings, which also verifies their checksums.
     :raises RowDamaged: data is damaged or missing.
     """
     result = connection.execute("PRAGMA quick_check").get
@@ -570,7 +575,8 @@ def verify_tables(
     evicted = last_evicted_block(applied_state.ordinal, window)
     _check_operations(_read_operations(connection, evicted), applied_state.ordinal, evicted)
     deque(starmap(decode_sessions, _rows(connection, "sessions")), maxlen=0)
-    verify_settings(_raw_settings(connection))
+    if not skips_settings:
+        verify_settings(_raw_settings(connection))
     _verify_posts(connection, progress)
 
 

@@ -28,6 +28,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import Code
 from bulletin.core.log.interface import position_of
+from bulletin.core.log.membership import Membership
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import encode_row
 from bulletin.i18n import Language
@@ -117,10 +118,19 @@ class FailingCommandTests(RepairTestCase):
             self.assertTrue((await self.admin(1, "rescue", "--stop-before", *words))["may_be_acknowledged"])
         self.assertEqual([*self.data.iterdir()], [self.disk.directory])
 
-    async def test_entries_saved_from_etcd_replace_the_log(self):
+    async def test_with_etcd_the_records_replace_the_log_and_the_list_of_voters(self):
+        self.core.board.store_membership(Membership((), ()).encode())
+        self.disk.write(applied=self.core.apply())
         self.log_failing_command()
-        FailureRecords(self.disk.directory).save_command(self.failure, self.entries)
         (self.disk.directory / "log.1").unlink()
+        for was_new, servers, is_doubtful in (
+            (False, [], True),
+            (True, ["server-1", "elsewhere"], True),
+            (True, ["server-1"], False),
+        ):
+            failure = attrs.evolve(self.failure, was_new=was_new, servers=servers)
+            FailureRecords(self.disk.directory).save_command(failure, self.entries)
+            self.assertEqual((await self.admin(1, "rescue"))["may_be_acknowledged"], is_doubtful)
         await self.admin(0, "rescue", "--yes", "--stop-before", "3.2")
         self.assert_recovered(2, (LOG_CUT, "3.2", 3))
 

@@ -7,6 +7,7 @@ from bulletin.core.board.command_rules import COMMAND_RULES
 from bulletin.core.board.failures import format_position
 from bulletin.core.errors import Reason
 from bulletin.core.log.interface import index_of
+from bulletin.simulation.store import SimulatedStore
 from tests.processes.shared_bugs import FAILING_COMMAND
 from tests.support.memory_cluster import MemoryCluster, MemoryServer
 from tests.support.memory_etcd_cluster import EtcdCluster
@@ -36,7 +37,7 @@ class RaftTests(SynchronousTestCase):
             self.assertTrue(self.post("acknowledged").ok)
             self.assertFalse(self.post("BOOM").ok)
             failure = self.server.disk.failure
-            self.assertEqual((failure.kind, failure.was_new), ("publish", True))
+            self.assertEqual((failure.kind, failure.was_new, failure.servers), ("publish", True, ["s1"]))
             self.assertIn(format_position(failure.position), self.server.fatal)
             self.assertNotIn("BOOM", f"{failure} {self.server.fatal}")
             self.assertEqual(self.server.store.written, index_of(failure.position) - 1)
@@ -70,6 +71,20 @@ class RaftTests(SynchronousTestCase):
 
 class EtcdTests(RaftTests):
     make_cluster = EtcdCluster
+
+    def test_a_restarted_server_saves_the_whole_rest_of_the_log(self):
+        texts, saved = ["BOOM", *(f"later {number}" for number in range(5))], []
+        for text in texts:
+            self.post(text)
+        self.server.kill()
+        with FAILING_COMMAND.planted():
+            self.restart_until_it_stops()
+            self.patch(SimulatedStore, "record_failure", lambda _store, *record: saved.extend(record))
+            self.restart_until_it_stops()
+        failure, entries = saved
+        self.assertFalse(failure.was_new)
+        for text in texts:
+            self.assertIn(text.encode(), b"".join(entry.body for entry in entries))
 
 
 class KindNameTests(SynchronousTestCase):

@@ -6,7 +6,7 @@ from pathlib import Path
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.records import RowUnreadable, decode_setting, encode_row
+from bulletin.core.store.records import RowDamaged, RowUnreadable, decode_setting, encode_row
 from bulletin.storage.sql import load_check
 from bulletin.storage.sql.load_check import find_unreadable_rows
 from bulletin.storage.sql.log_replay import load_state_machine
@@ -64,3 +64,13 @@ class LoadCheckTests(SynchronousTestCase):
         for key, value in rows.items():
             self.store(key, value)
         self.assertCountEqual(self.unreadable_keys(), rows)
+
+    def test_a_damaged_key_is_damage_wherever_it_now_sorts(self):
+        key = "topico\nnowhere\nx"
+        self.store(key, "a topic")
+        intact = self.tables.serialize("main")
+        for damaged in b"\0opico\nnowhere\nx", b"\xffopico\nnowhere\nx", b"topico nowhere\nx":
+            self.tables = apsw.Connection(":memory:")
+            self.addCleanup(self.tables.close)
+            self.tables.deserialize("main", intact.replace(key.encode(), damaged))
+            self.assertRaises(RowDamaged, self.unreadable_keys)
