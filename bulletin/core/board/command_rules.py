@@ -117,6 +117,8 @@ class CommandRule(Generic[P]):
     :param precheck: makes the handler's refusals in advance, so that a refused text need not be logged.
     :param who: returns whether a user who passed the other checks may use it.
     :param when_muted: whether a user may use it who is muted on the board, or in the channel that it ``needs``.
+    :param has_mentions: whether its text mentions people, if it is for a channel.
+    :param keeps_refused_text: whether even a long text is logged when the command is going to be refused.
     """
 
     kind: int
@@ -128,6 +130,8 @@ class CommandRule(Generic[P]):
     needs: Access
     who: Permission[P]
     when_muted: bool
+    has_mentions: bool = False
+    keeps_refused_text: bool = False
 
     def __attrs_post_init__(self) -> None:
         if self.kind in COMMAND_RULES:

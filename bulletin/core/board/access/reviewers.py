@@ -7,7 +7,7 @@ from typing import Any, Final
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import ADMINISTRATOR, ASKER, MODERATOR, OWNER
 from bulletin.core.board.state import BoardState
-from bulletin.core.board.subjects.reports import OpenReport
+from bulletin.core.board.subjects.reports import Accused, OpenReport
 from bulletin.core.board.text.validation import ANONYMOUS_NAME
 
 OVERDUE_DAYS: Final = 7
@@ -22,24 +22,24 @@ class Reviewers:
         self._settings: Final = settings
         self._staff_by_queue: Final[dict[str, frozenset[str]]] = {}
 
-    def current_queue(self, queue: str, accused: str) -> str:
+    def current_queue(self, queue: str, accused: Accused) -> str:
         """Return ``queue``, or the administrators' if it has no other moderators or the accused is staff.
 
         A bot's role counts for its owner, who could otherwise appoint their own reviewers through it.
         """
         if not queue:
             return queue
-        accused = accused.removeprefix(f"{ANONYMOUS_NAME}\n")  # The asker's name follows the pseudonym.
+        author = accused.asker or accused.account
         settings, moderators = self._settings, self._staff(queue)
-        is_staff = settings.users.is_administrator(accused) or any(
-            settings.roles.role_in(queue, name) in _STAFF_ROLES for name in settings.bots.with_bots(accused)
+        is_staff = settings.users.is_administrator(author) or any(
+            settings.roles.role_in(queue, name) in _STAFF_ROLES for name in settings.bots.with_bots(author)
         )
         return queue if moderators and not is_staff else ""
 
-    def of(self, queue: str, accused: str) -> frozenset[str]:
-        """Return who reviews a queue's reports with this `OpenReport.accused`."""
+    def of(self, queue: str, accused: Accused) -> frozenset[str]:
+        """Return who reviews a queue's reports against this accused."""
         staff = self._staff(self.current_queue(queue, accused))
-        accounts = accused.split("\n")
+        accounts = accused.names
         return staff if staff.isdisjoint(accounts) else staff.difference(accounts)
 
     def visible_to(self, user: str, reports: Iterable[OpenReport]) -> list[OpenReport]:
@@ -58,8 +58,8 @@ class Reviewers:
 
 def route_report(
     board: BoardState, stream: str, author: str, *, by_webhook: bool, to_administrators: bool
-) -> tuple[str, str]:
-    """Return the queue and the `OpenReport.accused` for a new report of this author's post."""
+) -> tuple[str, Accused]:
+    """Return the queue and the accused for a new report of this author's post."""
     settings = board.settings
     is_anonymous = author == ANONYMOUS_NAME and stream in settings.by_subject(ASKER)
     # A webhook speaks for the channel's owners.
@@ -69,8 +69,10 @@ def route_report(
             for creator in settings.webhooks.creators[author]
             if creator and (stream, author) in settings.webhooks.ever_created[creator]
         }
-        return "", "\n".join(sorted(creators)) or author
-    accused = settings.bots.account_of(author)
+        if len(creators) > 1:
+            return "", Accused(possible_creators=tuple(sorted(creators)))
+        return "", Accused(creators.pop() if creators else author)
+    accused = Accused(settings.bots.account_of(author))
     is_channel = board.has_channel(stream) and not settings.groups.is_group(stream)
     # Administrators can't clear the moderators' queues, so they take the overflow.
     queue = stream if is_channel and not to_administrators and settings.reports.has_room(stream) else ""

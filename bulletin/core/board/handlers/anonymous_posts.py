@@ -88,6 +88,7 @@ def _post(board: BoardState, actor: Actor, command: Command, new: AnonymousPost)
 POST_ANONYMOUSLY: Final = CommandRule(
     kind=64, payload=AnonymousPost, handler=_post, precheck=_check_post,
     applies_to=CHANNEL, needs=Access.POST, who=authenticated, when_muted=False,
+    has_mentions=True,
 )  # fmt: skip
 
 

@@ -138,6 +138,7 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(
     kind=3, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_post,
     applies_to=_destination(_CHANNEL, Code.NO_SUCH_CHANNEL, "canal"), needs=Access.POST, who=anybody, when_muted=False,
+    has_mentions=True,
 )  # fmt: skip
 
 SEND: Final[CommandRule[PostExtras | None]] = CommandRule(
@@ -249,6 +250,7 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
 EDIT: Final = CommandRule(
     kind=5, payload=PostEdit, handler=_edit, precheck=_check_edit,
     applies_to=POST, needs=Access.WRITE, who=_may_edit, when_muted=False,
+    has_mentions=True,
 )  # fmt: skip
 
 

@@ -65,7 +65,7 @@ def _check_report(board: BoardState, actor: Actor, command: Command, post: Repor
         raise Refusal(Code.NO_SUCH_POST, "seq")
     # Anybody can claim a name that has lost its password, and must not learn from the refusal who asked.
     asker = settings.anonymous.author_of(*report.post) if actor.owner else None
-    if (asker or report.accused) == settings.bots.account_of(report.stored.reporter):
+    if (asker or report.accused.account) == settings.bots.account_of(report.stored.reporter):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST)
     if not Reviewers(settings).of(report.queue, report.accused):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.NO_REVIEWER)
@@ -84,7 +84,7 @@ def _report(board: BoardState, actor: Actor, command: Command, post: ReportedPos
     report = _new_report(board, actor, command, post)
     if asker := board.settings.anonymous.author_of(*report.post):
         # This keeps the asker from reviewing it. The reporter's answer depends only on the pseudonym.
-        report = report._replace(accused=f"{report.accused}\n{asker}")
+        report = report._replace(accused=report.accused._replace(asker=asker))
     # A repetition succeeds silently. A refusal would tell anybody who claims a name what it has reported.
     if _content(report) not in map(_content, board.settings.reports.of_post(*report.post)):
         board.settings.set(REPORT, report.queue, report.key, report.stored)
@@ -126,7 +126,7 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     ):
         _delete_post(board, actor, report)
     # An accused administrator would learn of the report from the audit log.
-    is_secret = any(map(settings.users.is_administrator, report.accused.split("\n")))
+    is_secret = any(map(settings.users.is_administrator, report.accused.names))
     if actor.revision >= Gate.CLOSED_REPORTS_AUDITED and not is_secret:
         # A command has one entry in each section, and the deletion has taken the usual one.
         audit(settings, actor, REPORT, named_channel(board, report), "", True, section=STAFFING)

@@ -64,6 +64,7 @@ def _upload(board: BoardState, actor: Actor, command: Command, piece: UploadPiec
 UPLOAD: Final = CommandRule(
     kind=7, payload=UploadPiece, handler=_upload,
     applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False,
+    keeps_refused_text=True,  # its text is only a list of hashes
 )  # fmt: skip
 
 

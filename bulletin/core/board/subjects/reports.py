@@ -1,7 +1,7 @@
 """How open reports of posts are stored, and an index of them.
 
 A report's subject is its *queue*: the channel whose moderators review it, or empty for the administrators.
-Its key has its id and the accused account, so even the row that removes it says who may hear of that.
+Its key has its id and the accused, so even the row that removes it says who may hear of that.
 """
 
 from collections import Counter
@@ -11,6 +11,7 @@ from bulletin.core.board.setting_values import StoredReport
 from bulletin.core.board.settings import REPORT
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.multimap import Multimap
+from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.limits import KIB, MIB
 
 REPORTS_BYTES_MAX: Final = 32 * MIB
@@ -20,22 +21,54 @@ _OVERHEAD_BYTES: Final = 4 * KIB
 """Counted for each report besides its copy, so that the size limit also bounds their number."""
 
 
+class Accused(NamedTuple):
+    """Who is behind a reported post.
+
+    :param account: its author, a bot's owner, or a webhook's creator. It is the pseudonym for an anonymous
+        post, and empty if there are ``possible_creators``.
+    :param asker: the real author of an anonymous post, whom no reply about the report may show.
+    :param possible_creators: everybody who has created a webhook of the author's name in the channel, if
+        several have. A post doesn't say which of those webhooks wrote it.
+    """
+
+    account: str = ""
+    asker: str = ""
+    possible_creators: tuple[str, ...] = ()
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """Everybody who must not review the report."""
+        return self.possible_creators or ((self.account, self.asker) if self.asker else (self.account,))
+
+    def encode(self) -> str:
+        """Return the form that a report's key has, which is that of `Place.KEY_SUFFIX`."""
+        return "\n".join(self.names)
+
+    @classmethod
+    def decode(cls, stored: str) -> "Accused":
+        match stored.split("\n"):
+            case [account]:
+                return cls(account)
+            case [account, asker] if account == ANONYMOUS_NAME:
+                return cls(account, asker)
+            case creators:
+                return cls(possible_creators=tuple(creators))
+
+
 class OpenReport(NamedTuple):
     """An open report, with the address under which it is stored.
 
     :param id: the log position of the command that created it.
-    :param accused: the account behind the post: its author, a bot's owner, or a webhook's creator. A post doesn't
-        say which of a channel's webhooks of one name wrote it, so all their creators are listed, one a line.
     """
 
     queue: str
     id: int
-    accused: str
+    accused: Accused
     stored: StoredReport
 
     @property
     def key(self) -> str:
-        return f"{self.id} {self.accused}"
+        return f"{self.id} {self.accused.encode()}"
 
     @property
     def post(self) -> tuple[str, int]:
@@ -51,10 +84,10 @@ class OpenReport(NamedTuple):
         return self.stored.holder, bool(self.queue)
 
 
-def split_report_key(key: str) -> tuple[int, str]:
-    """Return the id and the accused account."""
+def split_report_key(key: str) -> tuple[int, Accused]:
+    """Return the id and the accused."""
     id_, _, accused = key.partition(" ")
-    return int(id_), accused
+    return int(id_), Accused.decode(accused)
 
 
 class ReportIndex:

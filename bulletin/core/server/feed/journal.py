@@ -69,7 +69,7 @@ class Kind(IntEnum):  # A plain Enum computes its hash in Python.
     ADMINISTRATOR = auto()  # the user, who was appointed or dismissed
     ACCOUNT = auto()  # the user, whose own settings or permissions changed
     READ = auto()  # the user; the conversation
-    REPORT = auto()  # the queue of a report that was filed or closed; the accused
+    REPORT = auto()  # the queue of a report that was filed or closed; the encoded `Accused`
     BOARD = auto()
 
 
@@ -182,7 +182,7 @@ class Journal:
                 Change(Kind.ACCOUNT, subject): is_shown or setting in (LINKED_IDENTITY, PASSWORD, PUSH),
             }
         elif setting == REPORT:
-            candidates = {Change(Kind.REPORT, subject, detail=split_report_key(which)[1]): True}
+            candidates = {Change(Kind.REPORT, subject, detail=split_report_key(which)[1].encode()): True}
         elif rule.of_channel and subject:
             is_channel = (
                 self._streams.by_name[subject].kind is _CHANNEL

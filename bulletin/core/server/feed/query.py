@@ -36,6 +36,7 @@ from bulletin.core.board.settings import (
     VOTE,
 )
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.subjects.reports import Accused
 from bulletin.core.codec import pack
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
@@ -322,7 +323,11 @@ def _events(
             board, channel, listeners, is_listed=channel in listed, is_brief=query.caches_people
         )
     reviewers = Reviewers(board.settings)
-    notified = [sorted(reviewers.of(one.name, one.detail)) for one in changes if one.kind is Kind.REPORT]
+    notified = [
+        sorted(reviewers.of(one.name, Accused.decode(one.detail)))
+        for one in changes
+        if one.kind is Kind.REPORT
+    ]
     for user in dict.fromkeys(chain(names(Kind.ACCOUNT), *notified)):
         yield listeners.of_users([user]), {"event": "account"}
     for kind, user, _, conversation in changes:

@@ -64,7 +64,7 @@ def _describe(board: StateMachine, reviewers: Reviewers, report: OpenReport, cas
         seq=seq if channel else 0,
         in_group=settings.groups.is_group(stream),
         author=report.stored.author,
-        accused=report.stored.author if "\n" in report.accused else report.accused,
+        accused=report.accused.account or report.stored.author,
         by_webhook=report.stored.by_webhook,
         posted_at=report.stored.posted_at,
         message=report.stored.text,

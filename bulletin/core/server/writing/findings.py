@@ -13,9 +13,6 @@ from bulletin.core.board.commands import (
 )
 from bulletin.core.board.dedup import content_hash, hash_request
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
-from bulletin.core.board.handlers.posts import EDIT, PUBLISH
-from bulletin.core.board.handlers.uploads import UPLOAD
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import OPEN
 from bulletin.core.board.state_machine import StateMachine
@@ -37,7 +34,7 @@ def inspect_text(
     message, payload = draft.message, draft.payload
     if (
         (len(message) > UNCHECKED_TEXT_MAX or findings.copy)
-        and draft.rule is not UPLOAD  # its text is only a list of hashes
+        and not draft.rule.keeps_refused_text
         and command.revision >= Gate.REFUSED_TEXT_OMITTED
         and not board.would_execute(command, payload, request.auth_method, findings)
     ):
@@ -60,11 +57,7 @@ def _with_mentions(board: StateMachine, request: Request, draft: Draft, findings
     is_stranger = auth is AuthMethod.INVALID_TOKEN or (
         auth is AuthMethod.UNAUTHENTICATED and board.settings.policy != OPEN
     )
-    if (
-        is_stranger
-        or draft.rule not in (PUBLISH, POST_ANONYMOUSLY, EDIT)
-        or stream_kind_of(draft.payload) is StreamKind.INBOX
-    ):
+    if is_stranger or not draft.rule.has_mentions or stream_kind_of(draft.payload) is StreamKind.INBOX:
         return findings
     found = find_mentions(draft.message, board.names)
     return attrs.evolve(findings, mentions=found.stored, mentions_all=found.everyone)
