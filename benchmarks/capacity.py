@@ -14,10 +14,11 @@ import time
 import attrs
 
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import REVISION
 from bulletin.core.board.handlers.group_conversations import OPEN_GROUP, GroupMembers
-from bulletin.core.board.handlers.setting_changes import SET, SettingChange
+from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.rows import SettingRow, StoredState
 from bulletin.core.board.state import BoardState

@@ -8,11 +8,11 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Command, Findings, secret_hash
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.accounts import LinkChange, NewToken
 from bulletin.core.board.handlers.marks import Pin
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.webhooks import WebhookChange
 from bulletin.core.errors import Code
 from bulletin.linearizability.command_kinds import CommandKind

@@ -12,6 +12,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.content.attachments import blob_hash, piece_count, references_to
 from bulletin.core.board.gates import Gate
@@ -22,7 +23,6 @@ from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
 from bulletin.core.board.handlers.reports import ReportedPost, Verdict
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.model import Post, StreamKind

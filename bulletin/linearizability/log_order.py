@@ -10,10 +10,10 @@ from typing import Final, TypeAlias
 
 import attrs
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Command, Findings, OperationId, secret_hash, token_id
 from bulletin.core.board.dedup import content_hash
 from bulletin.core.board.handlers.accounts import NewToken
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.sso import IdentityLogin
 from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.board.text.validation import ERASED_NAME

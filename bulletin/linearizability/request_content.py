@@ -2,6 +2,7 @@
 
 from typing import Any, TypeAlias
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import Command, secret_hash, token_id
 from bulletin.core.board.content.attachments import blob_hash, references_to, split_pieces
 from bulletin.core.board.handlers.accounts import ChannelKind, LinkChange
@@ -12,7 +13,6 @@ from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
 from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
 from bulletin.core.board.handlers.reports import ReportedPost, Verdict
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.board.handlers.sso import ProviderChange, TerminalToken
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition

@@ -6,9 +6,9 @@ from typing import Any, NamedTuple
 
 import attrs
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.errors import Code
 from bulletin.linearizability.account_model import Accounts, Requester

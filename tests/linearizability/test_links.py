@@ -2,9 +2,9 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.accounts import LinkChange, NewToken
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.linearizability.command_kinds import CommandKind

@@ -4,9 +4,9 @@ from random import Random
 
 import attrs
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Command, IdScope, encode
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.settings import PURGED

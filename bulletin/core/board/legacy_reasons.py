@@ -7,8 +7,8 @@ from typing import Final
 
 from attrs import evolve
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.handlers.marks import Pin
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.settings import ANNOUNCEMENTS, BANNED, BOT, BOTS_RESERVED, PRIVATE, ROLE
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason

@@ -7,7 +7,8 @@ from typing import Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
-from bulletin.core.board.handlers.setting_changes import draft_change, retention_limits
+from bulletin.core.board.handlers.retention import retention_limits
+from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, PURGED

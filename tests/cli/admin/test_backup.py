@@ -20,8 +20,8 @@ from bulletin.cli.admin.backup_status import read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.old_copies import say_old_copies
 from bulletin.cli.output import Console, Printer
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.gates import REVISION
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership

@@ -9,9 +9,10 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.access import audit_log
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import REVISION, REVISION_OF_LEVEL
-from bulletin.core.board.handlers.setting_changes import SET, SettingChange
+from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.rows import SettingRow, StoredState
 from bulletin.core.board.settings import (

@@ -5,6 +5,7 @@ from attrs import evolve
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.command_rules import decode_payload
 from bulletin.core.board.commands import AuthMethod, IdScope, decode, encode
 from bulletin.core.board.gates import REVISION
@@ -13,7 +14,6 @@ from bulletin.core.board.handlers.bulk_deletion import RecentPosts
 from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.state_machine import COMMAND_RULES

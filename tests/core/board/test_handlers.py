@@ -5,10 +5,11 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.access import audit_log
 from bulletin.core.board.access.audit_log import AUDIT_LOG_ENTRIES_MAX, audit
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.attachments import file_stream_name
 from bulletin.core.board.handlers.posts import remove_dependents
-from bulletin.core.board.handlers.setting_changes import SET, SettingChange
+from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.rows import StoredState
 from bulletin.core.board.setting_values import StoredFile

@@ -6,13 +6,14 @@ from random import Random
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board import change_rules
 from bulletin.core.board.access import audit_log
 from bulletin.core.board.capacity import item_usage
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.handlers import accounts, setting_changes
+from bulletin.core.board.handlers import accounts
 from bulletin.core.board.handlers.accounts import NewToken
 from bulletin.core.board.handlers.posts import PostEdit
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.setting_rules import Key, Scope, Writer
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.state_machine import StateMachine
@@ -77,8 +78,8 @@ class CommandGenerator:
 
 class SettingsTests(SynchronousTestCase):
     def setUp(self):
-        self.patch(setting_changes, "VALUES_PER_SETTING_MAX", 2)
-        self.patch(setting_changes, "item_usage", lambda settings: item_usage(settings)._replace(limit=20))
+        self.patch(change_rules, "VALUES_PER_SETTING_MAX", 2)
+        self.patch(change_rules, "item_usage", lambda settings: item_usage(settings)._replace(limit=20))
         self.patch(accounts, "TOKENS_MAX", 2)
         self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 3)
 

@@ -10,9 +10,9 @@ from attrs import astuple, evolve, filters
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import encode
 from bulletin.core.board.dedup import operation_record, pack_sessions
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.rows import (
     INITIAL_DIGEST,

@@ -1,6 +1,6 @@
 """Tests that a copy of a board removes nothing from a shared store, and that the original goes on removing."""
 
-from bulletin.core.board.handlers.setting_changes import CLAIM_TOKENS_MAX
+from bulletin.core.board.handlers.uploads import CLAIM_TOKENS_MAX
 from bulletin.core.server.blobs.claim import RENEWAL_SECONDS, RETRY_SECONDS, START_DELAY_SECONDS
 from bulletin.core.server.cluster.membership_messages import ListServers, VoterChangeOutcome
 from bulletin.core.store.blobs import BlobsUnavailable

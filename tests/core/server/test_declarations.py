@@ -9,6 +9,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import settings
+from bulletin.core.board.change_rules import CHANGE_RULES, ChangeRule, on_change
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, CommandRule, authenticated
 from bulletin.core.board.commands import NO_FINDINGS, Payload
 from bulletin.core.board.handlers.marks import PIN
@@ -53,7 +54,14 @@ class NewFeatureTests(AccountsTestCase):
     """Declares a user's flags on posts, and a setting that freezes a channel."""
 
     def setUp(self):
-        for table in (settings.RULES, settings.CLOSURES, COMMAND_RULES, OPERATIONS_BY_NAME, RESULTS):
+        for table in (
+            settings.RULES,
+            settings.CLOSURES,
+            CHANGE_RULES,
+            COMMAND_RULES,
+            OPERATIONS_BY_NAME,
+            RESULTS,
+        ):
             self.enterContext(patch.dict(table))
         self.addCleanup(settings.RESTRICTING.discard, FROZEN)
         settings.declare(FLAGGED, Scope.OWN, Key.POST, internal(bool),
@@ -160,6 +168,24 @@ class NewFeatureTests(AccountsTestCase):
         self.assertIs(self.done("settings", **self.guest)["settings"][FROZEN], False)
         self.done("publish", message="oi", **self.owner)
 
+    def test_setting_is_checked_before_it_is_stored_and_then_has_its_effect(self):
+        def require_topic(board, _actor, change):
+            if change.value and not board.settings.get(settings.TOPIC, change.subject):
+                raise Refusal(Code.INVALID_FIELD, "valor")
+
+        def record(board, _actor, change, previous):
+            changes.append((previous, board.settings.get(FROZEN, change.subject)))
+
+        changes = []
+        on_change(FROZEN, ChangeRule(check=require_topic, effect=record))
+        self.open_room()
+        self.refused("sem_permissao", "set", setting=FROZEN, value=True, **self.guest)
+        self.refused("campo_invalido", "set", setting=FROZEN, value=True, **self.owner)
+        self.done("set", setting="topico", value="Férias", **self.owner)
+        for is_frozen in True, False:
+            self.done("set", setting=FROZEN, value=is_frozen, **self.owner)
+        self.assertEqual(changes, [(None, True), (True, None)])
+
     def test_closure_is_enforced_on_a_board_without_passwords(self):
         self.administer("set", setting=FROZEN, value=True, channel="geral")
         self.refused("sem_permissao", "publish", user="ana", channel="geral", message="oi")
@@ -189,6 +215,10 @@ class DeclarationTests(SynchronousTestCase):
             (settings.PINNED, {"audit": Audit.VALUE}),
         ):
             self.assertRaises(ValueError, attrs.evolve, settings.RULES[setting], **change)
+
+    def test_second_or_unreachable_rule_of_a_setting_is_rejected(self):
+        for setting in settings.TOPIC, settings.PINNED:
+            self.assertRaises(ValueError, on_change, setting, ChangeRule())
 
     def test_write_must_say_how_its_command_and_its_result_are_built(self):
         @value

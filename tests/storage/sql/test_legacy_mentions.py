@@ -4,9 +4,10 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.attention import Viewer
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Findings
 from bulletin.core.board.handlers.posts import PostExtras
-from bulletin.core.board.handlers.setting_changes import SET, SettingChange
+from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.reading.selections import ForUser

@@ -9,13 +9,14 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.access.anonymity import keep_asker_until
+from bulletin.core.board.access.anonymity import check_pseudonym_is_free, hide_mutes, keep_asker_until
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.permissions import is_moderator, may_read
 from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
 from bulletin.core.board.command_rules import BOARD, CHANNEL, Access, CommandRule, authenticated
 from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
 from bulletin.core.board.handlers.posts import PostExtras, attach_files, check_extras, with_parent_author
@@ -120,3 +121,16 @@ REVEAL_ASKER: Final = CommandRule(
     kind=65, payload=AskerLookup, handler=_reveal,
     applies_to=BOARD, needs=Access.NONE, who=_may_reveal, when_muted=False,
 )  # fmt: skip
+
+
+def _check_pseudonym(board: BoardState, _actor: Actor, change: SettingChange) -> None:
+    if change.value:
+        check_pseudonym_is_free(board, "ajuste")
+
+
+def _hide_mutes(board: BoardState, _actor: Actor, change: SettingChange, _previous: object) -> None:
+    if change.value:
+        hide_mutes(board.settings, change.subject)
+
+
+on_change(ANONYMOUS_QUESTIONS, ChangeRule(check=_check_pseudonym, effect=_hide_mutes))

@@ -11,8 +11,10 @@ from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.results import Registered
@@ -117,3 +119,13 @@ REVOKE_BOT: Final[CommandRule[None]] = CommandRule(
     kind=24, payload=None, handler=_revoke_bot,
     applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True,
 )  # fmt: skip
+
+
+def _finish_logout(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
+    """A bot without a token is listed as revoked, so its owner would not revoke what it has created."""
+    is_bot = board.settings.bots.owner_of(change.subject)
+    if is_bot and previous is not None and actor.revision >= Gate.BOT_LOGOUT_REVOKES:
+        revoke_tokens(board.settings, change.subject)
+
+
+on_change(TOKEN, ChangeRule(effect=_finish_logout))

@@ -13,8 +13,8 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.channel_deletion import delete_channel
 from bulletin.core.board.handlers.posts import remove_dependents
-from bulletin.core.board.handlers.setting_changes import delete_channel
 from bulletin.core.board.reading import seq_ranges
 from bulletin.core.board.results import Batch
 from bulletin.core.board.rows import EditRow

@@ -17,13 +17,13 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Access, CommandRule, Target, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.account_settings import end_membership
 from bulletin.core.board.handlers.bulk_deletion import (
     BATCH_POSTS,
     BATCH_SETTINGS,
     delete_posts,
     remove_reactions,
 )
-from bulletin.core.board.handlers.setting_changes import end_membership
 from bulletin.core.board.handlers.uploads import drop_file, release_held_files
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind

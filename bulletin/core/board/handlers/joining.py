@@ -8,10 +8,10 @@ from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.change_rules import check_list_length
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.roles import assign_role
-from bulletin.core.board.handlers.setting_changes import check_list_length
 from bulletin.core.board.handlers.space_settings import (
     check_not_archived,
     check_not_muted,

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from typing import Final
 
+import attrs
+
 from bulletin.core.board.access.anonymity import hide_mutes
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import may_enrol
@@ -11,18 +13,16 @@ from bulletin.core.board.access.shares import check_item_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
+from bulletin.core.board.change_rules import ChangeRule, SettingChange, apply_change, on_change
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.roles import record_access
 from bulletin.core.board.settings import (
-    ARCHIVED,
     BARRED,
     JOIN_LINK,
     KEEP_DAYS,
     KEEP_POSTS,
     MUTED,
     OWNER,
-    PRIVATE,
-    REMOVED,
     ROLE,
     ROSTER_CHANGED,
     SPACE,
@@ -89,23 +89,6 @@ def is_title_taken(board: BoardState, title: str, channel: str, space: str) -> b
     return is_name or settings.channels.by_title(title) not in (None, channel)
 
 
-def check_change_in_space(
-    board: BoardState, actor: Actor, setting: str, channel: str, which: str, value: object
-) -> None:
-    """Refuse a change of a space's channel that would separate it from the space's roster."""
-    settings, space = board.settings, board.settings.spaces.space_of(channel)
-    if setting == ROLE and channel != space:
-        raise Refusal(Code.FORBIDDEN, "canal", Reason.ROLE_OF_SPACE)
-    if setting == ROLE:
-        check_room_for_roles(board, actor, space, {which: value}, "qual")
-    if setting == PRIVATE and not value:
-        raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IS_PRIVATE)
-    if setting == REMOVED and settings.spaces.is_roster_shared(channel):
-        raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IN_USE)
-    if setting == ARCHIVED and not value and channel != space:
-        check_not_archived(settings, space, "canal")
-
-
 def check_move(board: BoardState, actor: Actor, channel: str, space: str) -> None:
     """Refuse an owner's move of a channel into ``space``, or out of its space if that is empty."""
     settings, current = board.settings, board.settings.spaces.space_of(channel)
@@ -165,8 +148,9 @@ def _copy_roster(settings: BoardSettings, space: str, channel: str) -> None:
             settings.set(setting, channel, user, stored)
 
 
-def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> None:
-    """Move a channel into a space, or out if ``space`` is empty. Its own name makes it a new space."""
+def _move_channel(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    """Move a channel into a space, or out if there is no value. Its own name makes it a new space."""
+    channel, space = change.subject, str(change.value or "")
     settings, current = board.settings, board.settings.spaces.space_of(channel)
     if space == current:
         return
@@ -190,6 +174,21 @@ def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> N
     if hid_mutes:
         hide_mutes(settings, channel)  # They have moved with it.
     audit(settings, actor, SPACE, channel, "", space or None)
+
+
+on_change(SPACE, ChangeRule(handler=_move_channel))
+
+
+def _change_space_title(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    """Store the title for the space, whichever of its channels the request names."""
+    space = board.settings.spaces.space_of(change.subject)
+    check_space(board.settings, space, "canal")
+    if isinstance(change.value, str) and is_title_taken(board, change.value, space, ""):
+        raise Refusal(Code.NAME_IN_USE, "valor")
+    apply_change(board, actor, attrs.evolve(change, subject=space))
+
+
+on_change(SPACE_TITLE, ChangeRule(handler=_change_space_title))
 
 
 def reset_space(settings: BoardSettings, actor: Actor, space: str) -> None:

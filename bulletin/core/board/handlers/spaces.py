@@ -14,6 +14,7 @@ from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
+from bulletin.core.board.change_rules import check_list_length
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.bot_membership import check_bots_may_join
@@ -24,7 +25,6 @@ from bulletin.core.board.handlers.roles import (
     may_assign_role,
     record_access,
 )
-from bulletin.core.board.handlers.setting_changes import check_list_length
 from bulletin.core.board.handlers.space_settings import (
     check_not_archived,
     check_not_muted,

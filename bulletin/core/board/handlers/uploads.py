@@ -8,6 +8,7 @@ import attrs
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.capacity import file_usage, quota_usage
+from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.content.attachments import (
@@ -20,10 +21,13 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.setting_values import StoredFile
-from bulletin.core.board.settings import FILE, FILE_SIZE_LIMIT
+from bulletin.core.board.settings import FILE, FILE_SIZE_LIMIT, STORE_CLAIM
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
+
+CLAIM_TOKENS_MAX: Final = 16
+"""The board also knows earlier tokens of its claim, since a deposed leader's write may reach the store late."""
 
 UPLOAD_IDLE_SECONDS: Final = 30.0
 """How long an unfinished upload must be idle before it may be deleted to make room for a new one.
@@ -165,3 +169,19 @@ def release_held_files(board: BoardState, posts: Iterable[tuple[str, int]]) -> N
         if (stream, seq) not in board.settings.reports.by_post:
             for id_ in sorted(board.settings.files.of_post(held_stream_name(stream), seq)):
                 drop_file(board, id_)
+
+
+def _drop_if_unattached(board: BoardState, _actor: Actor, change: SettingChange) -> None:
+    if change.subject in board.settings.files.unattached:
+        drop_file(board, change.subject)
+
+
+on_change(FILE, ChangeRule(handler=_drop_if_unattached))
+
+
+def _add_claim_tokens(board: BoardState, _actor: Actor, change: SettingChange) -> None:
+    tokens = [*(STORE_CLAIM.decode(change.value) or ()), *(board.settings.get(STORE_CLAIM) or ())]
+    board.settings.set(STORE_CLAIM, "", "", list(dict.fromkeys(tokens))[:CLAIM_TOKENS_MAX])
+
+
+on_change(STORE_CLAIM, ChangeRule(handler=_add_claim_tokens))

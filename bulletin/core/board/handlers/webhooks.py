@@ -12,6 +12,7 @@ from bulletin.core.board.access.permissions import (
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.change_rules import ChangeRule, on_change
 from bulletin.core.board.command_rules import CHANNEL, Access, CommandRule, Target, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
@@ -97,3 +98,6 @@ def revoke_webhooks_of(settings: BoardSettings, creator: str) -> None:
     """Revoke the webhooks that a user has created."""
     for channel, id_ in settings.webhooks.created_by(creator):
         settings.set(WEBHOOK, channel, id_, None)
+
+
+on_change(RATE_EXEMPT, ChangeRule(takes_webhooks=lambda revision: revision >= Gate.WEBHOOKS_EXEMPTED))

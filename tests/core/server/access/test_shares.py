@@ -5,11 +5,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access import audit_log
 from bulletin.core.board.access.shares import SHARES_WITHOUT_PASSWORD
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.reactions import EMOJIS_MAX, EMOJIS_PER_USER_MAX, StoredReaction
 from bulletin.core.board.gates import REVISION
 from bulletin.core.board.handlers import marks
-from bulletin.core.board.handlers.setting_changes import SET, SettingChange
+from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.settings import REACTION, REMOVED
 from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.command_builders import Driver, create

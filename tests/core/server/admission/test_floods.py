@@ -1,6 +1,6 @@
 """Tests that one user's flood hides or displaces nothing of another's."""
 
-from bulletin.core.board.handlers import setting_changes
+from bulletin.core.board import change_rules
 from bulletin.core.server.reading import people_queries
 from tests.core.server.set_up_case import SetUpBoardTestCase
 
@@ -27,7 +27,7 @@ class FloodTests(SetUpBoardTestCase):
         self.refused("nao_autorizado", "unread", user="dora", private=True)
 
     def test_read_positions_in_deleted_channels_make_room(self):
-        self.patch(setting_changes, "VALUES_PER_SETTING_MAX", 2)
+        self.patch(change_rules, "VALUES_PER_SETTING_MAX", 2)
         for name in ("um", "dois", "tres"):
             self.done("channel", **self.ana, channel=name)
             self.change(self.bia, "lido", self.say(self.ana, "oi", name), which=name)
