@@ -211,7 +211,29 @@ class BoardModel:
             if self._kind_of(command.target) is not StreamKind.CHANNEL:
                 return Code.NO_SUCH_CHANNEL
             return found if self.accounts.can_manage_webhooks(requester, command.target) else Code.FORBIDDEN
-        return found
+        return found or (Code.NO_SUCH_POST if self._needs_deleted_post(command) else None)
+
+    def _needs_deleted_post(self, command: Command) -> bool:
+        if command.revision < Gate.DELETIONS_RECHECKED:
+            return False
+        match command.kind:
+            case CommandKind.EDIT if command.message:
+                needed = [PostEdit.unpack(command.payload).seq]
+            case CommandKind.REACT:
+                needed = [Reaction.unpack(command.payload).seq]
+            case CommandKind.REPORT:
+                needed = [ReportedPost.unpack(command.payload).seq]
+            case CommandKind.PIN if not (pin := Pin.unpack(command.payload)).removes:
+                needed = [pin.seq]
+            case CommandKind.ACCEPT if not (answer := ThreadFlag.unpack(command.payload)).removes:
+                needed = [answer.seq, findings_of(command).thread]
+            case CommandKind.ACCEPT | CommandKind.RESOLVE:
+                needed = [findings_of(command).thread]
+            case _:
+                return False
+        return any(
+            post.seq in needed and post.message is None for post in self._posts.get(command.target, ())
+        )
 
     def _run(self, requester: Requester, command: Command) -> WriteOutcome:
         refused = self.accounts.write_refusal(requester, command)

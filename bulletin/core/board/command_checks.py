@@ -5,12 +5,12 @@ from typing import Any, Final
 from bulletin.core.board.access.permissions import check_permission, may_read
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.command_rules import COMMAND_RULES, POST, anybody, stream_kind_of
+from bulletin.core.board.command_rules import COMMAND_RULES, POST, Live, anybody, stream_kind_of
 from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers import accounts, posts, sso
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import INVITE_ONLY, TOKEN, WEBHOOK
+from bulletin.core.board.settings import INVITE_ONLY, LAST_DELETED, TOKEN, WEBHOOK
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Refusal
 
@@ -48,6 +48,8 @@ def check_command(board: BoardState, command: Command, payload: Any, actor: Acto
     findings = actor.findings
     if findings.refusal and (target is POST or target.before_user):
         raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
+    if target is POST and _is_overtaken_by_deletion(settings, command, payload, actor):
+        raise Refusal(Code.NO_SUCH_POST, target.field)
     target.check(board, actor, command, payload)
     if code is not None:
         raise Refusal(code, "user")
@@ -58,6 +60,17 @@ def check_command(board: BoardState, command: Command, payload: Any, actor: Acto
         raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
     if rule.precheck is not None:
         rule.precheck(board, actor, command, payload)
+
+
+def _is_overtaken_by_deletion(settings: BoardSettings, command: Command, payload: Any, actor: Actor) -> bool:
+    """Return whether a post that a command needs was deleted after the proposing server had read it."""
+    deleted = settings.get(LAST_DELETED, command.target)
+    if deleted is None or actor.revision < Gate.DELETIONS_RECHECKED:
+        return False
+    live = COMMAND_RULES[command.kind].live(payload, command.message)
+    return (Live.POST in live and payload.seq in deleted) or (
+        Live.ROOT in live and actor.findings.thread in deleted
+    )
 
 
 def _user_refusal(settings: BoardSettings, command: Command, actor: Actor) -> Code | None:

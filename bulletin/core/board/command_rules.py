@@ -8,15 +8,15 @@ Pitfalls:
 - `anybody` includes names without a password, which anybody can claim and which need not be registered.
 - ``needs`` doesn't protect private messages, so ``who`` must, like ``_may_react``. It can recognise only the
   recipient.
-- A deletion can overtake a command about a post, whose value then outlives ``WITH_POST``. So readers must
-  skip deleted posts. Such values, and those of posts that the user may no longer read, still count towards
-  a limit: give the removing command a form that clears them all.
+- Below level 22, a deletion can overtake a command about a post, whose value then outlives ``WITH_POST``. So
+  readers must skip deleted posts. Such values, and those of posts that the user may no longer read, still
+  count towards a limit: give the removing command a form that clears them all.
 - The checks apply to undoing, too. If users must always be able to remove a value of their own, declare a
   second command with `BOARD`, ``Access.NONE`` and `authenticated`.
 """
 
 from collections.abc import Callable
-from enum import Enum, auto
+from enum import Enum, Flag, auto
 from typing import Any, Final, Generic, TypeVar
 
 import attrs
@@ -43,6 +43,15 @@ class Access(Enum):
     """Change its posts, as by a reaction. Not everybody may in a private or an archived channel."""
     POST = auto()
     """Write, and add posts. Not everybody may in an announcement channel."""
+
+
+class Live(Flag):
+    """The posts that must not be deleted for a command about a post to succeed."""
+
+    NONE = 0
+    POST = auto()
+    ROOT = auto()
+    """The first post of its thread, which an inspector must put into `Findings.thread`."""
 
 
 @attrs.frozen
@@ -82,7 +91,7 @@ CHANNEL: Final = Target(_check_channel, "canal")
 POST: Final = Target(_check_post, "seq")
 """The post ``payload.seq`` of the channel ``target``, or of that user's inbox if the payload has a true ``inbox``.
 
-The proposing server first refuses a deleted post.
+A deleted post is refused as `CommandRule.live` says.
 """
 
 Permission = Callable[[BoardSettings, Actor, Command, P], bool]
@@ -117,6 +126,8 @@ class CommandRule(Generic[P]):
     :param precheck: makes the handler's refusals in advance, so that a refused text need not be logged.
     :param who: returns whether a user who passed the other checks may use it.
     :param when_muted: whether a user may use it who is muted on the board, or in the channel that it ``needs``.
+    :param live: returns what must not be deleted, given the payload and the text of a command about a `POST`.
+        The inspector checks that in the tables, and the state machine again among the latest deletions.
     :param has_mentions: whether its text mentions people, if it is for a channel.
     :param keeps_refused_text: whether even a long text is logged when the command is going to be refused.
     """
@@ -130,6 +141,7 @@ class CommandRule(Generic[P]):
     needs: Access
     who: Permission[P]
     when_muted: bool
+    live: Callable[[P, str], Live] = lambda *_: Live.POST
     has_mentions: bool = False
     keeps_refused_text: bool = False
 
@@ -154,6 +166,10 @@ class Draft:
     target: str
     message: str
     payload: Payload | None
+
+    @property
+    def live(self) -> Live:
+        return self.rule.live(self.payload, self.message)
 
 
 COMMAND_RULES: Final[dict[int, CommandRule[Any]]] = {}

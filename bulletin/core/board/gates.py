@@ -111,3 +111,6 @@ class Gate:
     CLOSED_REPORTS_AUDITED: Final = 10
     POSITIONS_END_WITH_CHANNEL: Final = 10
     """Deleting a channel removes its members' read positions and followed threads there."""
+
+    DELETIONS_RECHECKED: Final = 11
+    """Deletions are recorded in `LAST_DELETED`, and a command that one has overtaken is refused."""

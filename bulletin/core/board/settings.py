@@ -339,6 +339,11 @@ BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, inte
     personal=[])
 """The ranges of a channel's or an inbox's posts that ``delete_recent`` has deleted."""
 
+LAST_DELETED: Final = declare("ultimas_apagadas", Scope.CHANNEL, Key.NONE, internal(list[int]),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=22,
+    personal=[])
+"""The posts of a channel or an inbox that were deleted last, which a command's inspector may have missed."""
+
 BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
     personal=[Personal(Place.KEY, export=False)])

@@ -14,7 +14,7 @@ from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.channel_deletion import delete_channel
-from bulletin.core.board.handlers.posts import remove_dependents
+from bulletin.core.board.handlers.posts import record_deletions, remove_dependents
 from bulletin.core.board.reading import seq_ranges
 from bulletin.core.board.results import Batch
 from bulletin.core.board.rows import EditRow
@@ -63,6 +63,7 @@ def delete_posts(board: BoardState, actor: Actor, posts: Iterable[tuple[str, int
             remove_dependents(board, stream, seq - 1, seq)
             deleted[stream].append(seq)
     for stream, seqs in deleted.items() if actor.revision >= Gate.FLOOD_CLEANUP else ():
+        record_deletions(settings, actor, stream, seqs)
         settings.set(
             BULK_DELETED, stream, "", seq_ranges.with_numbers(settings.posts.bulk_deleted(stream), seqs)
         )

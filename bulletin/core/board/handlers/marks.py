@@ -9,7 +9,7 @@ from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
-from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, anybody, in_channel
+from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Live, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.content.polls import VOTERS_WITHOUT_PASSWORD_MAX
 from bulletin.core.board.content.reactions import (
@@ -119,6 +119,7 @@ def _pin(board: BoardState, actor: Actor, command: Command, pin: Pin) -> None:
 PIN: Final = CommandRule(
     kind=12, payload=Pin, handler=_pin,
     applies_to=POST, needs=Access.WRITE, who=in_channel(may_pin), when_muted=False,
+    live=lambda pin, _: Live.NONE if pin.removes else Live.POST,
 )  # fmt: skip
 
 

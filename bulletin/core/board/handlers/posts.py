@@ -1,5 +1,6 @@
 """The commands that add, edit and delete posts."""
 
+from collections.abc import Sequence
 from typing import Any, Final
 
 import attrs
@@ -11,7 +12,7 @@ from bulletin.core.board.access.permissions import is_moderator, may_edit, may_m
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.command_rules import POST, Access, CommandRule, Target, anybody
+from bulletin.core.board.command_rules import POST, Access, CommandRule, Live, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Findings, Payload
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
 from bulletin.core.board.gates import Gate
@@ -22,7 +23,17 @@ from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.setting_ends import remove_with_posts
 from bulletin.core.board.setting_values import StoredPoll
-from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, REPORT, RESOLVED, USER_SHARE
+from bulletin.core.board.settings import (
+    CREATED,
+    DELETED,
+    EDITED,
+    FILE,
+    LAST_DELETED,
+    POLL,
+    REPORT,
+    RESOLVED,
+    USER_SHARE,
+)
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.names import has_everyone_word
 from bulletin.core.errors import Code, Reason, Refusal
@@ -35,6 +46,9 @@ _INBOX: Final = StreamKind.INBOX
 # In Python 3.11, a global is ten times as fast to look up as an enum member.
 
 _NO_MENTIONS: Final = False, None
+
+LAST_DELETED_MAX: Final = 400
+"""The length of `LAST_DELETED`, which is two batches of a bulk deletion. Changing it needs a gate."""
 
 
 @value
@@ -241,6 +255,7 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
         _withdraw_acceptance(board.settings, stream.name, seq)  # Nobody has accepted the new text.
     if not message:
         remove_dependents(board, stream.name, seq - 1, seq)
+        record_deletions(board.settings, actor, stream.name, [seq])
     author = actor.findings.author or edit.author
     if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
         channel = "" if edit.inbox or board.settings.groups.is_group(stream.name) else stream.name
@@ -251,6 +266,7 @@ EDIT: Final = CommandRule(
     kind=5, payload=PostEdit, handler=_edit, precheck=_check_edit,
     applies_to=POST, needs=Access.WRITE, who=_may_edit, when_muted=False,
     has_mentions=True,
+    live=lambda _, text: Live.POST if text else Live.NONE,  # a deleted post can be deleted again
 )  # fmt: skip
 
 
@@ -263,6 +279,13 @@ def deletes_own_post(actor: Actor, command: Command) -> bool:
         and actor.findings.author == actor.user
         and (actor.auth is _TOKEN or actor.findings.has_secret)
     )
+
+
+def record_deletions(settings: BoardSettings, actor: Actor, stream: str, seqs: Sequence[int]) -> None:
+    """Update `LAST_DELETED`. Every command that deletes posts, other than by a purge, must call this."""
+    if actor.revision >= Gate.DELETIONS_RECHECKED:
+        deleted = dict.fromkeys([*seqs, *(settings.get(LAST_DELETED, stream) or ())])
+        settings.set(LAST_DELETED, stream, "", list(deleted)[:LAST_DELETED_MAX])
 
 
 def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:

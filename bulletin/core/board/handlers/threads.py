@@ -12,7 +12,7 @@ from bulletin.core.board.access.shares import check_room, has_room_for
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.attention import UNFOLLOWED
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, anybody, authenticated
+from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Live, anybody, authenticated
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.compact.thread_marks import as_thread_marks
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
@@ -135,6 +135,7 @@ def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag)
 FOLLOW: Final = CommandRule(
     kind=16, payload=ThreadFlag, handler=_follow,
     applies_to=POST, needs=Access.READ, who=anybody, when_muted=True,
+    live=lambda *_: Live.NONE,
 )  # fmt: skip
 
 
@@ -161,6 +162,7 @@ def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag
 RESOLVE: Final = CommandRule(
     kind=17, payload=ThreadFlag, handler=_resolve,
     applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
+    live=lambda *_: Live.ROOT,
 )  # fmt: skip
 
 
@@ -182,6 +184,7 @@ def _accept(board: BoardState, actor: Actor, command: Command, answer: ThreadFla
 ACCEPT: Final = CommandRule(
     kind=66, payload=ThreadFlag, handler=_accept,
     applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
+    live=lambda answer, _: Live.ROOT if answer.removes else Live.ROOT | Live.POST,
 )  # fmt: skip
 
 
@@ -202,6 +205,7 @@ def _mark_unread(board: BoardState, actor: Actor, command: Command, mark: Thread
 MARK_THREAD_UNREAD: Final = CommandRule(
     kind=67, payload=ThreadFlag, handler=_mark_unread,
     applies_to=POST, needs=Access.READ, who=anybody, when_muted=True,
+    live=lambda mark, _: Live.NONE if mark.removes else Live.ROOT,
 )  # fmt: skip
 
 

@@ -3,14 +3,14 @@
 from typing import Any, Final
 
 from bulletin.core.board.access.permissions import has_admin_rights
-from bulletin.core.board.command_rules import POST, Draft, stream_kind_of
+from bulletin.core.board.command_rules import POST, Draft, Live, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
 from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
-from bulletin.core.board.handlers.marks import REACT, Pin
+from bulletin.core.board.handlers.marks import REACT
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.reports import REPORT_POST
-from bulletin.core.board.handlers.threads import ACCEPT, FOLLOW, MARK_THREAD_UNREAD, RESOLVE, ThreadFlag
+from bulletin.core.board.handlers.threads import ACCEPT, FOLLOW, MARK_THREAD_UNREAD, RESOLVE
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
@@ -74,28 +74,20 @@ async def _find_thread(request: Request, post: Post) -> Findings:
     return Findings(thread=post.thread or post.seq, thread_authors=tuple(authors))
 
 
-async def _read_target(request: Request, draft: Draft) -> Post | None:
-    payload: Any = draft.payload
-    return await _read_post(request, stream_kind_of(payload), draft.target, payload.seq)
-
-
-async def require_post(request: Request, draft: Draft, *, may_be_deleted: bool = False) -> Post | None:
+async def require_post(request: Request, draft: Draft) -> Post | None:
     """Read the post that a command applies to, and set the request's ``finding`` if it is gone.
 
     The state machine gives that refusal only to a user who may know, and never to a retry.
     """
-    post = await _read_target(request, draft)
-    if post is None or (post.deleted and not may_be_deleted):
+    payload: Any = draft.payload
+    post = await _read_post(request, stream_kind_of(payload), draft.target, payload.seq)
+    if post is None or (post.deleted and Live.POST in draft.live):
         request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
     return post
 
 
-def _removes(draft: Draft) -> bool:
-    return isinstance(draft.payload, Pin | ThreadFlag) and draft.payload.removes
-
-
 async def _inspect_post(context: RequestContext, draft: Draft) -> Findings:
-    await require_post(context.request, draft, may_be_deleted=_removes(draft))
+    await require_post(context.request, draft)
     return NO_FINDINGS
 
 
@@ -107,13 +99,11 @@ async def _copy_reported_post(context: RequestContext, draft: Draft) -> Findings
 
 
 async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
-    """Find the thread of a post. Unless the command only follows it, require its first post, and add the author."""
-    # A mark that has raced with the first post's deletion must stay removable.
-    is_unmarking = draft.rule is MARK_THREAD_UNREAD and _removes(draft)
-    request, needs_first_post = context.request, not (draft.rule is FOLLOW or is_unmarking)
-    post = await _read_target(request, draft)
+    """Find the thread of a post. If the command needs its first post, require that, and add its author."""
+    request = context.request
+    post = await require_post(request, draft)
     root = 0 if post is None else (await _find_thread(request, post)).thread
-    if root and not needs_first_post:
+    if root and Live.ROOT not in draft.live:
         return Findings(thread=root)
     if post is not None and root not in (0, post.seq):
         post = await _read_post(request, post.kind, post.stream, root, ReadLevel.LOCAL)
@@ -121,11 +111,6 @@ async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
         request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
         return NO_FINDINGS
     return Findings(author="" if post.by_webhook else _known_author(context, post), thread=root)
-
-
-async def _inspect_answer(context: RequestContext, draft: Draft) -> Findings:
-    await require_post(context.request, draft, may_be_deleted=_removes(draft))
-    return await _inspect_thread(context, draft)
 
 
 def _known_author(context: RequestContext, post: Post) -> str:
@@ -230,8 +215,7 @@ class EditInspector:
     async def inspect(self, context: RequestContext, draft: Draft) -> Findings:
         operation = context.request.operation
         assert isinstance(operation, EditPost)
-        # A deleted post can be deleted again, but not edited.
-        post = await require_post(context.request, draft, may_be_deleted=not draft.message)
+        post = await require_post(context.request, draft)
         if post is None:
             return NO_FINDINGS
         author = _known_author(context, post)
@@ -261,7 +245,7 @@ def register(features: Features) -> None:
     features.inspect(FOLLOW, _inspect_thread)
     features.inspect(RESOLVE, _inspect_thread)
     features.inspect(MARK_THREAD_UNREAD, _inspect_thread)
-    features.inspect(ACCEPT, _inspect_answer)
+    features.inspect(ACCEPT, _inspect_thread)
     features.inspect(POST_ANONYMOUSLY, _inspect_reply, when=lambda draft: _replied_seq(draft) > 0)
     features.inspect(
         PUBLISH, _inspect_reply, when=lambda draft: draft.payload is not None and _replied_seq(draft) > 0
