@@ -114,3 +114,5 @@ class Gate:
 
     DELETIONS_RECHECKED: Final = 11
     """Deletions are recorded in `LAST_DELETED`, and a command that one has overtaken is refused."""
+    AUDIT_EVICTS_BULK_FIRST: Final = 11
+    """A full section of the audit log evicts an entry of the busiest account's most frequent action."""

@@ -7,6 +7,7 @@ from random import Random
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access import audit_log
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import SettingChange
@@ -18,15 +19,20 @@ from bulletin.core.board.rows import SettingRow, StoredState
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
+    ASKER_REVEALED,
     AUDIT_LOG,
     BANNED,
     BOT,
+    ERASED,
     GROUP,
     GROUP_CREATOR,
+    KEEP_DAYS,
+    LINK,
     MEMBER,
     MUTED,
     OWNER,
     PASSWORD,
+    PASSWORD_RESET,
     PRIVATE,
     REMOVED,
     ROLE,
@@ -121,6 +127,30 @@ class CapacityTests(SynchronousTestCase):
         give(None, "v")
         kept = [whom for _, (*_, whom, _) in sorted(self.settings.get_all(AUDIT_LOG).items())]
         self.assertEqual(kept, ["robo", *"dab", *"yzv"])
+
+    def test_bulk_work_evicts_its_own_oldest_entries_and_not_the_accounts_rare_ones(self):
+        self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 14)
+        rare, bulk = [PASSWORD_RESET, ASKER_REVEALED], [REMOVED, KEEP_DAYS, ARCHIVED, ERASED]
+
+        def work(revision):
+            for action in rare + bulk:
+                for number in range(30 if action in bulk else 1):
+                    audit_log.audit(
+                        self.settings, self.actor(revision=revision), action, f"c{number}", "", None
+                    )
+            return {(entry.action, entry.channel) for entry in self.settings.get_all(AUDIT_LOG).values()}
+
+        self.assertEqual(work(REVISION_OF_LEVEL[21]), {(ERASED, f"c{number}") for number in range(16, 30)})
+        self.assertLessEqual(
+            {(each, "c0") for each in rare} | {(each, "c29") for each in bulk}, work(REVISION)
+        )
+
+    def test_invitations_evict_no_reset_link(self):
+        self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 3)
+        kinds = [LinkKind.RESET.value] + 9 * [LinkKind.INVITE.value]
+        for kind in kinds:
+            audit_log.audit(self.settings, self.actor(), LINK, "", "", kind)
+        self.assertEqual([entry.value for entry in self.settings.get_all(AUDIT_LOG).values()], kinds[:3])
 
     def test_restarted_server_evicts_the_same_entries(self):
         self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 5)

@@ -14,6 +14,7 @@ from bulletin.core.board.settings import (
     ARCHIVED,
     AUDIT_LOG,
     DISPLAY_NAME,
+    LINK,
     MAY_INVITE,
     MEMBER,
     PINNED,
@@ -24,7 +25,7 @@ from bulletin.core.board.settings import (
     TITLE,
     TOPIC,
 )
-from bulletin.core.board.subjects.audit import BY_ADMINISTRATOR, CLOCK_DIGITS, ENROLMENT, STAFFING
+from bulletin.core.board.subjects.audit import BY_ADMINISTRATOR, CLOCK_DIGITS, ENROLMENT, STAFFING, Section
 from bulletin.core.board.text.validation import ERASED_NAME
 
 AUDIT_LOG_ENTRIES_MAX: Final = 1000
@@ -40,10 +41,7 @@ def audit(
     settings: BoardSettings, actor: Actor, action: str, channel: str, whom: str, value: object,
     *, previous: object = None, section: str | None = None
 ) -> None:  # fmt: skip
-    """Add an entry to the audit log.
-
-    If its section is full, the oldest entry of the account with the most entries there is evicted.
-    Otherwise one busy user could push out everybody else's entries.
+    """Add an entry to the audit log, and evict another if its section is full.
 
     :param previous: the value that the action has replaced.
     :param section: the mark of the entry's section, if the action doesn't imply it.
@@ -61,10 +59,24 @@ def audit(
     if has_sections:
         peers = settings.audit.section_of(key, entry)
         while peers.size >= AUDIT_LOG_ENTRIES_MAX:
-            settings.set(AUDIT_LOG, "", peers.next_to_evict(), None)
+            settings.set(AUDIT_LOG, "", _next_to_evict(settings, peers, actor.revision), None)
     elif len(entries := settings.get_all(AUDIT_LOG)) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
     settings.set(AUDIT_LOG, "", key, entry)
+
+
+def _next_to_evict(settings: BoardSettings, section: Section, revision: int) -> str:
+    """Return the oldest entry of the busiest account's most frequent action.
+
+    So a busy user pushes out nobody else's entries, and bulk work doesn't push out the user's rarer actions.
+    """
+    keys, entries = section.busiest_keys(), settings.get_all(AUDIT_LOG)
+    if revision < Gate.AUDIT_EVICTS_BULK_FIRST:
+        return keys[0]
+    # Invitations are issued in bulk, and only their value tells them from reset links.
+    actions = [(each.action, each.action == LINK and each.value) for each in map(entries.__getitem__, keys)]
+    [(most_frequent, _)] = Counter(actions).most_common(1)  # In a tie, this is the one that occurs first.
+    return keys[actions.index(most_frequent)]
 
 
 def _section_mark(settings: BoardSettings, entry: AuditEntry, previous: object) -> str:

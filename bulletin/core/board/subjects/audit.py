@@ -1,4 +1,4 @@
-"""Divides the audit log into sections, and finds the entry to evict from one without a scan.
+"""Divides the audit log into sections, and finds the busiest account of each without a scan.
 
 Each section has a limit of its own. So members can't evict what administrators did, and enrolment, which
 is most of a large board's log, evicts nothing else.
@@ -6,6 +6,7 @@ is most of a large board's log, evicts nothing else.
 
 from bisect import bisect_left, insort
 from collections import defaultdict
+from collections.abc import Sequence
 from typing import Final
 
 from bulletin.core.board.setting_values import AuditEntry
@@ -30,20 +31,20 @@ class Section:
     def __init__(self) -> None:
         self.size = 0
         self._keys: Final[dict[str, list[str]]] = {}
-        self._ranking: Final[list[tuple[int, str]]] = []
-        """Each account's negated number of entries and its oldest key, sorted."""
+        self._ranking: Final[list[tuple[int, str, str]]] = []
+        """Each account's negated number of entries, its oldest key and its name, sorted."""
 
     def __contains__(self, account: str) -> bool:
         return account in self._keys
 
-    def next_to_evict(self) -> str:
-        """Return the oldest entry of the accounts that have the most."""
-        return self._ranking[0][1]
+    def busiest_keys(self) -> Sequence[str]:
+        """Return the keys of the account that has the most, oldest first. The oldest entry decides a tie."""
+        return self._keys[self._ranking[0][2]]
 
     def update(self, account: str, key: str, *, adds: bool) -> None:
         keys = self._keys.pop(account, [])
         if keys:
-            del self._ranking[bisect_left(self._ranking, (-len(keys), keys[0]))]
+            del self._ranking[bisect_left(self._ranking, (-len(keys), keys[0], account))]
         if adds:
             insort(keys, key)
         else:
@@ -51,7 +52,7 @@ class Section:
         self.size += 1 if adds else -1
         if keys:
             self._keys[account] = keys
-            insort(self._ranking, (-len(keys), keys[0]))
+            insort(self._ranking, (-len(keys), keys[0], account))
 
 
 class AuditIndex:
