@@ -10,6 +10,7 @@
     state, streams, model       users, channels and posts
     settings                    declares everything else that is stored
     setting_rules, _values      the terms of a declaration; the compound values
+    change_rules                how a subject declares the checks and effects of changing a setting
     settings_store              the table of current values
     board_settings              that table, with the lookups of all subjects
     setting_ends                removes the values that end with a channel, a post or a user's access

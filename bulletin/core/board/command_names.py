@@ -10,10 +10,10 @@ from functools import cache
 from typing import NamedTuple
 
 from bulletin.core.board import handlers, state_machine  # noqa: F401 - the latter imports all handlers
+from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.command_rules import CommandRule, decode_payload
 from bulletin.core.board.commands import decode
 from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
-from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.setting_rules import Key
 from bulletin.core.board.settings import RULES
 
