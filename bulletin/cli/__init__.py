@@ -15,6 +15,7 @@
     members, profile                  lists of people and group conversations; names and notifications
     bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``
     spaces/, space_names              the command ``space``; naming its channels as ``SPACE/TITLE``
+    lists/, archive                   read files of people; read a folder or a ZIP within limits
     output, progress                  print results, and show progress
     post_warnings                     warns of unreachable mentions, archives and unprotected inboxes
     anonymity                         keeps an anonymous asker's name out of their own thread

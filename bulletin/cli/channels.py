@@ -97,7 +97,7 @@ async def channel(
     change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
     if users == ["-"] and not values:
         users = [read_list_from_stdin() + "\n"]
-    author = await moderation.author_to_delete(client.board, change, users) if delete_recent else ""
+    author = await moderation.author_to_delete(client, change, users) if delete_recent else ""
     if change:
         if change == "delete":
             await client.warn_and_confirm(

@@ -1,10 +1,10 @@
 """Finds the people in a typed or pasted list; the ``group`` command; giving several people a role."""
 
-import sys
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from typing import Final
 
+from bulletin.cli.lists.preview import describe_columns
 from bulletin.cli.output import CommandContext, name_list, shown_name
 from bulletin.cli.parser import Argument, command
 from bulletin.client.api import Board
@@ -15,36 +15,32 @@ from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, MODERATOR, ROLE
-from bulletin.core.board.text.class_lists.table import SEPARATOR
+from bulletin.core.board.text.class_lists.table import SEPARATOR, ColumnUse
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.core.wire.directory_requests import CLASS_LIST_BYTES_MAX, ClassListEntry
+from bulletin.core.wire.directory_requests import ClassListEntry
 from bulletin.core.wire.people_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option
-from bulletin.runtime.text_input import decode, stdin_closed_error
 
 PROBLEMS_SHOWN_MAX: Final = 20
 
 
 def read_list_from_stdin() -> str:
-    """Return the class list on standard input, in whichever encoding a spreadsheet has saved it."""
-    if sys.stdin is None:
-        raise stdin_closed_error()
-    try:
-        # Even in UTF-16, a list that is cut here is over the limit, so it is refused whole.
-        return decode(sys.stdin.buffer.read(8 * CLASS_LIST_BYTES_MAX))
-    except UnicodeDecodeError:
-        raise UserError(N_("The list is not text in a known encoding. Save it as CSV in UTF-8.")) from None
+    """Return the class list on standard input, however a spreadsheet has saved it."""
+    from bulletin.cli.lists.files import read_list_file  # noqa: PLC0415 - most commands need no zipfile
+
+    return read_list_file("-")
 
 
-async def resolve_people(board: Board, words: Sequence[str]) -> list[Person]:
+async def resolve_people(host: CommandContext, words: Sequence[str]) -> list[Person]:
     """Return the people whom the words name, once each. A word is a user name, a display name, or a class list.
 
     :raises Refused: a name is nobody's.
     :raises UserError: an entry is uncertain, or several are wrong.
     """
+    board = host.board
     names = (name for word in words if len(word) <= NAME_BYTES_MAX for name in (word, word.removeprefix("@")))
     people = await board.people_named(*dict.fromkeys(names))
     has_sso = await _has_sso(board)
@@ -53,12 +49,28 @@ async def resolve_people(board: Board, words: Sequence[str]) -> list[Person]:
         if word in people and has_sso:
             await _check_unclaimed(board, word)
         user = word if word in people else word.removeprefix("@")
-        entries += [ClassListEntry(word, (user,))] if user in people else await board.read_class_list(word)
+        entries += [ClassListEntry(word, (user,))] if user in people else await _read_list(host, word)
+    if unknown := list(dict.fromkeys(entry.status for entry in entries if entry.status)):
+        template = N_(
+            "Nothing was changed, because these statuses are unknown: {words}. "
+            "Replace each with 'active' or 'inactive', or delete that column."
+        )
+        raise UserError(template, words=name_list(unknown))
     if problems := [entry for entry in entries if len(entry.users) != 1]:
         raise await _list_error(board, problems)
     users = dict.fromkeys(entry.users[0] for entry in entries)
     people |= await board.people_named(*(user for user in users if user not in people))
     return [people[user] for user in users if user in people]
+
+
+async def _read_list(host: CommandContext, text: str) -> Sequence[ClassListEntry]:
+    """Return a class list's entries, after saying how its table was read."""
+    show, read = host.show, await host.board.preview_class_list(text)
+    if read.used:
+        show.console.print_error(describe_columns(show, ColumnUse(read.used, read.guessed, read.ignored)))
+    if read.left_out:
+        show.notice(N_("Left out because of their status: {rows}"), rows="; ".join(read.left_out))
+    return read.entries
 
 
 async def _has_sso(board: Board) -> bool:
@@ -118,15 +130,16 @@ def _unconfirmed_error(person: Person) -> UserError:
     return UserError(template, name=person.name, shown=person.display_name or person.name)
 
 
-async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str]) -> None:
+async def set_roles(host: CommandContext, channel: str, role: Value, words: Sequence[str]) -> None:
     """Give a role to the people in a list, or with None remove theirs. If a name is wrong, nothing changes."""
+    board = host.board
     if len(words) == 1 and not SEPARATOR.search(words[0]) and not await _has_sso(board):
         try:
             return await board.set(ROLE, role, channel=channel, which=words[0])
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:  # it may be a display name
                 raise
-    people = await resolve_people(board, words)
+    people = await resolve_people(host, words)
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     if role is not None:
@@ -180,9 +193,9 @@ async def reporting_demoted_bots(host: CommandContext, channel: str, role: Value
         )
 
 
-async def open_group(board: Board, words: Sequence[str]) -> str:
+async def open_group(host: CommandContext, words: Sequence[str]) -> str:
     """Return the channel of the user's group conversation with the people in a list."""
-    return await board.group(*(person.name for person in await resolve_people(board, words)))
+    return await host.board.group(*(person.name for person in await resolve_people(host, words)))
 
 
 @command(
@@ -198,9 +211,9 @@ async def open_group(board: Board, words: Sequence[str]) -> str:
 async def group(host: CommandContext, words: tuple[str, ...], *, leave: bool) -> None:
     """Print the channel of a group conversation, or leave it. Without names, list the user's groups."""
     if leave:
-        await _leave_group(host, await _find_group(host.board, words))
+        await _leave_group(host, await _find_group(host, words))
     elif words:
-        channel = await open_group(host.board, words)
+        channel = await open_group(host, words)
         host.show.result([channel], channel=channel)
     else:
         groups = await host.board.groups()
@@ -222,16 +235,16 @@ async def _leave_group(host: CommandContext, channel: str) -> None:
     host.show.record(channel=channel)
 
 
-async def _find_group(board: Board, words: Sequence[str]) -> str:
+async def _find_group(host: CommandContext, words: Sequence[str]) -> str:
     """Return the user's existing group conversation that has this channel, or these other members."""
     if not words:
         raise UsageError(N_("--leave needs the other members, or the name of the group's channel"))
-    groups = await board.groups()
+    groups = await host.board.groups()
     if len(words) == 1 and words[0] in groups:
         return words[0]
     if len(words) == 1 and is_group_name(words[0]):
         raise UserError(N_("You are not in the group conversation {channel}."), channel=words[0])
-    wanted = {board.user, *(person.name for person in await resolve_people(board, words))}
+    wanted = {host.board.user, *(person.name for person in await resolve_people(host, words))}
     match [channel for channel, members in groups.items() if set(members) == wanted]:
         case [channel]:
             return channel

@@ -156,7 +156,7 @@ async def apply_subcommand(
     setting, value = setting_for(change, values)
     if setting == ROLE:
         async with reporting_demoted_bots(host, channel, value):
-            await set_roles(board, channel, value, users)
+            await set_roles(host, channel, value, users)
     else:
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
     if setting not in (KEEP_DAYS, KEEP_POSTS):
@@ -168,13 +168,13 @@ async def apply_subcommand(
         host.show.notice(message, space=board.spelled(channel), change=change)
 
 
-async def author_to_delete(board: Board, change: str, users: Sequence[str]) -> str:
+async def author_to_delete(host: CommandContext, change: str, users: Sequence[str]) -> str:
     """Return whose posts `DELETE_RECENT` deletes. Call it before the subcommand, so that a refusal changes nothing."""
     if change == "remove":  # which also takes lists and display names
-        users = [person.name for person in await resolve_people(board, users)]
+        users = [person.name for person in await resolve_people(host, users)]
     if change not in {"mute", "ban", "remove"} or len(users) != 1:
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
-    if not (await board.settings(mine=True))[ADMINISTRATOR]:
+    if not (await host.board.settings(mine=True))[ADMINISTRATOR]:
         raise UserError(N_("Nothing was changed, because only administrators can use --delete-recent."))
     return users[0]
 

@@ -132,20 +132,27 @@ class DirectoryOperations(CommunityOperations):
 
         :raises Refused: the list has more than 5,000 people, or 768 KiB.
         """
+        return list((await self.preview_class_list(text)).entries)
+
+    async def preview_class_list(self, text: str) -> ClassListRead:
+        """Like `read_class_list`, but also return which columns were used, and which rows were left out."""
         if not isinstance(text, str):
             raise wrong_type("the list as a str, with a person in each line", text)
         too_long = Refused(Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG), "")
         if len(text.encode(errors="replace")) > CLASS_LIST_BYTES_MAX:
             raise too_long
         if not text.strip():
-            return []
+            return ClassListRead((), ())
         if read := await if_supported(self.ask(ReadClassList(_LEVEL, self.user, text), ClassListRead)):
-            return list(read.entries)
+            return read
         try:
-            entries = read_class_list(text, _index(await self._everybody()))
+            found, columns, left_out = read_class_list(text, _index(await self._everybody()))
         except ListTooLong:
             raise too_long from None
-        return [ClassListEntry(entry.text, tuple(entry.users), entry.is_partial) for entry in entries]
+        entries = (
+            ClassListEntry(each.text, tuple(each.users), each.is_partial, each.status) for each in found
+        )
+        return ClassListRead(tuple(entries), (), *columns, tuple(left_out))
 
     async def partners(self) -> list[str]:
         """Return the users with whom this user has exchanged private messages, sorted."""

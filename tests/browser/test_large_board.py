@@ -65,9 +65,14 @@ class LargeBoardTests(BrowserCase):
 
         ana.find("#menu").click()
         ana.find("#new-message-open").click()
-        ana.paste(ana.find("#recipients"), "Alves, Pedro\nNunes, Beatriz")
+        ana.paste(
+            ana.find("#recipients"),
+            "Nome;Fase;Nota\nAlves, Pedro;Cursando;7\nNunes, Beatriz\n"
+            "Zeca Reis;Trancado\nVitória Ramos;Férias",
+        )
         self.wait_for("#new-message .chips li", ["Pedro Alves"])
-        ana.find("#new-message .report .unknown")
+        for part in "unknown", "status", "inactive", "columns-read":
+            ana.find(f"#new-message .report .{part}")
         ana.find("#recipients").send_keys("u299", Keys.ENTER)
         self.wait_for("#new-message .chips li", ["Pedro Alves", "u299"])
         self.check_screen(ana, "large-board-picker")

@@ -7,9 +7,9 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
+from bulletin.cli.lists.enrolments import Enrolment, EnrolmentReader
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.spaces import clearing
-from bulletin.cli.spaces.enrolment_file import Enrolment, parse_enrolments
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
 from bulletin.core.board.text.class_lists.status import Status
@@ -240,6 +240,45 @@ class SyncTests(SpaceCase):
             )
             self.assertEqual(list(self.roster("7A")), expected)
 
+    def test_file_of_changes_removes_only_those_who_left(self):
+        self.sync("7A,ana, 7A,bia, 7A,caio,")
+        rows = "space,user,role,status\n7A,bia,,deleted\n7A,caio,observer,deleted"
+        self.set_stdin(rows)
+        advice = " ".join(self.run_as("ana", "space sync --yes -"))
+        self.assertEqual(["--remove-left" in advice, "--remove-missing" in advice], [True, False])
+        self.sync("", "--yes --remove-left", header=rows)
+        self.assertEqual(list(self.roster("7A")), ["ana", "caio"])
+
+    def test_guessed_status_withholds_access_but_removes_only_once_it_is_named(self):
+        self.sync("7A,ana, 7A,bia,")
+        rows, header = "7A,ana,,Cursando 7A,bia,,Trancado 7A,caio,,Trancado", "space,user,role,Fase"
+        for option, expected in ("", ["ana", "bia"]), ("--columns status=Fase", ["ana"]):
+            self.sync(rows, f"--yes --remove-missing {option}", header=header)
+            self.assertEqual(list(self.roster("7A")), expected)
+
+    def test_unreadable_row_keeps_everybody_whom_it_could_mean(self):
+        self.sync("7A,ana, 7A,bia,")
+        for row in "7A,,,férias", ",bia,,férias", ",,,férias", "7A,#N/D,,", "#REF!,bia,,", "7A,,observer,":
+            self.sync(f"7A,ana,, {row}", "--yes --remove-missing", header="space,user,role,status")
+            self.assertEqual("bia" in self.roster("7A"), "observer" not in row, row)
+
+    def test_classes_of_an_export_keep_their_ids_and_get_titles_only_when_new(self):
+        self.sync("c3,bia,")
+        (folder := Path(self.mktemp())).mkdir()
+        for name, text in {
+            "enrollments": "classSourcedId,userSourcedId,role c1,1,P c2,2,S c3,1,S c4,1,S",
+            "users": "sourcedId,username 1,bia 2,caio",
+            "classes": "sourcedId,title c1,Algebra c2,Algebra c3,Art c4,geraI",
+            "manifest": "propertyName,value file.enrollments,delta",
+        }.items():
+            (folder / f"{name}.csv").write_text(text.replace(" ", "\n"))
+        command = "space sync --yes --map P=owner,S=member"
+        self.run_as("ana", f"{command} --remove-missing", str(folder), status=1)
+        self.run_as("ana", command, str(folder))
+        self.assertEqual([self.roster("c1"), self.roster("c2")], [{"bia": "owner"}, {"caio": "member"}])
+        titles = self.values("title", "ana", "space list --all")
+        self.assertCountEqual(titles, ["Algebra (c1)", "Algebra (c2)", "c3", "geraI (c4)"])
+
     def test_internal_ids_enrol_nobody_by_chance(self):
         rows, header = "7A,bia, 7A,u17, 7A,u18,", "classSourcedId,userSourcedId,role"
         self.assertEqual(self.sync(rows, header=header, status=1), [])
@@ -402,6 +441,10 @@ class SyncTests(SpaceCase):
         self.sync("7A,caio,", "--yes --adopt")
         self.sync("7A,bia,owner 7A,caio,member")
         self.assertEqual(self.roster("7A"), {"bia": "owner", "caio": "member"})
+
+
+def parse_enrolments(text, named=None, today=""):
+    return EnrolmentReader(named or {}, today=today).read(text)
 
 
 class EnrolmentFileTests(SynchronousTestCase):

@@ -1,7 +1,7 @@
 """Removes or erases those who have left: one person, or all whom a file names."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 
 from bulletin.cli.admin.command_runner import Admin
@@ -14,14 +14,15 @@ from bulletin.cli.admin.control_client import (
 from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.old_copies import say_old_copies
 from bulletin.cli.admin.personal_data import erase_accounts, fetch_posts
-from bulletin.cli.list_file import read_list_file
+from bulletin.cli.lists.files import read_list_file
+from bulletin.cli.lists.leavers import read_leavers
+from bulletin.cli.lists.options import Words
+from bulletin.cli.lists.preview import describe_columns
 from bulletin.cli.output import name_list
 from bulletin.cli.progress import with_progress
 from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import BANNED
-from bulletin.core.board.text.class_lists.status import Status, find_status_columns, status_of
-from bulletin.core.board.text.class_lists.table import find_columns, split_rows
-from bulletin.core.client.naming import normalize_name
+from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.errors import N_
 from bulletin.core.wire.account_requests import Account
 from bulletin.core.wire.erasure_requests import ListUserPosts
@@ -88,12 +89,23 @@ async def _say_remaining_copies(admin: Admin) -> None:
 
 
 async def remove_or_erase_listed(
-    admin: Admin, file: str, *, erases: bool, yes: bool, keep_webhooks: bool
+    admin: Admin,
+    file: str,
+    named: Mapping[Column, str],
+    words: Words,
+    *,
+    erases: bool,
+    yes: bool,
+    keep_webhooks: bool,
 ) -> None:
     """Remove or erase the people in a file, after showing who they are."""
     show, text = admin.show, read_list_file(file)
     accounts = (await fetch_accounts(admin)).accounts
-    chosen = _match(admin, _names_in(text, {each.name for each in accounts}), accounts)
+    spellings = {name for each in accounts for name in _spellings(each)}
+    names, columns = read_leavers(text, spellings, named, words, erases=erases)
+    if columns.used:
+        show.line(describe_columns(show, columns))
+    chosen = _match(admin, names, accounts)
     if erases:  # An unfinished erasure has lost its name claim, so the file may no longer find it.
         chosen |= {
             each.name: each
@@ -105,6 +117,7 @@ async def remove_or_erase_listed(
             N_("Nothing was changed. The file needs one user name in each line, or a column 'user'.")
         )
     _preview(admin, chosen.values())
+    show.record(type="plan", users=list(chosen), columns=columns._asdict())
     if earlier := [name for name, each in chosen.items() if each.is_erased]:
         show.say(N_("The erasure of these accounts was begun earlier: {users}"), users=name_list(earlier))
     await warn_of_lost_roles(admin, chosen)
@@ -133,32 +146,8 @@ async def remove_or_erase_listed(
     await _say_remaining_copies(admin)
 
 
-def _names_in(text: str, users: Collection[str]) -> list[str]:
-    """Return the column of user names if a header announces one, or else each line up to its first tab."""
-    header, *rows = [cells for _, cells in split_rows(text)] or [[]]
-    columns = find_columns(header) if rows else None
-    # In a line that begins with a user name, a later "Login" is that person's display name, and no heading.
-    if columns and len(columns.users) == 1 and (columns.users == [0] or header[0].lstrip("'") not in users):
-        statuses = find_status_columns(header)
-        if statuses and any(status_of(cells, statuses)[0] is not Status.LEFT for cells in rows):
-            raise UserError(
-                N_(
-                    "Some rows' status does not say that the person has left. Delete those rows, or that column."
-                )
-            )
-        (index,) = columns.users
-        if any(any(cells[len(header) :]) for cells in rows):
-            raise UserError(N_("A row has more cells than the header. Quote the names that contain a comma."))
-        names = ["".join(cells[index : index + 1]) for cells in rows]
-    else:
-        names = [_unquoted(line.partition("\t")[0].strip()) for line in text.split("\n")]
-    if not (names := list(dict.fromkeys(filter(None, map(normalize_name, names))))):
-        raise UserError(N_("The list names nobody. Give one person in each line."))
-    return names
-
-
-def _unquoted(cell: str) -> str:
-    return cell[1:-1].replace('""', '"') if cell[:1] == cell[-1:] == '"' else cell
+def _spellings(account: Account) -> set[str]:
+    return {account.name, _as_cell(account.name), f"@{account.name}", account.claim} - {""}
 
 
 def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> dict[str, Account]:
@@ -168,7 +157,7 @@ def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> di
     """
     meanings: defaultdict[str, list[Account]] = defaultdict(list)
     for each in accounts:
-        for name in {each.name, _as_cell(each.name), f"@{each.name}", each.claim}:
+        for name in _spellings(each):
             meanings[name].append(each)
     for name, found in list(meanings.items()):  # A spreadsheet turns 00731 into 731.
         if name.startswith("0") and name.isdigit() and (short := meanings.get(name.lstrip("0") or "@")):
@@ -199,4 +188,3 @@ def _preview(admin: Admin, accounts: Collection[Account]) -> None:
             for each in accounts
         ),
     )
-    admin.show.record(type="plan", users=[each.name for each in accounts])

@@ -13,7 +13,6 @@ import attrs
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer import slack, whatsapp
-from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.conflicts import show_conflicts
 from bulletin.cli.admin.importer.model import Channel
 from bulletin.cli.admin.importer.names import Namer, Renames
@@ -24,6 +23,7 @@ from bulletin.cli.admin.importer.reset_links import write_links
 from bulletin.cli.admin.importer.target import Target, check_member_limit, fetch_target, with_progress
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
+from bulletin.cli.archive import Archive
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument, command
 from bulletin.cli.progress import Progress
 from bulletin.core.board.quiet_hours import find_zone

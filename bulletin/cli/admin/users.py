@@ -10,6 +10,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_people_pages, fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import export_user
+from bulletin.cli.lists.options import COLUMNS, WORDS, Words
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument, command
@@ -101,6 +102,8 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         YES,
         Option("keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")),
         Option("names-from", TEXT, N_("remove or erase the people in this file, instead of NAME")),
+        Option("columns", COLUMNS, N_("with --names-from: the headings, as in user=Login,status=Phase")),
+        Option("map", WORDS, N_("with --names-from: what other statuses mean, as in G=left-school")),
         Option("latest-space", FLAG, N_("list everybody with their latest space, to help write that file")),
         DELETE_RECENT,
         Option("everything", FLAG, N_("with --delete-recent: also their private messages and new channels")),
@@ -115,6 +118,7 @@ async def users(
     latest_space: bool,
     **options: Any,
 ) -> None:
+    columns, words = options.pop("columns") or {}, options.pop("map") or Words()
     if latest_space:
         if name or names_from:
             raise UsageError(N_("--latest-space only lists people. Use it alone"))
@@ -126,6 +130,8 @@ async def users(
         await departures.remove_or_erase_listed(
             admin,
             names_from,
+            columns,
+            words,
             erases=name == "erase",
             yes=options["yes"],
             keep_webhooks=options["keep_webhooks"],

@@ -112,7 +112,7 @@ async def vote(session: Session, seq: int, text: str) -> None:
     "grupo", "group", N_("open a conversation with several people"), USERS, enters_channel=True, listed=False
 )
 async def group(session: Session, user: tuple[str]) -> None:
-    channel = await members.open_group(session.board, await split_names(session, *user))
+    channel = await members.open_group(session, await split_names(session, *user))
     await session.people.load_settings()
     await enter(session, channel)
 

@@ -16,6 +16,7 @@ from bulletin.cli.output import format_time, name_list, shown_name
 from bulletin.cli.space_names import fetch_space_names, folded
 from bulletin.cli.spaces import clearing
 from bulletin.cli.spaces.sync import Sync
+from bulletin.cli.spaces.sync_plan import Removal
 from bulletin.client.conversations import check_members
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
@@ -112,7 +113,7 @@ async def _create(client: CommandRunner, name: str) -> None:
 
 
 async def _people(client: CommandRunner, words: Sequence[str]) -> list[Person]:
-    people = await resolve_people(client.board, [read_list_from_stdin() + "\n"] if words == ("-",) else words)
+    people = await resolve_people(client, [read_list_from_stdin() + "\n"] if words == ("-",) else words)
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return people
@@ -237,9 +238,20 @@ async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> N
 
 
 async def _sync(
-    client: CommandRunner, file: str, *, adopt: bool, reset: bool, remove_missing: bool, **flags: Any
+    client: CommandRunner,
+    file: str,
+    *,
+    adopt: bool,
+    reset: bool,
+    remove_missing: bool,
+    remove_left: bool,
+    **flags: Any,
 ) -> int:
-    return await Sync(client, adopts=adopt, resets=reset, removes=remove_missing).run(file, **flags)
+    removal = Removal.MISSING if remove_missing else Removal.LEFT if remove_left else Removal.NOBODY
+    if remove_missing and remove_left:
+        raise UsageError(N_("choose either --remove-missing or --remove-left"))
+    words = flags.pop("map")
+    return await Sync(client, adopts=adopt, resets=reset, removal=removal).run(file, words=words, **flags)
 
 
 ACTIONS: Final[dict[str, Callable[..., Awaitable[int | None]]]] = {

@@ -3,15 +3,15 @@
 from typing import Any, Final, NamedTuple
 
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.lists.options import COLUMNS, WORDS
 from bulletin.cli.moderation import USERS
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.spaces.actions import ACTIONS, resolve_argument
-from bulletin.cli.spaces.enrolment_columns import parse_columns_option
 from bulletin.core.errors import N_
 from bulletin.core.wire.people_requests import LINK_DAYS_MAX
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
+from bulletin.runtime.option_types import FLAG, Option, integer
 
 
 class Subcommand(NamedTuple):
@@ -59,8 +59,8 @@ SUBCOMMANDS: Final = {
     "deny-invites": Subcommand(USERS, N_("undo that")),
     "sync": Subcommand(
         (N_("FILE"),),
-        N_("update rosters from a CSV file with the columns space, user and role (administrators)"),
-        ("yes", "dry-run", "adopt", "reset", "remove-missing", "columns"),
+        N_("update rosters from a table of space, user and role, or an export's folder (administrators)"),
+        ("yes", "dry-run", "adopt", "reset", "remove-missing", "remove-left", "columns", "map"),
     ),
 }
 
@@ -71,12 +71,12 @@ OPTIONS: Final = (
     Option("announcements", FLAG, N_("add-channel: only owners, moderators and webhooks can post")),
     Option("threads", FLAG, N_("add-channel: each post begins a thread")),
     Option("dry-run", FLAG, N_("sync: only show what would change")),
-    Option(
-        "columns", OptionType(parse_columns_option), N_("sync: the headings, as in space=Class,user=Login")
-    ),
+    Option("columns", COLUMNS, N_("sync: the headings, as in space=Class,user=Login")),
+    Option("map", WORDS, N_("sync: what other roles and statuses mean, as in P=owner,W=left")),
     Option("adopt", FLAG, N_("sync: take over the spaces whose creator is no administrator")),
     Option("reset", FLAG, N_("sync: remove the spaces' mutes, retention limits and non-owners' webhooks")),
     Option("remove-missing", FLAG, N_("sync: remove the ordinary members whom the file omits, except bots")),
+    Option("remove-left", FLAG, N_("sync: remove only the ordinary members who the file says have left")),
     YES,
 )
 

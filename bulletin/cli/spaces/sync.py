@@ -5,26 +5,34 @@ people's posts wait for at most one space.
 """
 
 import time
-from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 import attrs
 
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.list_file import read_list_file
-from bulletin.cli.output import Printer, describe_refusal, name_list, shown_name
+from bulletin.cli.lists.enrolments import EnrolmentReader, Enrolments
+from bulletin.cli.lists.exports import read_enrolments
+from bulletin.cli.lists.options import Words, as_argument
+from bulletin.cli.output import describe_refusal
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.cli.progress import with_progress
-from bulletin.cli.spaces.enrolment_file import Enrolment, parse_enrolments
-from bulletin.cli.spaces.sync_plan import Accounts, NewSpaces, SpacePlan, group_by_space
+from bulletin.cli.spaces.sync_plan import (
+    Accounts,
+    NewSpaces,
+    Removal,
+    SpacePlan,
+    group_by_space,
+    qualified_title,
+)
+from bulletin.cli.spaces.sync_preview import show_preview, show_totals
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
-from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
+from bulletin.core.board.settings import ADMINISTRATOR
+from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
-from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import People, Person
 from bulletin.core.wire.people_requests import ListPeople
@@ -32,20 +40,6 @@ from bulletin.core.wire.space_replies import Space, SpaceList
 from bulletin.core.wire.space_requests import ListSpaces
 from bulletin.i18n import UserError
 
-_SKIPPED_USERS: Final = {
-    "unknown": N_("Not enrolled, because nobody has the user name ({number}): {users}"),
-    "removed": N_("Not enrolled, because they were removed from the board ({number}): {users}"),
-    "no_password": N_("Not enrolled until they choose a password ({number}): {users}"),
-    "unlinked": N_("Not enrolled until they link their account to single sign-on ({number}): {users}"),
-    "unidentified": N_(
-        "Kept, because the file may list them by their single sign-on name ({number}): {users}"
-    ),
-    "similar": N_(
-        "Kept, because the file has their names with other leading zeros or another domain. "
-        "Correct the file ({number}): {users}"
-    ),
-    "bot": N_("Not enrolled, because they are bots whose owner lacks the required role ({number}): {users}"),
-}
 _REFUSED_SPACES: Final = {
     "archived": N_("It is archived. Use a new name for each term, or unarchive it."),
     "foreign": N_("Somebody else created it. To take it over, add --adopt."),
@@ -53,11 +47,6 @@ _REFUSED_SPACES: Final = {
     "title": N_("This is the title of the space {other}. Use that name in the file, or change its title."),
     "full": N_("The board has no room for its channels. Archive the last term, or raise the limit."),
     "too_large": N_("It would have more than {most} members. Split it."),
-}
-_NEW_ROLES: Final = {
-    OWNER: N_("make owners: {users}"),
-    MODERATOR: N_("make moderators: {users}"),
-    MEMBER: N_("demote to members: {users}"),
 }
 
 
@@ -68,28 +57,36 @@ class Sync:
     client: CommandRunner
     adopts: bool
     resets: bool
-    removes: bool
+    removal: Removal
     refused: int = 0
 
-    async def run(self, file: str, *, columns: Mapping[str, str] | None, yes: bool, dry_run: bool) -> int:
+    async def run(
+        self,
+        file: str,
+        *,
+        columns: Mapping[Column, str] | None,
+        words: Words | None,
+        yes: bool,
+        dry_run: bool,
+    ) -> int:
         board, show = self.client.board, self.client.show
         today = time.strftime("%Y-%m-%d", time.localtime(self.client.now().wall))
-        enrolments, id_heading = parse_enrolments(read_list_file(file), columns, today)
+        reader = EnrolmentReader(columns or {}, words or Words(), today)
+        enrolments = read_enrolments(file, reader, show.language)
+        if enrolments.is_delta and self.removal is Removal.MISSING:
+            raise UserError(
+                N_("This export has only changes. Use --remove-left instead of --remove-missing.")
+            )
         if not (await board.settings(mine=True))[ADMINISTRATOR]:
             raise UserError(N_("Only administrators can sync spaces. Log in as one."))
         accounts = await _load_accounts(board)
-        _check_ids(enrolments, id_heading, accounts)
+        _check_ids(enrolments, accounts, self.removal)
         plans, refusals = await self._plan(enrolments, accounts)
-        pending = [plan for plan in plans if plan.creates or plan.adopts or plan.resets or plan.changes]
-        for plan in pending:
-            _show_plan(show, plan)
-        _show_skipped_users(show, plans)
-        _show_inactive_rows(show, enrolments)
-        if self.removes:
-            _show_omitted_staff(show, plans)
+        pending = [plan for plan in plans if plan.has_work]
+        show_preview(show, enrolments, plans, self.removal)
         for refusal in refusals:
             self._refuse(*refusal)
-        _show_totals(show, plans, removes=self.removes)
+        show_totals(show, enrolments, plans, self.removal)
         if not pending or dry_run:
             show.say(N_("Nothing was changed."))
         else:
@@ -99,7 +96,7 @@ class Sync:
         return EXIT_REFUSED if self.refused else EXIT_OK
 
     async def _plan(
-        self, enrolments: list[Enrolment], accounts: Accounts
+        self, enrolments: Enrolments, accounts: Accounts
     ) -> tuple[list[SpacePlan], list[tuple[str, str, str]]]:
         """Return the accepted spaces' plans, and the name, reason and explanation of each refused one."""
         board = self.client.board
@@ -108,10 +105,10 @@ class Sync:
         new = NewSpaces(await board.channels(), accounts, spaces.values(), limits.channel_room or 0)
         accepted, refusals = [], []
         for plan in with_progress(
-            self.client.show, N_("Comparing"), group_by_space(enrolments, accounts, spaces)
+            self.client.show, N_("Comparing"), group_by_space(enrolments.rows, accounts, spaces)
         ):
             if plan.creates:
-                plan.compare(accounts, {}, (), removes=False)
+                plan.compare(accounts, {}, (), Removal.NOBODY)
                 reason = new.reserve(plan.name)
             else:
                 reason = await self._compare(plan, spaces[plan.name], accounts)
@@ -124,6 +121,10 @@ class Sync:
                 refusals.append((plan.name, reason, explanation))
             else:
                 accepted.append(plan)
+        wanted = {plan.name: enrolments.titles.get(plan.name, "") for plan in accepted if plan.creates}
+        titles = new.unique_titles(wanted)
+        for plan in accepted:
+            plan.title = titles.get(plan.name, "")
         return accepted, refusals
 
     async def _compare(self, plan: SpacePlan, space: Space, accounts: Accounts) -> str:
@@ -134,7 +135,7 @@ class Sync:
         if plan.adopts and not self.adopts:
             return "foreign"
         roster = await self.client.board.space_members(space.name)
-        plan.compare(accounts, roster.roles, roster.bots, removes=self.removes)
+        plan.compare(accounts, roster.roles, roster.bots, self.removal)
         plan.resets = self.resets
         plan.readmitted = sorted(plan.added.keys() & roster.removed)
         return ""
@@ -150,6 +151,8 @@ class Sync:
                         )
                     else:
                         await board.set_roles(plan.name, plan.changes, adopt=plan.adopts)
+                    if plan.title:
+                        await self._set_title(plan.name, plan.title)
                     if plan.resets:
                         await board.reset_space(plan.name)
                     done += 1
@@ -169,6 +172,20 @@ class Sync:
         finally:
             show.say(N_("Spaces updated: {number} of {total}."), number=done, total=len(plans))
             show.record(type="applied", spaces=done)
+
+    async def _set_title(self, space: str, title: str) -> None:
+        """Give a new space its title. Only the board knows all the titles that it could imitate."""
+        show = self.client.show
+        try:
+            await self.client.board.rename_space(space, title)
+        except Refused as refused:
+            if refused.refusal.code not in (Code.NAME_IN_USE, Code.INVALID_FIELD):
+                raise
+            if refused.refusal.code is Code.NAME_IN_USE and (other := qualified_title(title, space)) != title:
+                await self._set_title(space, other)
+            else:
+                message = N_("{space} can't have the title '{title}'. Choose another with 'space rename'.")
+                show.notice(message, space=space, title=title)
 
     def _refuse(self, space: str, reason: str, explanation: str) -> None:
         self.refused += 1
@@ -191,124 +208,14 @@ async def _load_accounts(board: Board) -> Accounts:
             return Accounts(people, unverified, claimed)
 
 
-def _check_ids(enrolments: Sequence[Enrolment], id_heading: str, accounts: Accounts) -> None:
+def _check_ids(enrolments: Enrolments, accounts: Accounts, removal: Removal) -> None:
     """Refuse a column of ids that mostly match nobody. The few that match may do so by chance."""
-    ids = {each.user for each in enrolments if each.status is Status.ACTIVE}
-    if id_heading and (matches := sum(bool(accounts.find(each)) for each in ids)) < len(ids) / 2:
+    effective = (Status.ACTIVE, Status.LEFT) if removal is Removal.LEFT else (Status.ACTIVE,)
+    ids = {each.user for each in enrolments.rows if each.user and each.status in effective}
+    heading = enrolments.id_heading
+    if heading and (matches := sum(bool(accounts.find(each)) for each in ids)) < len(ids) / 2:
         message = N_(
-            "The column {heading} seems to hold internal ids: only {number} of {total} match an account. Add a "
-            "column username to the file. If these are the user names, add --columns user={heading}"
+            "The column {heading} seems to hold internal ids: only {number} of {total} match an account. "
+            "Give the whole export's folder or ZIP. If these are the user names, add --columns user={heading}"
         )
-        raise UserError(message, heading=id_heading, number=matches, total=len(ids))
-
-
-def _all_names(users: Sequence[str]) -> str:
-    return name_list(users, len(users))
-
-
-def _in_english(roles: Mapping[str, str]) -> dict[str, str]:
-    return {user: VALUES[ROLE][role] for user, role in roles.items()}
-
-
-def _describe_space(show: Printer, plan: SpacePlan) -> Iterator[str]:
-    if plan.creates or plan.adopts:
-        yield show.translate(N_("create it") if plan.creates else N_("adopt it"))
-    if plan.resets:
-        yield show.translate(N_("remove its mutes, its retention limits and the webhooks of non-owners"))
-    elif plan.adopts:
-        yield show.translate(N_("keep any mutes, retention limits and webhooks (see --reset)"))
-
-
-def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
-    """Yield each kind of change. Only the list of new ordinary members is abridged."""
-    yield from _describe_space(show, plan)
-    added = [user for user, role in plan.added.items() if role == MEMBER]
-    for role, template in _NEW_ROLES.items():
-        changes = plan.changed if role == MEMBER else plan.changes
-        if users := [plan.label(user) for user in changes if changes[user] == role]:
-            yield show.translate(template, users=_all_names(users))
-    if added:
-        yield show.translate(N_("add {number}: {users}"), number=len(added), users=name_list(added))
-    if plan.readmitted:
-        yield show.translate(
-            N_("these were removed, and will return: {users}"), users=_all_names(plan.readmitted)
-        )
-    if removed := plan.removed:
-        yield show.translate(N_("remove {number}: {users}"), number=len(removed), users=_all_names(removed))
-    if plan.adopts and (unconfirmed := plan.unconfirmed_staff):
-        yield show.translate(N_("these remain owners or moderators: {users}"), users=_all_names(unconfirmed))
-    if OWNER not in plan.result.values():
-        yield show.translate(N_("it will have no owner"))
-
-
-def _show_plan(show: Printer, plan: SpacePlan) -> None:
-    show.result(
-        [f"{shown_name(plan.name)}: {'; '.join(_describe_changes(show, plan))}"],
-        type="plan",
-        space=plan.name,
-        create=plan.creates,
-        adopt=plan.adopts,
-        reset=plan.resets,
-        add=_in_english(plan.added),
-        change=_in_english(plan.changed),
-        remove=plan.removed,
-        readmit=plan.readmitted,
-    )
-
-
-def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan]) -> None:
-    skipped: defaultdict[str, list[str]] = defaultdict(list)
-    reasons = {each for plan in plans for each in plan.skipped.items()}
-    reasons |= {(name, "unknown") for plan in plans for name in plan.unknown}
-    reasons |= {each for plan in plans for each in plan.kept.items()}
-    for user, reason in sorted(reasons):
-        skipped[reason].append(user)
-    for reason, users in skipped.items():
-        show.say(_SKIPPED_USERS[reason], number=len(users), users=_all_names(users))
-        show.record(type="skipped", reason=reason, users=users)
-
-
-def _show_inactive_rows(show: Printer, enrolments: Sequence[Enrolment]) -> None:
-    if left := [each.user for each in enrolments if each.status is Status.LEFT]:
-        show.say(N_("Rows that say somebody has left, and so count as absent: {number}"), number=len(left))
-        show.record(type="skipped", reason="left", users=sorted(set(left)))
-    users_by_cell: defaultdict[str, set[str]] = defaultdict(set)
-    for each in enrolments:
-        if each.status is Status.UNKNOWN:
-            users_by_cell[each.doubt].add(each.user)
-    for cell, users in users_by_cell.items():
-        message = N_(
-            "Rows with the status, role or end date '{cell}' neither enrol nor remove anybody: {users}"
-        )
-        show.say(message, cell=cell, users=_all_names(sorted(users)))
-        show.record(type="skipped", reason="status", value=cell, users=sorted(users))
-
-
-def _show_omitted_staff(show: Printer, plans: Sequence[SpacePlan]) -> None:
-    message = N_(
-        "{space}: these owners or moderators are not in the file, and stay: {users}. "
-        "To remove them, use the 'space remove' command."
-    )
-    for plan in plans:
-        if users := plan.omitted_staff:
-            show.say(message, space=plan.name, users=_all_names(users))
-            show.record(type="skipped", reason="staff", space=plan.name, users=users)
-
-
-def _show_totals(show: Printer, plans: Sequence[SpacePlan], *, removes: bool) -> None:
-    absent = sum(len(plan.absent) for plan in plans)
-    if absent and not removes:
-        message = N_(
-            "Members who are not in the file, and stay: {number}. To remove them, add --remove-missing."
-        )
-        show.say(message, number=absent)
-    totals = {
-        "create": sum(plan.creates for plan in plans),
-        "add": sum(len(plan.added) for plan in plans),
-        "change": sum(len(plan.changed) for plan in plans),
-        "remove": sum(len(plan.removed) for plan in plans),
-    }
-    show.say(
-        N_("New spaces: {create}. Enrolments: {add}. Role changes: {change}. Removals: {remove}."), **totals
-    )
-    show.record(type="totals", **totals, missing=absent)
+        raise UserError(message, heading=as_argument(heading), number=matches, total=len(ids))

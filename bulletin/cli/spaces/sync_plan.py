@@ -1,20 +1,30 @@
 """Compares a registrar's enrolments with the board's accounts and rosters. It sends no request."""
 
-from collections import defaultdict
-from collections.abc import Collection, Container, Iterable, Iterator, Mapping
+from collections import Counter, defaultdict
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
+from enum import Enum, auto
 from typing import Final
 
 import attrs
 
+from bulletin.cli.lists.enrolments import Cause, Enrolment
 from bulletin.cli.space_names import folded
-from bulletin.cli.spaces.enrolment_file import Enrolment
 from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.board.text.confusables import skeleton
+from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.space_replies import Space
 from bulletin.core.wire.space_requests import CreateSpace
+
+
+class Removal(Enum):
+    """Which ordinary members a sync removes."""
+
+    NOBODY = auto()
+    LEFT = auto()
+    MISSING = auto()
 
 
 def _by_lowercase(users: Iterable[str], claimed: Mapping[str, str]) -> dict[str, list[str]]:
@@ -120,6 +130,28 @@ class NewSpaces:
         self._skeletons.add(skeleton(name))
         return ""
 
+    def unique_titles(self, wanted: Mapping[str, str]) -> dict[str, str]:
+        """Return the reserved spaces' titles. One that is in use, or wanted twice, gets the space's name."""
+        titles = {name: _shortened(title, NAME_BYTES_MAX) for name, title in wanted.items() if title != name}
+        uses = Counter(map(folded, (*titles.values(), *wanted, *self._space_by_title, *self._channels)))
+        return {
+            name: title if uses[folded(title)] == 1 else qualified_title(title, name)
+            for name, title in titles.items()
+            if title
+        }
+
+
+def _shortened(text: str, bytes_max: int) -> str:
+    return text.encode()[:bytes_max].decode(errors="ignore").rstrip()
+
+
+def qualified_title(title: str, space: str) -> str:
+    """Return a title such as "Algebra (11001)". Of a long name, it has both ends."""
+    if len(space.encode()) > NAME_BYTES_MAX // 2:
+        space = f"{_shortened(space, 8)}…{_shortened(space[::-1], 8)[::-1]}"
+    suffix = f" ({space})"
+    return _shortened(title.removesuffix(suffix), NAME_BYTES_MAX - len(suffix.encode())) + suffix
+
 
 @attrs.define
 class SpacePlan:
@@ -129,6 +161,9 @@ class SpacePlan:
     :param aliases: the file's name for each user whom it lists by a claim other than the user name.
     :param unknown: the file's names that mean no account, though one may have them as its user name.
     :param doubtful: the users who have a row of unknown status, and so don't count as absent.
+    :param left: the users who have a row that says they have left.
+    :param has_unreadable_row: whether a row could be anybody's, so that nobody's absence is certain.
+    :param title: the title of a new space, or empty.
     :param current: the roster on the board.
     :param changes: the new roles. None removes a member.
     :param absent: the ordinary members whom the file omits. Bots don't count.
@@ -143,6 +178,9 @@ class SpacePlan:
     aliases: dict[str, str] = attrs.Factory(dict)
     unknown: set[str] = attrs.Factory(set)
     doubtful: set[str] = attrs.Factory(set)
+    left: set[str] = attrs.Factory(set)
+    has_unreadable_row: bool = False
+    title: str = ""
     current: Mapping[str, str] = attrs.Factory(dict)
     changes: dict[str, str | None] = attrs.Factory(dict)
     absent: list[str] = attrs.Factory(list)
@@ -154,7 +192,7 @@ class SpacePlan:
     resets: bool = False
 
     def compare(
-        self, accounts: Accounts, current: Mapping[str, str], bots: Collection[str], *, removes: bool
+        self, accounts: Accounts, current: Mapping[str, str], bots: Collection[str], removal: Removal
     ) -> None:
         self.current = current
         for user, listed in self.listed.items():
@@ -164,8 +202,8 @@ class SpacePlan:
             elif role != current.get(user):
                 self.changes[user] = role
         self._find_absent(accounts, bots)
-        if removes:
-            self.changes |= dict.fromkeys(self.absent)
+        if removal is not Removal.NOBODY:
+            self.changes |= dict.fromkeys(self.absent if removal is Removal.MISSING else self.leavers)
         roster = self.result
         for user in self.listed:
             if user not in self.skipped and accounts.is_untrusted_bot(user, roster):
@@ -190,12 +228,40 @@ class SpacePlan:
                 self.kept[user] = "unidentified"
             elif _stem(accounts.claimed.get(user, user)) in unknown_stems:
                 self.kept[user] = "similar"
+            elif self.has_unreadable_row and user not in self.left:
+                self.kept[user] = "unreadable"
             else:
                 self.absent.append(user)
+
+    def add_row(self, row: Enrolment, accounts: Accounts) -> None:
+        user = accounts.find(row.user)
+        is_outsider = row.doubt is not None and row.doubt.cause is Cause.OUTSIDER
+        if row.status is Status.LEFT:
+            if user and not is_outsider:  # A former observer may be a student now.
+                self.left.add(user)
+        elif not row.user:
+            self.has_unreadable_row |= not is_outsider
+        elif user is None:
+            self.unknown.add(row.user)
+        elif row.status is Status.ACTIVE:
+            self.listed[user] = max(row.role, self.listed.get(user, ""), key=rank_of)
+            if row.user.lower() != user.lower():
+                self.aliases[user] = row.user
+        else:
+            self.doubtful.add(user)
 
     def label(self, user: str) -> str:
         """Return a listed user's name, after the file's name for them if that differs."""
         return f"{self.aliases[user]} -> {user}" if user in self.aliases else user
+
+    @property
+    def has_work(self) -> bool:
+        return bool(self.creates or self.adopts or self.resets or self.changes)
+
+    @property
+    def leavers(self) -> list[str]:
+        """The absent members who the file says have left."""
+        return [user for user in self.absent if user in self.left]
 
     @property
     def unconfirmed_staff(self) -> list[str]:
@@ -227,7 +293,7 @@ class SpacePlan:
 
 
 def group_by_space(
-    enrolments: Iterable[Enrolment], accounts: Accounts, existing: Collection[str]
+    enrolments: Sequence[Enrolment], accounts: Accounts, existing: Collection[str]
 ) -> list[SpacePlan]:
     """Return an empty plan for each space of the file. Somebody who is listed twice gets the higher role.
 
@@ -235,19 +301,17 @@ def group_by_space(
     """
     names = {folded(name): name for name in existing}
     plans: dict[str, SpacePlan] = {}
-    for space, typed, role, status, _ in enrolments:
-        name = space if space in existing else names.setdefault(folded(space), space)
-        if name not in plans and (name in existing or status is Status.ACTIVE):
+    for row in (each for each in enrolments if each.space):
+        name = row.space if row.space in existing else names.setdefault(folded(row.space), row.space)
+        if name not in plans and (name in existing or row.status is Status.ACTIVE):
             plans[name] = SpacePlan(name, creates=name not in existing)
-        if status is Status.LEFT or name not in plans:
-            continue
-        plan, user = plans[name], accounts.find(typed)
-        if user is None:
-            plan.unknown.add(typed)
-        elif status is Status.UNKNOWN:
-            plan.doubtful.add(user)
-        else:
-            plan.listed[user] = max(role, plan.listed.get(user, ""), key=rank_of)
-            if typed.lower() != user.lower():
-                plan.aliases[user] = typed
+        if name in plans:
+            plans[name].add_row(row, accounts)
+    anywhere = SpacePlan("")  # A row without a space could belong to any.
+    for row in (each for each in enrolments if not each.space):
+        anywhere.add_row(row, accounts)
+    for plan in plans.values():
+        plan.doubtful |= anywhere.doubtful
+        plan.unknown |= anywhere.unknown
+        plan.has_unreadable_row |= anywhere.has_unreadable_row
     return list(plans.values())

@@ -98,19 +98,31 @@ class ClassListEntry:
 
     :param users: whom the entry may mean. It chooses somebody only if there is exactly one.
     :param partial: whether it means nobody for certain, but its words occur in somebody's name.
+    :param status: the unknown status because of which it means nobody, or empty.
     """
 
     entry: Annotated[str, Field("entry", string, "", always=True)]
     users: Annotated[tuple[str, ...], Field("users", _NAMES)]
     partial: Annotated[bool, Field("partial", FLAG, default=False)] = False
+    status: Annotated[str, Field("status", string, "")] = ""
 
 
 @value
 class ClassListRead(Reply):
-    """The entries of a class list, and the people whom they name."""
+    """The entries of a class list, and the people whom they name.
+
+    :param used: the headings of a table's columns that were read.
+    :param guessed: the headings of those that were read as a status only because of their cells.
+    :param ignored: the other headings.
+    :param left_out: the rows whose status gives no access. They have no entry.
+    """
 
     entries: Annotated[tuple[ClassListEntry, ...], objects_field("entries", ClassListEntry)]
     people: Annotated[tuple[Profile, ...], objects_field("people", Profile)]
+    used: Annotated[tuple[str, ...], Field("used", list_of(string), ())] = ()
+    guessed: Annotated[tuple[str, ...], Field("guessed", list_of(string), ())] = ()
+    ignored: Annotated[tuple[str, ...], Field("ignored", list_of(string), ())] = ()
+    left_out: Annotated[tuple[str, ...], Field("left_out", list_of(string), ())] = ()
 
 
 @operation(

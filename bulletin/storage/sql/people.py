@@ -30,7 +30,7 @@ def run_people_query(
 def class_list_page(selection: ClassList) -> ClassListPage:
     deadline = time.thread_time() + CLASS_LIST_CPU_SECONDS_MAX
     try:
-        entries = read_class_list(
+        reading = read_class_list(
             selection.text,
             selection.names,
             lambda: time.thread_time() >= deadline,
@@ -38,7 +38,7 @@ def class_list_page(selection: ClassList) -> ClassListPage:
         )
     except (ListTooLong, ListTooSlow) as error:
         return ClassListPage((), more=False, is_overdue=isinstance(error, ListTooSlow))
-    return ClassListPage((), more=False, entries=tuple(entries))
+    return ClassListPage((), more=False, reading=reading)
 
 
 def _distinct(tables: apsw.Connection, wanted: str, known: str, key: str | int) -> tuple[Any, ...]:

@@ -133,6 +133,6 @@ test('servers of the previous release look up exact names, and refuse a list', a
   const { store } = largeBoard(({ which }) => (which ? { people: [person(which)] } : OLD_SERVER));
   await loadNames(['bia']);
   assert.equal(displayName('bia'), 'BIA');
-  assert.deepEqual(await readClassList(store, 'bia'), [{ entry: 'bia', users: ['bia'] }]);
+  assert.deepEqual((await readClassList(store, 'bia')).entries, [{ entry: 'bia', users: ['bia'] }]);
   await assert.rejects(readClassList(store, 'ana\nbia'), { code: OLD_SERVER.erro });
 });

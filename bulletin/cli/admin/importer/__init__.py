@@ -2,7 +2,6 @@
 
 ::
 
-    archive                     the files of an export: a ZIP, a folder or one text file
     slack, whatsapp             the readers, which yield the channels and messages of ``model``
     slack_coverage              finds content of a message that its post lacks
     slack_emoji                 converts the short codes that rich text marks as emoji

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Any, Final
 
-from bulletin.cli.admin.importer.archive import Archive, damage_error
+from bulletin.cli.archive import Archive, damage_error
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.i18n import UserError

@@ -6,10 +6,10 @@ from collections.abc import Callable, Collection, Iterable, Set as AbstractSet
 from typing import Final
 from unicodedata import category
 
-from bulletin.cli.admin.importer.archive import LISTED_MAX
 from bulletin.cli.admin.importer.model import Person
 from bulletin.cli.admin.importer.names_file import NamesFile
 from bulletin.cli.admin.importer.phone_numbers import is_phone_number
+from bulletin.cli.archive import LISTED_MAX
 from bulletin.core.board.text.chosen_text import check_name, is_board_voice
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form

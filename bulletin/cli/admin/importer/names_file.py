@@ -6,7 +6,9 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from bulletin.cli.admin.importer.phone_numbers import has_phone_number
-from bulletin.core.board.text.class_lists.table import TITLE_ROWS_MAX, find_columns, split_rows
+from bulletin.core.board.text.class_lists.headings import Column, Header
+from bulletin.core.board.text.class_lists.rows import Row
+from bulletin.core.board.text.class_lists.table import TITLE_ROWS_MAX, split_table
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import visible_form, writable_name
 from bulletin.core.errors import N_, Refusal
@@ -31,12 +33,6 @@ _CONTACT_AS_NAME: Final = N_(
     "Line {line} of {file} would rename somebody to {name}, which looks like a phone number or an e-mail "
     "address. Put the headings Old and New above the two columns to use."
 )
-
-
-class _Row(NamedTuple):
-    line: int
-    text: str
-    cells: list[str]
 
 
 class _Columns(NamedTuple):
@@ -71,7 +67,7 @@ def read_names_file(path: Path) -> NamesFile:
     titles = {next(filter(None, row.cells)): _invalid(path, row) for row in above}
     pairs = []
     for row in rows:
-        cells = row.cells if _is_assignment(row.text) else [_cell(row, column) for column in columns]
+        cells = row.cells if _is_assignment(row.text) else [row.cell(column) for column in columns]
         if len(cells) < 2 or not cells[0] or not _is_valid(new := visible_form(cells[1]).lstrip("#@")):
             raise _invalid(path, row)
         # Authors' names are public.
@@ -94,44 +90,41 @@ def _read_text(path: Path) -> str:
         raise UserError(N_("{file} is not valid text. Save it as UTF-8."), file=path) from None
 
 
-def _rows(text: str) -> Iterator[_Row]:
+def _rows(text: str) -> Iterator[Row]:
     table = []
     for number, line in enumerate(re.split(r"\r\n?|\n", text.replace("\ufeff", "")), 1):
         if _COMMENT.fullmatch(line) or not line.strip():
             continue
         if _is_assignment(line):
-            yield _Row(number, line, [side.strip() for side in line.rsplit("=", 1)])
+            yield Row(number, line, [side.strip() for side in line.rsplit("=", 1)])
         else:
             table.append((number, line))
-    remaining = iter(table)
-    for joined, cells in split_rows("\n".join(line for _, line in table)):
-        # A quoted cell may span lines, and empty rows are dropped.
-        number = next((number for number, line in remaining if joined.startswith(line)), table[-1][0])
-        yield _Row(number, joined, [cell.replace('""', '"') for cell in cells])
+    for row in split_table("\n".join(line for _, line in table)).rows:
+        yield row._replace(line=table[row.line - 1][0])
 
 
 def _is_assignment(line: str) -> bool:
     return "=" in line and not _THREE_CELLS.match(line)
 
 
-def _is_title(row: _Row) -> bool:
+def _is_title(row: Row) -> bool:
     return sum(map(bool, row.cells)) == 1 and not _is_assignment(row.text)
 
 
-def _find_header(rows: list[_Row]) -> tuple[int, _Columns]:
+def _find_header(rows: list[Row]) -> tuple[int, _Columns]:
     for index, row in enumerate(rows[:TITLE_ROWS_MAX]):
         if _is_assignment(row.text):
             break
-        if columns := _header_columns(row.cells):
+        if columns := _header_columns(row):
             return index, columns
     return 0, _Columns([], is_guess=True)
 
 
-def _header_columns(cells: list[str]) -> _Columns | None:
+def _header_columns(row: Row) -> _Columns | None:
     """Return the columns of the old and the new name, or None if this row is no header."""
-    words = {index: set(words_of(cell)) for index, cell in enumerate(cells) if cell}
-    known = find_columns(cells)
-    names, users = (known.names, known.users) if known else ([], [])
+    words = {index: set(words_of(cell)) for index, cell in enumerate(row.cells) if cell}
+    header = Header(row)
+    names, users = header.find(Column.NAME), header.find(Column.USER)
     headings = [i for i, each in words.items() if i in names + users or (each and each <= _HEADING_WORDS)]
     if len(headings) < 2 or words[headings[0]] == words[headings[1]]:  # `Aluno;aluno` is a pair
         return None
@@ -139,10 +132,6 @@ def _header_columns(cells: list[str]) -> _Columns | None:
     labeled += [index for index in headings[1:] if index in users]
     new = labeled[0] if labeled else headings[1]
     return _Columns([next(index for index in headings if index != new), new], is_guess=not labeled)
-
-
-def _cell(row: _Row, column: int) -> str:
-    return row.cells[column] if column < len(row.cells) else ""
 
 
 def _is_valid(name: str) -> bool:
@@ -153,7 +142,7 @@ def _is_valid(name: str) -> bool:
     return True
 
 
-def _invalid(path: Path, row: _Row) -> UserError:
+def _invalid(path: Path, row: Row) -> UserError:
     template = N_(
         "Line {line} of {file} is not of the form OLD = NEW, with a valid name of at most {most} "
         "bytes: {text}"

@@ -10,9 +10,9 @@ from typing import Final
 
 import attrs
 
-from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import Namer, clean_name, suits_person
+from bulletin.cli.archive import Archive
 from bulletin.core.board.content.reactions import EMOJIS_MAX
 from bulletin.core.board.settings import TOPIC_BYTES_MAX
 from bulletin.core.board.text.validation import CONTROL_IN_TEXT, is_blank

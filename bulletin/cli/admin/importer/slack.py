@@ -10,12 +10,12 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
-from bulletin.cli.admin.importer.archive import Archive, check_listed, damage_error
 from bulletin.cli.admin.importer.json_list import read_objects
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import REDACTED, Namer, as_mention
 from bulletin.cli.admin.importer.slack_coverage import loses_content
 from bulletin.cli.admin.importer.slack_emoji import with_marked_emoji
+from bulletin.cli.archive import Archive, check_listed, damage_error
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.emoji import emoji

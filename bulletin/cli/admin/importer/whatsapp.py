@@ -20,7 +20,6 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from bulletin.cli.admin.importer import whatsapp_phrases as phrases
-from bulletin.cli.admin.importer.archive import Archive, check_listed
 from bulletin.cli.admin.importer.model import Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import Namer, as_mention, without_tilde
 from bulletin.cli.admin.importer.phone_numbers import has_phone_number
@@ -33,6 +32,7 @@ from bulletin.cli.admin.importer.whatsapp_dates import (
     possible_orders,
     without_marks,
 )
+from bulletin.cli.archive import Archive, check_listed
 from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MIB
 from bulletin.i18n import UserError

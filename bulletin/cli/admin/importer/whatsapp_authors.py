@@ -12,8 +12,8 @@ from collections.abc import Iterable
 from typing import Final
 
 from bulletin.cli.admin.importer import whatsapp_phrases as phrases
-from bulletin.cli.admin.importer.archive import LISTED_MAX
 from bulletin.cli.admin.importer.whatsapp_dates import without_marks
+from bulletin.cli.archive import LISTED_MAX
 
 _AUTHOR_LENGTH_MAX: Final = 100
 _AUTHOR: Final = re.compile(rf"(.{{1,{_AUTHOR_LENGTH_MAX}}}?):(?:[ \xa0]|$)")

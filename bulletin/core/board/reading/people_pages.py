@@ -1,7 +1,7 @@
 """The results of the search thread's queries about people. They have no posts."""
 
 from bulletin.core.board.reading.history import HistoryPage
-from bulletin.core.board.text.class_lists.reader import Entry
+from bulletin.core.board.text.class_lists.reader import Reading
 from bulletin.core.value_class import value
 
 
@@ -15,7 +15,7 @@ class PartnerPage(HistoryPage):
 
 @value
 class ClassListPage(HistoryPage):
-    """The entries of a class list, or None if it is too long or ``is_overdue``."""
+    """What a class list says, or None if it is too long or ``is_overdue``."""
 
-    entries: tuple[Entry, ...] | None = None
+    reading: Reading | None = None
     is_overdue: bool = False

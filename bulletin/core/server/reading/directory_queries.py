@@ -159,16 +159,17 @@ def _read_class_list(board: StateMachine, request: Request, query: ReadClassList
 def _class_list_reply(board: StateMachine, request: Request, page: ClassListPage) -> ClassListRead | Refusal:
     if page.is_overdue:
         return Refusal(Code.INVALID_FIELD, "texto", Reason.SLOW_LIST)
-    if page.entries is None:
+    if page.reading is None:
         return _list_too_long()
     entries = tuple(
         # Somebody may have been erased while the list was being read.
-        ClassListEntry(text, tuple(users) if all(map(board.names.is_listed, users)) else (), is_partial)
-        for text, users, is_partial in page.entries
+        ClassListEntry(
+            text, tuple(users) if all(map(board.names.is_listed, users)) else (), is_partial, status
+        )
+        for text, users, is_partial, status in page.reading.entries
     )
-    return ClassListRead(
-        entries, _profiles(board, request, (user for each in entries for user in each.users))
-    )
+    people = _profiles(board, request, (user for each in entries for user in each.users))
+    return ClassListRead(entries, people, *page.reading.columns, tuple(page.reading.left_out))
 
 
 @resolves(ListPartners, Askers.MEMBERS)

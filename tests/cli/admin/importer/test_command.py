@@ -11,9 +11,9 @@ import zipfile
 from base64 import b64decode
 from datetime import UTC
 
-from bulletin.cli import foreground_job
+from bulletin.cli import archive, foreground_job
 from bulletin.cli.admin import control_client
-from bulletin.cli.admin.importer import archive, json_list, target
+from bulletin.cli.admin.importer import json_list, target
 from bulletin.cli.output import Console, Printer
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat

@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.text.class_lists.people import ListTooLong
-from bulletin.core.board.text.class_lists.reader import ENTRIES_MAX, read_class_list
+from bulletin.core.board.text.class_lists.reader import ENTRIES_MAX, Entry, read_class_list
 from bulletin.core.board.text.names import NameIndex
 
 CLASS = {
@@ -116,11 +116,11 @@ EXPORTS = {
 
 
 def read(text, people=CLASS):
-    return read_class_list(text, NameIndex.of(people))
+    return read_class_list(text, NameIndex.of(people)).entries
 
 
 def chosen(text, people=CLASS):
-    return [users[0] if len(users) == 1 else None for _, users, _ in read(text, people)]
+    return [users[0] if len(users) == 1 else None for _, users, *_ in read(text, people)]
 
 
 class ClassListTests(SynchronousTestCase):
@@ -174,14 +174,16 @@ class ClassListTests(SynchronousTestCase):
 
     def test_name_with_other_marks_is_only_suggested(self):
         for name, other in (("Văn Hùng", "Văn Hưng"), ("कमल", "कोमल"), ("ハン", "パン")):
-            self.assertEqual(read(f"{name}\n{other}", {"x": name}), [(name, ["x"], False), (other, [], True)])
+            self.assertEqual(
+                read(f"{name}\n{other}", {"x": name}), [Entry(name, ["x"], False), Entry(other, [], True)]
+            )
 
     def test_suggestion_is_for_the_student(self):
         self.assertEqual(
             read("Pedro\tAlves\tmanhã\nBeatriz\tVieira\ttarde"),
-            [("Pedro, Alves", [], True), ("Beatriz, Vieira, tarde", [], False)],
+            [Entry("Pedro, Alves", [], True), Entry("Beatriz, Vieira, tarde", [], False)],
         )
-        self.assertEqual(read("Responsável\tNome\nMarcos Vieira\tZeca Reis"), [("Zeca Reis", [], False)])
+        self.assertEqual(read("Responsável\tNome\nMarcos Vieira\tZeca Reis"), [Entry("Zeca Reis", [], False)])
 
     def test_list_of_user_names_loses_nobody(self):
         for text in ("pa,1001", "2,pa", "pa,mv,1001", "pa,mv\njd,lk", "1001,pa\nmv"):
@@ -196,7 +198,7 @@ class ClassListTests(SynchronousTestCase):
     def test_row_of_a_removed_user_does_not_choose_a_namesake(self):
         names = NameIndex.of({"rm": "Rui Melo", "r2": "Rui Melo (2)"})
         names.removed.add("r2")
-        entries = read_class_list("Name,Username\nRui Melo,\nRui Melo,r2\nRui Melo,rm", names)
+        entries = read_class_list("Name,Username\nRui Melo,\nRui Melo,r2\nRui Melo,rm", names).entries
         self.assertEqual([entry.users for entry in entries], [["rm", "r2"], [], ["rm"]])
 
     def test_limit(self):

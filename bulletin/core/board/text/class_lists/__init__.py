@@ -1,5 +1,14 @@
-"""Reads class lists: typed names, pasted tables, and the exports of Moodle, Blackboard and Google Workspace.
+"""Reads lists of people: typed names, pasted tables, and the exports of schools' systems.
 
-``table`` splits the text and recognizes headings, ``people`` looks names up, and ``reader`` decides whom each
-row means. A wrong guess admits somebody to a private channel, so a row with several readings chooses nobody.
+::
+
+    rows        splits a text into rows and cells
+    headings    recognizes what each column holds
+    status      the words that say whether somebody is still enrolled
+    table       finds the header, and reads each row's status
+    people      looks names up
+    reader      decides whom each row of a class list means
+
+``space sync`` and ``user --names-from`` read their files with ``table`` too, but match only exact names.
+A wrong guess admits somebody to a private channel, so a row with several readings chooses nobody.
 """

@@ -5,16 +5,16 @@ from collections.abc import Callable, Iterator
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
+from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.board.text.class_lists.people import CANDIDATES_MAX, ListTooLong, People, unique
-from bulletin.core.board.text.class_lists.status import Status, find_status_columns, status_of
+from bulletin.core.board.text.class_lists.rows import CELL_LENGTH_MAX, bare
+from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.board.text.class_lists.table import (
-    CELL_LENGTH_MAX,
     SEPARATOR,
     TITLE_ROWS_MAX,
-    Columns,
-    bare,
-    find_columns,
-    split_rows,
+    ColumnUse,
+    Table,
+    split_table,
 )
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
@@ -24,6 +24,14 @@ UNLABELLED_CELLS_MAX: Final = 4 * ENTRIES_MAX
 """Without a header every cell must be looked up, so their number is bounded too."""
 
 _COLUMNS_OF_A_KIND_MAX: Final = 4
+_IDENTIFIERS: Final = (
+    (Column.NAME,),
+    (Column.SURNAME,),
+    (Column.USER,),
+    (Column.EMAIL,),
+    (Column.STUDENT_NUMBER, Column.USER_ID),
+)
+_STATUS_COLUMNS_MAX: Final = 50
 _NAME_CELLS_MAX: Final = 3
 _ROW_NUMBER: Final = re.compile(r"\d{1,4}")
 _STUDENT_NUMBER: Final = re.compile(r"\d{5}")
@@ -35,11 +43,21 @@ class Entry(NamedTuple):
     """One person of a list, who is chosen if ``users`` has exactly one name.
 
     :param is_partial: whether the text is only a part of somebody's name, or the row leaves a doubt.
+    :param status: the unknown status because of which the row chooses nobody.
     """
 
     text: str
     users: list[str]
     is_partial: bool = False
+    status: str = ""
+
+
+class Reading(NamedTuple):
+    """What a class list says. ``left_out`` labels the rows whose status gives no access."""
+
+    entries: list[Entry]
+    columns: ColumnUse
+    left_out: list[str]
 
 
 class _Row(NamedTuple):
@@ -56,7 +74,7 @@ def read_class_list(
     is_overdue: Callable[[], bool] = lambda: False,
     *,
     reveals_claims: bool = False,
-) -> list[Entry]:
+) -> Reading:
     """Return an entry for each person in a text. Any thread may call this.
 
     :raises ListTooSlow: ``is_overdue`` returned true.
@@ -64,14 +82,15 @@ def read_class_list(
     """
     is_one_line = len(text.strip().splitlines()) == 1
     people, entries = People(names, is_overdue, reveals_claims=reveals_claims, is_one_line=is_one_line), []
-    for label, users, _ in _Reader(people, text).entries():
+    reader = _Reader(people, text)
+    for label, users, _, status in reader.entries():
         # A removed user is never chosen, but still makes a namesake uncertain.
         candidates = users[:CANDIDATES_MAX] if any(map(people.is_active, users)) else []
         is_partial = not candidates and bool(people.with_words(label))
-        entries.append(Entry(label[:CELL_LENGTH_MAX], candidates, is_partial))
+        entries.append(Entry(label[:CELL_LENGTH_MAX], candidates, is_partial, status))
         if len(entries) > ENTRIES_MAX:
             raise ListTooLong
-    return entries
+    return Reading(entries, reader.columns, reader.left_out)
 
 
 def _is_one_word(name: str) -> bool:
@@ -92,24 +111,27 @@ class _Reader:
     def __init__(self, people: People, text: str) -> None:
         self._people = people
         self._cells_left = UNLABELLED_CELLS_MAX
-        self._lines = list(islice(split_rows(text), ENTRIES_MAX + TITLE_ROWS_MAX + 1))
+        self._header, rows = split_table(text)
+        self._lines = list(islice(rows, ENTRIES_MAX + TITLE_ROWS_MAX + 1))
+        self.columns = ColumnUse()
+        self.left_out: list[str] = []
 
     def entries(self) -> Iterator[Entry]:
         lines = self._lines
         if len(lines) > ENTRIES_MAX + TITLE_ROWS_MAX:
             raise ListTooLong
-        for number, (line, cells) in enumerate(lines[:-1][:TITLE_ROWS_MAX]):
-            row = self._row(line, cells)
+        for number, line in enumerate(lines[:-1][:TITLE_ROWS_MAX]):
+            row = self._row(line.text, line.cells)
             if all(self._people.with_user_name(name) for name in row.names):
                 break
-            if columns := find_columns(cells):
+            if self._header and self._header.row.line == line.line:
                 # The rows above a header are a title, which may name the teacher. A lone heading may instead
                 # be an unknown name in a plain list, so there they are reported.
-                skipped = [Entry(_label(above), []) for _, above in lines[:number] if len(cells) == 1]
-                return chain(skipped, self._table(lines[number + 1 :], columns, cells))
+                skipped = [Entry(_label(above.cells), []) for above in lines[:number] if len(line.cells) == 1]
+                return chain(skipped, self._table(Table(self._header, lines)))
             if self._whole_row(row):
                 break
-        rows = [self._row(*each) for each in lines]
+        rows = [self._row(each.text, each.cells) for each in lines]
         if self._is_list(rows):
             return self._list(rows)
         return self._table_without_header(rows)
@@ -192,7 +214,7 @@ class _Reader:
             for row in rows
             for name in row.names
         ]
-        for index, (label, users, _) in enumerate(entries):
+        for index, (label, users, *_) in enumerate(entries):
             # An unknown entry may be the rest of its neighbour's name, as in "vieira, beatriz, Turma B".
             may_be_half = len(entries) == 2 and "," not in label
             may_be_part = len(users) == 1 and any(
@@ -231,28 +253,30 @@ class _Reader:
                 return Entry(_label(cells), [])
         return Entry(_label(row.names), [])
 
-    def _table(
-        self, lines: list[tuple[str, list[str]]], columns: Columns, header: list[str]
-    ) -> Iterator[Entry]:
-        statuses = find_status_columns(header)
-        if max(map(len, (*columns, statuses))) > _COLUMNS_OF_A_KIND_MAX:
+    def _table(self, table: Table) -> Iterator[Entry]:
+        columns, statuses = [table.header.find(*kinds) for kinds in _IDENTIFIERS], table.status_columns
+        if max(map(len, columns)) > _COLUMNS_OF_A_KIND_MAX or len(statuses) > _STATUS_COLUMNS_MAX:
             raise ListTooLong
-        for line, cells in lines:
-            status, stated = status_of(cells, statuses)
-            if any(cells[len(header) :]):  # the name has an unquoted comma, which shifts the columns
-                yield (self._undecided if statuses else self._unlabelled)(self._row(line, cells))
-            elif status is Status.ACTIVE:
-                yield self._labelled(cells, columns)
+        self.columns = table.column_use(chain(*columns))
+        for row in table.rows:
+            if table.has_extra_cells(row):
+                yield (self._undecided if statuses else self._unlabelled)(self._row(row.text, row.cells))
+                continue
+            entry, (status, stated, *_) = self._labelled(row.cells, columns), table.verdict(row)
+            if status is Status.ACTIVE:
+                yield entry
             elif status is Status.UNKNOWN:
-                yield Entry(f"{self._labelled(cells, columns).text} (status: {stated}?)", [])
+                yield Entry(f"{entry.text} (status: {stated}?)", [], status=stated)
+            else:
+                self.left_out.append(f"{entry.text} ({stated})"[:CELL_LENGTH_MAX])
 
-    def _labelled(self, cells: list[str], columns: Columns) -> Entry:
+    def _labelled(self, cells: list[str], columns: list[list[int]]) -> Entry:
         people = self._people
         given, surnames, logins, emails, ids = (
             [cells[index] if index < len(cells) else "" for index in indexes] for indexes in columns
         )
         names = [[name, *filter(None, surnames)] for name in given if name]
-        label = _label(names[0] if names else logins) or _label(emails) or _label(cells)
+        label = _label(names[0] if names else logins) or _label(emails) or _label(ids) or _label(cells)
         by_name = [people.called_together(name) for name in names]
         words = set(words_of(" ".join([*given, *surnames])))
         if any(by_name) and not all(by_name):  # "First name" beside "Full name", or else two people

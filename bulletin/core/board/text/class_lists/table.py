@@ -1,115 +1,183 @@
-"""Splits a class list into rows and cells, and recognizes its column headings."""
+"""Finds a table's header, and reads each row's status. Every list of people goes through this module."""
 
 import re
-from collections.abc import Iterator
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from itertools import islice
 from typing import Final, NamedTuple
-from unicodedata import category
 
-from bulletin.core.board.text.name_words import words_of
+from bulletin.core.board.text.class_lists.headings import FLAGS, Column, Header
+from bulletin.core.board.text.class_lists.rows import (
+    Row,
+    keyword,
+    likely_delimiters,
+    numbered_lines,
+    split_line,
+    split_rows,
+)
+from bulletin.core.board.text.class_lists.status import (
+    FLAG_WORDS,
+    Status,
+    Vocabulary,
+    looks_like_status,
+    meaning,
+    words_under,
+)
 
 SEPARATOR: Final = re.compile("[,;\t\r\n]")
-
-CELL_LENGTH_MAX: Final = 200
-"""A longer cell is truncated. It is no name either way."""
 
 TITLE_ROWS_MAX: Final = 20
 """The header must be among this many rows."""
 
-_HEADER_LENGTH_MAX: Final = 1000
-"""How much of a line is examined to detect the delimiter."""
+COLUMNS_MAX: Final = 1000
+"""A wider row is no header."""
 
-_QUOTED_CELL: Final = re.compile(r'(?<![^,;\t\r\n])"(?:[^"]|"")*+"(?![^,;\t\r\n])')
-_LINE_BREAK: Final = re.compile("[\r\n]+")
-_LIST_MARKER: Final = re.compile(
-    r"^(?:[-*•]\s+|\d{1,4}(?: ?[.)º\u2013-]\s+|[.)-](?=[^\W\d_]{3})| (?=[^\W\d_])))"
-)
-_OUTER_QUOTE: Final = re.compile("^[\"'“]|[\"'”]$")
-_ANNOTATION: Final = re.compile(r"\[[^][]*\]")  # Google's "First Name [Required]"
-
-_OF_STUDENT: Final = "(?: d[aeo](?: a)? (?:alun[oa]|estudante|membro))?(?: a)?"
-_HEADINGS: Final = (
-    re.compile(
-        "(?:(?:full|first|given|display|student|member|primeiro) ?)?"
-        "(?:name|nickname|student|nome|nombre|alun[oa]|estudante)s?(?: completo| proprio)?"
-        f"(?: last name| surname| sobrenome| apelido)?{_OF_STUDENT}"
-    ),
-    re.compile(
-        "(?:surname|(?:last|middle|family) ?name|sobrenome|apell?ido|ultimo nome"
-        r"|nome d[eo] (?:familia|meio))s?\b.*"
-    ),
-    re.compile(
-        "(?:user ?(?:name)?|login|(?:(?:nome|nombre|identificacao) d[eo] )?(?:usuario|utilizador))s?(?: a)?"
-    ),
-    re.compile(f"(?:(?:member|student|primary|endereco de) )?e ?mail(?: address)?{_OF_STUDENT}"),
-    re.compile(
-        "(?:student|employee|user) ?(?:id|number)|id ?number|numero de identificacao(?: id)?|matricula|ra"
-        "|(?:id|codigo|numero) d[aeo] (?:alun[oa]|estudante|matricula|usuario)"
-    ),
-)
-"""In the order of the fields of `Columns`."""
+_STATUS_WORDS_MAX: Final = 50
+"""A column with more different cells is not guessed to be a status."""
 
 
-class Columns(NamedTuple):
-    """The positions of the columns that identify a person."""
+class Split(NamedTuple):
+    """A text's header, if any. ``rows`` has all rows, including the header and those above it."""
 
-    names: list[int]
-    surnames: list[int]
-    users: list[int]
-    emails: list[int]
-    ids: list[int]
+    header: Header | None
+    rows: Iterator[Row]
 
 
-def find_columns(cells: list[str]) -> Columns | None:
-    """Return the columns that a header row announces, or None if the row is no header."""
-    titles = [" ".join(words_of(_ANNOTATION.sub("", cell))) for cell in cells]
-    columns = Columns(
-        *([index for index, title in enumerate(titles) if heading.fullmatch(title)] for heading in _HEADINGS)
-    )
-    columns.surnames.sort(key=lambda index: not re.search("middle|meio", titles[index]))
-    if "apelido" in titles and columns.emails and not columns.names:  # in Brazil a nickname, not a surname
-        return columns._replace(names=[titles.index("apelido")], surnames=[])
-    return columns if columns.names or columns.users or columns.emails else None
+def split_table(
+    text: str,
+    is_header: Callable[[Header], object] = Header.names_people,
+    named: Mapping[Column, str] | None = None,
+) -> Split:
+    """Find the header, and split the text by that row's delimiter.
 
-
-def keyword(cell: str) -> str:
-    """Reduce a heading, a role or a status to its letters and digits: ``ROW_STATUS`` becomes ``rowstatus``."""
-    return "".join(words_of(_ANNOTATION.sub("", cell)))
-
-
-def bare(cell: str) -> str:
-    """Strip quotes, bullets, numbering, a leading ``@`` and invisible characters."""
-    if not cell.isprintable():
-        cell = "".join(each for each in cell if category(each) != "Cf")
-    return _OUTER_QUOTE.sub("", _LIST_MARKER.sub("", cell.strip())).strip().removeprefix("@")
-
-
-def split_rows(text: str) -> Iterator[tuple[str, list[str]]]:
-    """Iterate over the lines that have a filled cell, with their cells.
-
-    The ``csv`` module won't do: pasted text mixes delimiters, and a stray quote must not swallow later rows.
+    :param is_header: whether a row has the columns that the caller needs.
+    :param named: as for `Header`.
     """
-    text = text.replace("\ufeff", "")
-    unfolded = _QUOTED_CELL.sub(lambda match: _LINE_BREAK.sub(" ", match[0]), text)
-    lines = [line for line in _LINE_BREAK.split(unfolded) if line.strip(' ,;\t"')]
-    # Without a header, a comma beside tabs or semicolons is part of a name.
-    delimiters = _header_delimiter(lines) or (
-        ";\t" if re.search("[;\t]", _QUOTED_CELL.sub("", text)) else ","
-    )
-    rows = ((line, _split_line(line, delimiters)) for line in lines)
-    return ((line, cells) for line, cells in rows if any(map(bare, set(cells))))
+    candidates = []
+    for number, line in islice(numbered_lines(text), TITLE_ROWS_MAX):
+        for delimiter in [each for each in "\t;,|" if each in line] or ["\t"]:
+            if line.count(delimiter) < COLUMNS_MAX:
+                found = Header(split_line(number, line, delimiter), named)
+                if found.has_named_columns() and is_header(found):
+                    candidates.append((found, delimiter if len(found.keywords) > 1 else ""))
+    header, delimiter = max(candidates, key=lambda each: _likelihood(each[0])) if candidates else (None, "")
+    return Split(header, split_rows(text, delimiter or likely_delimiters(text)))
 
 
-def _split_line(line: str, delimiters: str) -> list[str]:
-    cell = f'[{delimiters}](?: *+"((?:[^"]|"")*+)" *+(?![^{delimiters}])|([^{delimiters}]*))'
-    found = re.findall(cell, delimiters[0] + line)
-    return [(quoted or plain).strip()[:CELL_LENGTH_MAX] for quoted, plain in found]
+def _likelihood(header: Header) -> tuple[bool, bool]:
+    """Rank a header above a title such as "Alunos". Flags don't count, since "Aluno,Ativo" is a person's."""
+    kinds = set(header.kinds.values()) - {*FLAGS, Column.FREE_TEXT}
+    return len(kinds) > 1, sum(map(bool, header.keywords)) > 1
 
 
-def _header_delimiter(lines: list[str]) -> str | None:
-    """Return the delimiter of the first header with several columns, or None if there is none."""
-    for line in lines[:TITLE_ROWS_MAX]:
-        for delimiter in filter(line.__contains__, "\t;,"):
-            cells = _split_line(line[:_HEADER_LENGTH_MAX], delimiter)
-            if len(cells) > 1 and find_columns(cells):
-                return delimiter
-    return None
+class StatusColumn(NamedTuple):
+    """A column of statuses. ``is_guess`` means that neither its heading nor the user said so."""
+
+    position: int
+    heading: str
+    vocabulary: Vocabulary
+    is_guess: bool = False
+
+
+class Verdict(NamedTuple):
+    """A row's status, and the cell and the column that decide it."""
+
+    status: Status = Status.ACTIVE
+    cell: str = ""
+    heading: str = ""
+    is_guess: bool = False
+
+
+class ColumnUse(NamedTuple):
+    """A table's headings, for a preview. Those that were ``guessed`` to be a status are not in ``used``."""
+
+    used: tuple[str, ...] = ()
+    guessed: tuple[str, ...] = ()
+    ignored: tuple[str, ...] = ()
+
+
+class Table:
+    """The rows below a header, and their statuses.
+
+    :param statuses: the user's own meanings of some keywords.
+    :param is_wary: whether any hint makes a column a guessed status, because overlooking one erases people.
+    """
+
+    def __init__(
+        self,
+        header: Header,
+        rows: Iterable[Row],
+        statuses: Mapping[str, Status] | None = None,
+        *,
+        is_wary: bool = False,
+    ) -> None:
+        self.header: Final = header
+        repeated = header.row.cells if len(header.keywords) > 1 else None  # in concatenated files
+        self.rows: Final = [row for row in rows if row.line > header.row.line and row.cells != repeated]
+        self._statuses: Final = statuses or {}
+        self._verdicts: Final[dict[tuple[int, str], Verdict]] = {}
+        stated = sorted(set(header.find(Column.STATUS, *FLAGS)))
+        guessed = [] if Column.STATUS in header.named else self._guess_statuses(is_wary=is_wary)
+        lists_classes = bool(header.find(Column.SPACE, Column.SECTION))
+        self.status_columns: Final = [
+            StatusColumn(
+                index,
+                self.heading(index),
+                FLAG_WORDS.get(header.kinds.get(index))
+                or words_under(header.keywords[index], lists_classes=lists_classes),
+                index in guessed,
+            )
+            for index in stated + guessed
+        ]
+
+    def heading(self, index: int) -> str:
+        return self.header.row.cell(index) or f"#{index + 1}"
+
+    def has_extra_cells(self, row: Row) -> bool:
+        """Return whether a row is wider than the header, as when an unquoted comma shifts its cells."""
+        return any(row.cells[len(self.header.keywords) :])
+
+    def verdict(self, row: Row, columns: Iterable[StatusColumn] | None = None) -> Verdict:
+        """Return a row's status by some columns, or by all. A guess never says that somebody left."""
+        worst = Verdict()
+        for column in self.status_columns if columns is None else columns:
+            verdict = self.read_status(row, column)
+            if verdict.is_guess and verdict.status >= Status.LEFT:
+                verdict = verdict._replace(status=Status.PENDING)
+            worst = max(worst, verdict)
+        return worst
+
+    def read_status(self, row: Row, column: StatusColumn) -> Verdict:
+        """Return what one cell says. An empty one means active."""
+        _, cell = key = column.position, row.cell(column.position)
+        if key not in self._verdicts:
+            word = keyword(cell)
+            status = meaning(word, column.vocabulary) if cell else Status.ACTIVE
+            # The user's "S" for "suspended" must not change the "S" for "sim" in a flag.
+            if status is Status.UNKNOWN or column.vocabulary not in FLAG_WORDS.values():
+                status = self._statuses.get(word, status)
+            self._verdicts[key] = Verdict(status, cell, column.heading, column.is_guess)
+        return self._verdicts[key]
+
+    def column_use(self, positions: Iterable[int]) -> ColumnUse:
+        """Sort the headings, given the columns that the caller reads besides the statuses."""
+        guessed = {each.position for each in self.status_columns if each.is_guess}
+        used = {*positions, *(each.position for each in self.status_columns)} - guessed
+        ignored = {index for index, cell in enumerate(self.header.row.cells) if cell} - used - guessed
+        return ColumnUse(*(tuple(map(self.heading, sorted(each))) for each in (used, guessed, ignored)))
+
+    def _guess_statuses(self, *, is_wary: bool) -> list[int]:
+        header = self.header
+        unknown = set(range(len(header.keywords))) - {*header.kinds, *header.find(*header.named)}
+        words: defaultdict[int, Counter[str]] = defaultdict(Counter)
+        cells: defaultdict[int, Counter[str]] = defaultdict(Counter)
+        for row in self.rows if unknown else ():
+            for index, cell in enumerate(row.cells):
+                if cell and index in unknown:
+                    cells[index][cell] += 1
+                    if len(cells[index]) > _STATUS_WORDS_MAX and not is_wary:
+                        unknown.remove(index)
+        for index in unknown:
+            for cell, count in cells[index].items():
+                words[index][keyword(cell)] += count
+        return sorted(i for i in words if looks_like_status(header.keywords[i], words[i], is_wary=is_wary))

@@ -61,16 +61,17 @@ export const readOneByOne = async (users) => {
  * Has the servers read a list of people. If they can't, a single cached user name still counts.
  * @param {Store} store
  * @param {string} text
- * @returns {Promise<{entry: string, users: string[], partial?: boolean}[]>}
+ * @returns {Promise<{entries: {entry: string, users: string[], partial?: boolean, status?: string}[],
+ *   used?: string[], guessed?: string[], ignored?: string[], left_out?: string[]}>}
  */
 export async function readClassList({ user, directory }, text) {
   try {
-    return (await directory.fill(() => write('read_class_list', { user, text }))).entries;
+    return await directory.fill(() => write('read_class_list', { user, text }));
   } catch (error) {
     const entry = text.trim();
     if (/[\s,;]/.test(entry) || !directory.people.has(entry) || directory.removed.has(entry)) throw error;
     ignoreFailure(error);
-    return [{ entry, users: [entry] }];
+    return { entries: [{ entry, users: [entry] }] };
   }
 }
 

@@ -27,7 +27,7 @@ const PROBLEMS_SHOWN = 50;
 export class PeoplePicker {
   /** @type {Set<string>} */
   #chosen = new Set();
-  /** @type {Map<string, 'unknown' | 'partial' | 'ambiguous'>} The entries that name no single person. */
+  /** @type {Map<string, 'unknown' | 'partial' | 'ambiguous' | 'status'>} The entries that name no single person. */
   #problems = new Map();
   /** @type {string[]} */
   #suggested = [];
@@ -39,6 +39,8 @@ export class PeoplePicker {
   #reading = new Set();
   /** Why the last list could not be read. */
   #failure = '';
+  /** @type {{used?: string[], guessed?: string[], ignored?: string[], left_out?: string[]}} How the last table was read. */
+  #table = {};
   #chips = element('ul', { 'aria-label': say('chosen') });
   #list = element('ul', { role: 'listbox', 'aria-label': say('suggestions'), tabIndex: -1, hidden: true });
   #nobody = element('p', { className: 'muted nobody', role: 'status' });
@@ -83,6 +85,7 @@ export class PeoplePicker {
   clear() {
     this.#chosen.clear();
     this.#problems.clear();
+    this.#table = {};
     this.#reading = new Set();
     this.#failure = '';
     this.#search.update(null);
@@ -132,11 +135,13 @@ export class PeoplePicker {
   async #read(text, completion) {
     const reading = this.#reading;
     try {
-      const entries = await readClassList(this.board, text);
+      const { entries, ...table } = await readClassList(this.board, text);
       if (reading !== this.#reading) return false; // the picker may be another channel's by now
-      for (const { entry, users, partial } of entries) {
+      if (table.used) this.#table = table;
+      for (const { entry, users, partial, status } of entries) {
         const [user = completion, rival] = users;
-        if (rival || !user) this.#problems.set(entry, rival ? 'ambiguous' : partial ? 'partial' : 'unknown');
+        if (status) this.#problems.set(entry, 'status');
+        else if (rival || !user) this.#problems.set(entry, rival ? 'ambiguous' : partial ? 'partial' : 'unknown');
         else if (!this.options.skips(user)) this.#chosen.add(user);
       }
       return entries.every(({ users }) => users.length === 1);
@@ -286,12 +291,22 @@ export class PeoplePicker {
     const leftOut = [...this.#chosen].filter((user) => this.#isLeftOut(user)).map(displayName);
     /** @type {(items: unknown[]) => string[]} */
     const rest = ({ length }) => (length > PROBLEMS_SHOWN ? [` ${say('more', { count: length - PROBLEMS_SHOWN })}`] : []);
-    const lines = /** @type {const} */ (['unknown', 'partial', 'ambiguous']).flatMap((kind) => {
+    const lines = /** @type {const} */ (['unknown', 'partial', 'ambiguous', 'status']).flatMap((kind) => {
       const entries = [...this.#problems].filter(([, problem]) => problem === kind).map(([entry]) => entry);
       const buttons = entries.slice(0, PROBLEMS_SHOWN).flatMap((entry) => [' ', this.#correction(entry)]);
       return entries.length ? [element('p', { className: kind }, say(kind), ...buttons, ...rest(entries))] : [];
     });
     if (leftOut.length) lines.push(element('p', { className: 'left-out' }, say('leftOut', { names: leftOut.slice(0, PROBLEMS_SHOWN).join(', ') }), ...rest(leftOut)));
+    const inactive = this.#table.left_out ?? [];
+    if (inactive.length) {
+      const names = inactive.slice(0, PROBLEMS_SHOWN).join('; ');
+      lines.push(element('p', { className: 'inactive' }, say('inactive', { names }), ...rest(inactive)));
+    }
+    const columns = /** @type {const} */ (['used', 'guessed', 'ignored'])
+      .flatMap((use) => (this.#table[use] ? [say(use, { headings: this.#table[use].join(', ') })] : []));
+    if (columns.length) {
+      lines.unshift(element('div', { className: 'columns-read muted' }, columns.join(' ')));
+    }
     if (this.#failure) lines.push(element('p', { className: 'failure' }, this.#failure));
     this.element.setAttribute('aria-busy', `${this.#reading.size > 0}`);
     this.#report.replaceChildren(element('span', { className: 'spoken' }, say('count', { count: this.users().length })), ...lines);
@@ -301,7 +316,7 @@ export class PeoplePicker {
   #correction(entry) {
     const onclick = () => {
       this.#problems.delete(entry);
-      this.input.value = entry.replaceAll(',', ''); // with a comma, the next key would end the entry
+      this.input.value = entry.replace(/ \(status: .*/, '').replaceAll(',', ''); // with a comma, the next key would end the entry
       this.input.focus();
       this.#show();
     };

@@ -22,24 +22,28 @@ LISTED_MAX: Final = 200_000
 """The maximum number of people or conversations in an export, including those that are not imported."""
 
 ZIP_DIRECTORY_BYTES_MAX: Final = 100 * 10**6
+ZIP_SIGNATURES: Final = b"PK\x03\x04", b"PK\x05\x06"
 
 _READ_ERRORS: Final = (OSError, EOFError, zipfile.BadZipFile, zlib.error, UnicodeDecodeError, RuntimeError)
 """``zipfile`` raises a ``RuntimeError`` for encryption, and for a compression that it lacks."""
 
 
-class _BoundedZip(io.FileIO):
+class _BoundedZip(io.BufferedReader):
     """A ZIP whose directory is checked before ``zipfile`` parses it: its declared file count may be wrong."""
 
-    is_listed = False
+    def __init__(self, path: Path, data: bytes | None) -> None:
+        super().__init__(io.FileIO(path) if data is None else io.BytesIO(data))
+        self._path: Final = path
+        self.is_listed = False
 
     def read(self, size: int | None = -1, /) -> bytes:
         if self.is_listed:
             return super().read(size)
         if size is not None and size > ZIP_DIRECTORY_BYTES_MAX:
             template = N_("The list of files in {file} exceeds the limit of {most}. Export a shorter period.")
-            raise UserError(template, file=self.name, most=format_size(ZIP_DIRECTORY_BYTES_MAX))
+            raise UserError(template, file=self._path, most=format_size(ZIP_DIRECTORY_BYTES_MAX))
         data = super().read(size)
-        _check_entries(data.count(b"PK\x01\x02"), self.name)
+        _check_entries(data.count(b"PK\x01\x02"), self._path)
         return data
 
 
@@ -48,10 +52,11 @@ class Archive:
 
     A single file's neighbours are not included: a chat that names one of them must not publish it.
 
+    :param data: the content of a ZIP that was read already, as from a pipe.
     :raises UserError: the export is unreadable, or exceeds a limit.
     """
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, data: bytes | None = None) -> None:
         self.path: Final = path
         self.sizes: Final[dict[str, int]] = {}
         """The unpacked size of each file."""
@@ -59,7 +64,9 @@ class Archive:
         self._zip: zipfile.ZipFile | None = None
         self._bytes = 0
         with _reading(str(path)):
-            if path.is_dir():
+            if data is not None:
+                self._add_zip(data)
+            elif path.is_dir():
                 self._add_folder()
             elif path.exists() and not path.is_file():
                 raise UserError(
@@ -122,8 +129,8 @@ class Archive:
                     elif entry.is_file(follow_symlinks=False):
                         self._add(prefix + entry.name, entry.stat().st_size, entry.path)
 
-    def _add_zip(self) -> None:
-        file = _BoundedZip(self.path)
+    def _add_zip(self, data: bytes | None = None) -> None:
+        file = _BoundedZip(self.path, data)
         weakref.finalize(self, file.close)
         try:
             # Slack and macOS write UTF-8 without setting the flag that says so.
@@ -174,4 +181,4 @@ def _check_entries(count: int, path: object) -> None:
 
 def _is_zip(path: Path) -> bool:
     with path.open("rb") as file:
-        return file.read(4) in {b"PK\x03\x04", b"PK\x05\x06"}
+        return file.read(4) in ZIP_SIGNATURES

@@ -1,0 +1,12 @@
+"""Reads the files of people that commands take, on top of :mod:`bulletin.core.board.text.class_lists`.
+
+::
+
+    files, workbook     the text of a file, of a sheet, or of an archive's member
+    options             ``--columns`` and ``--map``
+    preview             says which columns were used
+    enrolments          the rows of ``space sync``
+    roles, end_dates    the words and dates in those rows
+    exports             joins the files of OneRoster, Microsoft SDS and Canvas
+    leavers             the names of ``user --names-from``
+"""

@@ -1,0 +1,254 @@
+"""Reads a registrar's table, whose rows name a space, a user and a role.
+
+A faulty row that would give access fails the whole file. Any other is reported, and protects from removal
+everybody whom it could mean.
+"""
+
+import re
+from collections.abc import Mapping
+from enum import StrEnum, auto
+from functools import lru_cache
+from typing import Final, NamedTuple
+
+import attrs
+
+from bulletin.cli.lists.end_dates import has_passed
+from bulletin.cli.lists.files import check_shape
+from bulletin.cli.lists.options import Words, as_argument
+from bulletin.cli.lists.roles import OUTSIDER, ROLE_OF_MOODLE_TYPE, role_of
+from bulletin.core.board.text import validation
+from bulletin.core.board.text.class_lists.headings import Column, Header
+from bulletin.core.board.text.class_lists.rows import Row, keyword
+from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.board.text.class_lists.table import ColumnUse, Table, Verdict, split_table
+from bulletin.core.client.naming import normalize_name
+from bulletin.core.errors import N_, Refusal
+from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.i18n import UserError
+from bulletin.transport.endpoints import quote_input
+
+_SCIENTIFIC_NOTATION: Final = re.compile(r"\d(?:[.,]\d+)?[eE]\+\d+")
+_FORMULA_ERROR: Final = re.compile(r"#(?:N/[AD]|[\w/]+[!?]|##+)")
+_NO_HEADER: Final = N_(
+    "The file needs a header that names each of these columns once: space,user,role. Name other headings "
+    "as in --columns space=Class,user=Login. For an export of several files, give its folder or ZIP."
+)
+
+
+class Cause(StrEnum):
+    """Why a row enrols nobody."""
+
+    UNKNOWN_STATUS = auto()
+    PENDING = auto()
+    GUESSED_STATUS = auto()
+    OUTSIDER = auto()
+    ROLE_ID = auto()
+    ENDED = auto()
+    CLASS_CLOSED = auto()
+    NO_USER_NAME = auto()
+    FORMULA_ERROR = auto()
+
+
+class Doubt(NamedTuple):
+    """A cause, with the cell and the heading that show it."""
+
+    cause: Cause
+    cell: str = ""
+    heading: str = ""
+
+
+class Enrolment(NamedTuple):
+    """One row. An empty role enrols a newcomer as a member, and keeps the role of anybody else.
+
+    :param status: active, left, or else unknown because of ``doubt``.
+    :param place: the row's file and line if its space or user is unreadable, and therefore empty.
+    """
+
+    space: str
+    user: str
+    role: str
+    status: Status = Status.ACTIVE
+    doubt: Doubt | None = None
+    place: str = ""
+
+
+@attrs.define
+class Enrolments:
+    """The content of a file or an export.
+
+    :param id_heading: the heading of the user's column if that may hold internal ids, or else empty.
+    :param columns: by the name of each file of an export. A single file's name is empty.
+    :param titles: by the name of the space.
+    :param is_delta: whether the export declares that it has only changes.
+    """
+
+    rows: list[Enrolment] = attrs.Factory(list)
+    id_heading: str = ""
+    columns: dict[str, ColumnUse] = attrs.Factory(dict)
+    titles: dict[str, str] = attrs.Factory(dict)
+    is_delta: bool = False
+
+
+class Record(NamedTuple):
+    """A user's name, a class's title or a section's course, from another file of an export."""
+
+    text: str = ""
+    verdict: Verdict = Verdict()
+
+
+@lru_cache(maxsize=2**16)
+def tidy(cell: str) -> str:
+    return normalize_name(" ".join(cell.split()))
+
+
+@attrs.frozen
+class EnrolmentReader:
+    """Reads one table of enrolments.
+
+    :param named: the value of ``--columns``.
+    :param today: the date in ISO format, to compare the rows' end dates with.
+    :param file: the table's name within its export.
+    :param role: everybody's role, if the file's name implies it.
+    :param users: the export's users by id, or None if the table has the user names itself.
+    """
+
+    named: Mapping[Column, str] = attrs.Factory(dict)
+    words: Words = attrs.Factory(Words)
+    today: str = ""
+    file: str = ""
+    role: str = ""
+    users: Mapping[str, Record] | None = None
+    classes: Mapping[str, Record] = attrs.Factory(dict)
+    sections: Mapping[str, Record] = attrs.Factory(dict)
+
+    def read(self, text: str) -> Enrolments:
+        header, rows = split_table(text, self._courses, self.named)
+        if header is None:
+            raise UserError(_NO_HEADER)
+        table, courses, result = Table(header, rows, self.words.statuses), self._courses(header), Enrolments()
+        statuses = {
+            course: [each for each in table.status_columns if header.applies_to(each.position, course)]
+            for course in courses
+        }
+        for row in table.rows:
+            check_shape(table, row)
+            for course, positions in courses.items():
+                cells = {kind: tidy(row.cell(index)) for kind, index in positions.items()}
+                if cells[Column.SPACE] or not course:
+                    enrolment = self._enrolment(row, cells, table.verdict(row, statuses[course]))
+                    result.rows.append(self._checked(row, enrolment))
+        result.columns[self.file] = table.column_use(i for each in courses.values() for i in each.values())
+        user = next(iter(courses.values()))[Column.USER]
+        if self.users is None and user not in header.find(Column.USER, Column.STUDENT_NUMBER):
+            result.id_heading = table.heading(user)
+        return result
+
+    def _courses(self, header: Header) -> dict[str, dict[Column, int]]:
+        """Return the columns of each enrolment in a row, by Moodle's course number or an empty string."""
+        numbers = dict.fromkeys(
+            map(header.course_of, header.find(Column.SPACE) or header.find(Column.SECTION))
+        )
+        courses = {number: found for number in numbers if (found := self._positions(header, number))}
+        return {"": courses[""]} if "" in courses else courses
+
+    def _positions(self, header: Header, course: str) -> dict[Column, int] | None:
+        ids = [Column.USER_ID, Column.RECORD_ID] if self.role else [Column.USER_ID]
+        users = [Column.USER, *ids, Column.STUDENT_NUMBER] if self.users is None else ids
+        others = [Column.ROLE, Column.ROLE_ID, Column.ROLE_TYPE, Column.END]
+        found = {kind: header.best(kind, course=course) for kind in others}
+        found[Column.SPACE] = header.best(Column.SPACE, Column.SECTION, course=course)
+        found[Column.USER] = header.best(*users)
+        found[Column.SECTION] = header.best(Column.SECTION) if self.sections else []
+        # An overlooked role column would enrol parents and guests, so only some files may lack it.
+        is_role_optional = course or self.role or {Column.SPACE, Column.USER} <= self.named.keys()
+        has_role = found[Column.ROLE] or is_role_optional or Column.ROLE in self.named
+        if not (found[Column.SPACE] and found[Column.USER] and has_role) or max(map(len, found.values())) > 1:
+            return None
+        return {kind: each[0] for kind, each in found.items() if each}
+
+    def _enrolment(self, row: Row, cells: Mapping[Column, str], verdict: Verdict) -> Enrolment:
+        space, user = cells[Column.SPACE], cells[Column.USER]
+        if not space and (section := self.sections.get(cells.get(Column.SECTION, ""))):
+            space = section.text
+        if self.users is not None:
+            user, of_user = self.users.get(user, Record())
+            verdict = max(verdict, of_user)
+        stated, role = self._role(cells)
+        outsider = Doubt(Cause.OUTSIDER, stated) if role == OUTSIDER else None
+        if verdict.status >= Status.LEFT:
+            return Enrolment(space, user, "", Status.LEFT, outsider)
+        doubt = outsider or _doubt_of_status(verdict) or self._doubt(row, cells, space, user)
+        if not (doubt or stated or role) and (role_id := cells.get(Column.ROLE_ID)):
+            doubt = Doubt(Cause.ROLE_ID, role_id)  # It may be that of an observer.
+        if doubt:
+            return Enrolment(space, user, "", Status.UNKNOWN, doubt)
+        if role is None:
+            message = N_(
+                "Line {line}: {given} is not a known role. Say what it means, as in --map {word}=member. "
+                "The other roles are owner, moderator and none."
+            )
+            raise UserError(message, line=row.line, given=quote_input(stated), word=as_argument(stated))
+        return Enrolment(space, user, role)
+
+    def _role(self, cells: Mapping[Column, str]) -> tuple[str, str | None]:
+        """Return a row's word for its role, and what that means. None means an unknown word."""
+        type_ = cells.get(Column.ROLE_TYPE, "")
+        if stated := cells.get(Column.ROLE) or ROLE_OF_MOODLE_TYPE.get(type_, type_) or self.role:
+            word = keyword(stated)
+            return stated, self.words.roles.get(word) or role_of(word)
+        role_id = cells.get(Column.ROLE_ID, "")
+        role = self.words.roles.get(keyword(role_id), "")
+        return role_id if role else "", role
+
+    def _doubt(self, row: Row, cells: Mapping[Column, str], space: str, user: str) -> Doubt | None:
+        """Return why the row of an active person gives no access."""
+        if error := next(filter(_FORMULA_ERROR.fullmatch, (space, user)), None):
+            return Doubt(Cause.FORMULA_ERROR, error)
+        if cells[Column.USER] and not user:
+            return Doubt(Cause.NO_USER_NAME)
+        # Neither of these removes anybody, since it happens to the whole class at the end of the term.
+        if space in self.classes and (verdict := self.classes[space].verdict).status >= Status.LEFT:
+            return Doubt(Cause.CLASS_CLOSED, verdict.cell)
+        end = cells.get(Column.END, "")
+        if (has_ended := end and has_passed(end, self.today)) is None:
+            message = N_("Line {line}: the end date {given} is unclear. Write that column as YYYY-MM-DD.")
+            raise UserError(message, line=row.line, given=quote_input(end))
+        return Doubt(Cause.ENDED, end) if has_ended else None
+
+    def _checked(self, row: Row, enrolment: Enrolment) -> Enrolment:
+        """Refuse an active row with an unreadable name. In any other row, clear that name."""
+        space, user = enrolment.space, enrolment.user
+        has_user = user and not (_SCIENTIFIC_NOTATION.fullmatch(user) or _FORMULA_ERROR.fullmatch(user))
+        has_space = _can_name_space(space)
+        if has_space and has_user:
+            return enrolment
+        if enrolment.status is not Status.ACTIVE:
+            place = f"{self.file}:{row.line}".removeprefix(":")
+            return enrolment._replace(
+                space=space if has_space else "", user=user if has_user else "", place=place
+            )
+        if not (space and user):
+            message = N_("Line {line} lacks the space or the user. Complete it, or remove it.")
+        elif has_user:
+            message = N_("Line {line}: {given} can't name a space. Use up to {most} bytes of visible text.")
+        else:
+            message = N_(
+                "Line {line}: a spreadsheet rounded the user to {given}. Import that column as text."
+            )
+        given = quote_input(space if has_user else user)
+        raise UserError(message, line=row.line, given=given, most=NAME_BYTES_MAX)
+
+
+def _doubt_of_status(verdict: Verdict) -> Doubt | None:
+    if verdict.status is Status.ACTIVE:
+        return None
+    cause = Cause.PENDING if verdict.status is Status.PENDING else Cause.UNKNOWN_STATUS
+    return Doubt(Cause.GUESSED_STATUS if verdict.is_guess else cause, verdict.cell, verdict.heading)
+
+
+def _can_name_space(name: str) -> bool:
+    try:
+        validation.name(name, "espaco")
+    except Refusal:
+        return False
+    return not _FORMULA_ERROR.fullmatch(name)

@@ -1,0 +1,144 @@
+"""Reads the names of the people to remove or erase. Any doubt refuses the whole file."""
+
+import re
+from collections.abc import Container, Mapping
+from typing import Final, NamedTuple
+
+from bulletin.cli.lists.files import check_shape
+from bulletin.cli.lists.options import Words, as_argument
+from bulletin.core.board.text.class_lists.headings import FLAGS, Column, Header
+from bulletin.core.board.text.class_lists.rows import Row, split_rows
+from bulletin.core.board.text.class_lists.status import SCHOOL_WORDS, WORDS, Status
+from bulletin.core.board.text.class_lists.table import ColumnUse, Table, Verdict, split_table
+from bulletin.core.client.naming import normalize_name
+from bulletin.core.errors import N_
+from bulletin.i18n import UserError
+from bulletin.transport.endpoints import quote_input
+
+_IDENTIFIERS: Final = Column.STUDENT_NUMBER, Column.EMAIL, Column.USER_ID
+_ROW_NUMBER: Final = re.compile(r"\d{1,4}")
+_STILL_THERE: Final = N_(
+    "Nothing was changed. In line {line}, {given} under {heading} does not say that the person has left. "
+    "Delete the rows of those who stay."
+)
+_GUESSED: Final = N_(
+    "Nothing was changed. In line {line}, {given} under {heading} may be the status of somebody who stays. "
+    "Delete the rows of those who stay. Name the status with --columns status=HEADING, or - if there is none."
+)
+_REFUSALS: Final = {
+    Status.UNKNOWN: N_(
+        "Nothing was changed. In line {line}, {given} under {heading} is not a known status. If such people "
+        "have left for good, add --map {word}=left-school"
+    ),
+    Status.LEFT: N_(
+        "Nothing was changed. In line {line}, {given} under {heading} may be temporary, or concern only one "
+        "class. Delete such rows. If these people have left for good, add --map {word}=left-school"
+    ),
+}
+
+
+class Leavers(NamedTuple):
+    """The names in a file, and how its columns were read. A plain list has no columns."""
+
+    names: list[str]
+    columns: ColumnUse
+
+
+def read_leavers(
+    text: str, users: Container[str], named: Mapping[Column, str], words: Words, *, erases: bool
+) -> Leavers:
+    """Read a table's column of user names or, without a header, each line up to its first tab.
+
+    :param users: every spelling that means an account.
+    """
+    header, found = split_table(text, lambda each: _is_header(each, users), named)
+    rows = list(found)
+    if header and not any(row.cells[0] in users for row in rows if row.line < header.row.line):
+        table = Table(header, rows, words.statuses, is_wary=True)
+        for row in table.rows:
+            check_shape(table, row)
+    else:
+        table = _without_header(text, named, words)
+    index = _user_column(table, users)
+    for row in table.rows:
+        name = normalize_name(row.cell(index))
+        if name in users or (
+            name and any(row.cell(each.position) for each in table.status_columns)
+        ):  # no title
+            _check_status(table, row, Status.LEFT_SCHOOL if erases else Status.LEFT)
+    if not (
+        names := list(dict.fromkeys(filter(None, (normalize_name(row.cell(index)) for row in table.rows))))
+    ):
+        raise UserError(N_("The list names nobody. Give one person in each line."))
+    return Leavers(names, table.column_use([index]) if len(table.header.keywords) > 1 else ColumnUse())
+
+
+def _is_header(header: Header, users: Container[str]) -> bool:
+    if 0 in header.find(Column.USER):
+        return True
+    # In a line that begins with a user name, a later "Login" is that person's display name.
+    if header.row.cells[0] in users:
+        return False
+    others = header.find(*_IDENTIFIERS, Column.NAME, Column.STATUS, *FLAGS)
+    return bool(header.find(Column.USER, *header.named) or (others and sum(map(bool, header.keywords)) > 1))
+
+
+def _without_header(text: str, named: Mapping[Column, str], words: Words) -> Table:
+    """Return a table whose headings are numbers. Only tabs separate, since a user name may have a comma."""
+    rows = list(split_rows(text, "\t"))
+    width = max((len(row.cells) for row in rows), default=1)
+    header = Header(Row(0, "", [f"#{index + 1}" for index in range(width)]), {Column.USER: "1", **named})
+    if not header.has_named_columns():
+        raise UserError(N_("Nothing was changed. The file lacks a heading that --columns names. Correct it."))
+    return Table(header, rows, words.statuses, is_wary=True)
+
+
+def _user_columns(table: Table, users: Container[str]) -> list[int]:
+    """Return the columns that may hold the user names."""
+
+    def mostly_names_accounts(index: int) -> bool:
+        """A few internal ids, row numbers or first names may equal user names by chance."""
+        cells = [row.cell(index) for row in table.rows]
+        return 2 * sum(cell in users and not _ROW_NUMBER.fullmatch(cell) for cell in cells) >= len(cells)
+
+    header = table.header
+    if stated := header.find(Column.USER):
+        return stated
+    if 0 in header.find(Column.STUDENT_NUMBER, Column.EMAIL):
+        return [0]
+    begins_with_name = 0 in header.find(Column.NAME) and not header.find(Column.SURNAME)
+    unsure = header.find(Column.USER_ID) or ([0] if begins_with_name else [])
+    return [*header.best(Column.STUDENT_NUMBER, Column.EMAIL), *filter(mostly_names_accounts, unsure)]
+
+
+def _user_column(table: Table, users: Container[str]) -> int:
+    if len(found := _user_columns(table, users)) == 1:
+        return found[0]
+    message = N_(
+        "Nothing was changed, because it is unclear which column has the user names: {headings}. "
+        "Name it with --columns user=HEADING"
+    )
+    raise UserError(message, headings=", ".join(map(quote_input, filter(None, table.header.row.cells))))
+
+
+def _check_status(table: Table, row: Row, needed: Status) -> None:
+    """Refuse a row unless a status says that the person has left, and no other contradicts it."""
+    stated: list[Verdict] = []
+    objections: list[Verdict] = []
+    for column in table.status_columns:
+        verdict = table.read_status(row, column)
+        if not column.is_guess:
+            stated.append(verdict)
+        # A graduate may have passed a class, and may still have an enabled login.
+        is_of_person = verdict.cell and column.vocabulary in (WORDS, SCHOOL_WORDS)
+        if column.is_guess or (is_of_person and verdict.status < Status.LEFT):
+            objections.append(verdict)
+    for status, cell, heading, is_guess in [max(stated), *objections] if stated else objections:
+        if status < needed:
+            raise UserError(
+                _GUESSED if is_guess else _REFUSALS.get(status, _STILL_THERE),
+                line=row.line,
+                given=quote_input(cell),
+                heading=quote_input(heading),
+                word=as_argument(cell),
+            )

@@ -1,0 +1,64 @@
+"""``--columns`` and ``--map``, with which a user explains a table's headings and words."""
+
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+from bulletin.cli.lists.roles import OUTSIDER
+from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
+from bulletin.core.board.text.class_lists.headings import Column
+from bulletin.core.board.text.class_lists.rows import keyword
+from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.errors import N_
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import OptionType
+
+_NAMEABLE: Final = {Column.SPACE, Column.USER, Column.ROLE, Column.STATUS, Column.END}
+_ROLES: Final = {"owner": OWNER, "moderator": MODERATOR, "member": MEMBER, "none": OUTSIDER}
+_STATUSES: Final = {
+    "active": Status.ACTIVE,
+    "pending": Status.PENDING,
+    "left": Status.LEFT,
+    "left-school": Status.LEFT_SCHOOL,
+}
+
+
+class Words(NamedTuple):
+    """The user's meanings of some keywords. They take precedence over the usual ones."""
+
+    roles: Mapping[str, str] = {}
+    statuses: Mapping[str, Status] = {}
+
+
+def _parse_columns(text: str) -> dict[Column, str]:
+    pairs = (each.partition("=") for each in text.split(","))
+    named = {kind.strip().lower(): keyword(heading) for kind, _, heading in pairs}
+    if not (all(named.values()) and named.keys() <= _NAMEABLE):
+        raise UsageError(
+            N_("name the headings of space, user, role, status or end, as in space=Class,user=Login")
+        )
+    return {Column(kind): heading for kind, heading in named.items()}
+
+
+def _parse_map(text: str) -> Words:
+    parts = (each.rpartition("=") for each in text.replace("\0", ",").split(","))
+    pairs = [(keyword(word), meaning.strip().lower()) for word, _, meaning in parts]
+    meanings = [*_ROLES, *_STATUSES]
+    if not all(word and meaning in meanings for word, meaning in pairs):
+        message = N_("give each word a meaning, as in P=owner,W=left. The meanings are: {meanings}")
+        raise UsageError(message, meanings=", ".join(meanings))
+    return Words(
+        {word: _ROLES[meaning] for word, meaning in pairs if meaning in _ROLES},
+        {word: _STATUSES[meaning] for word, meaning in pairs if meaning in _STATUSES},
+    )
+
+
+def as_argument(cell: str) -> str:
+    """Spell a heading or a word for these options, so that no shell needs quotes around it."""
+    if cell.replace("_", "").isalnum():
+        return cell
+    word = keyword(cell)
+    return word if word.isalnum() or word == "-" else "WORD"
+
+
+COLUMNS: Final = OptionType(_parse_columns)
+WORDS: Final = OptionType(_parse_map, repeatable=True)

@@ -1,0 +1,150 @@
+"""Recognizes what a table's columns hold, by the `keyword` of their headings."""
+
+import re
+from collections.abc import Mapping
+from enum import StrEnum, auto
+from typing import Final
+
+from bulletin.core.board.text.class_lists.rows import Row, keyword
+
+
+class Column(StrEnum):
+    """What a column holds."""
+
+    NAME = auto()
+    SURNAME = auto()
+    USER = auto()
+    EMAIL = auto()
+    STUDENT_NUMBER = auto()
+    USER_ID = auto()
+    """Some schools have login names or student numbers here, and others internal ids."""
+    RECORD_ID = auto()
+    """The id by which an export's other files refer to a row."""
+    SPACE = auto()
+    SECTION = auto()
+    TITLE = auto()
+    ROLE = auto()
+    ROLE_ID = auto()
+    ROLE_TYPE = auto()
+    END = auto()
+    STATUS = auto()
+    IS_ACTIVE = auto()
+    IS_SUSPENDED = auto()
+    IS_DELETED = auto()
+    FREE_TEXT = auto()
+    """Never used, not even if its cells look like statuses."""
+
+
+FLAGS: Final = Column.IS_ACTIVE, Column.IS_SUSPENDED, Column.IS_DELETED
+
+NO_COLUMN: Final = "-"
+"""In place of a heading, this says that a table has no column of some kind."""
+
+_STUDENT: Final = "(alun[oa]|estudante|discente)"
+_OF_STUDENT: Final = f"(d[aeo]a?({_STUDENT}|membro))?a?"
+_HEADINGS: Final = {
+    Column.NAME: [
+        (
+            "(full|first|given|display|student|member|primeiro)?"
+            f"(name|nickname|student|nome|nombre|{_STUDENT})s?"
+            f"(completo|proprio)?(lastname|surname|sobrenome|apelido)?{_OF_STUDENT}"
+        )
+    ],
+    Column.SURNAME: [
+        "(middlename|nomed[eo]meio).*",
+        "(surname|(last|family)name|sobrenome|apell?ido|ultimonome|nomed[eo]familia).*",
+    ],
+    Column.USER: [
+        "user|username|usuario",
+        "login|loginid",
+        "(user(name)?|login|((nome|nombre|identificacao)d[eo])?(usuario|utilizador))s?a?",
+    ],
+    Column.EMAIL: [f"(member|student|primary|enderecode)?email(address)?{_OF_STUDENT}"],
+    Column.STUDENT_NUMBER: [
+        (
+            "(student|employee)(id|number)|(user|id)number|numerodeidentificacao(id)?"
+            f"|matricula{_OF_STUDENT}|ra"
+            f"|(id|codigo|numero)d[aeo]({_STUDENT}|matricula|usuario)"
+        )
+    ],
+    Column.USER_ID: ["userid", "usersourcedid", "externalpersonkey"],
+    Column.RECORD_ID: ["sourcedid", "sisid", "id"],
+    Column.SPACE: ["space|espaco", "courseid", "classsourcedid", "externalcoursekey", r"course\d*", "diario"],
+    Column.SECTION: ["section(sis)?id"],
+    Column.TITLE: ["title|sectionname", "longname", "shortname"],
+    Column.ROLE: ["role|papel", r"role\d+", "courserole"],
+    Column.ROLE_ID: ["roleid"],
+    Column.ROLE_TYPE: [r"type\d+"],
+    Column.END: ["enddate"],
+    Column.STATUS: [
+        (
+            "(row|user|student|enroll?ment)status|(workflow|enroll?ment)state"
+            f"|(situacao|status)([dn][aeo]a?)?(matricula|{_STUDENT}a?)?"
+            "([dn][aeo])?(turma|disciplina|componente|diario|periodo|curso)?"
+        )
+    ],
+    Column.IS_ACTIVE: ["available(ind)?|availability|enabled(user)?|active|ativo"],
+    Column.IS_SUSPENDED: [r"suspended|enrolstatus\d*"],
+    Column.IS_DELETED: ["deleted"],
+    Column.FREE_TEXT: [
+        (
+            "(?!.*(status|situacao))(.*(name|title)|(nome|titulo).*)|latestspace|ultimoespaco"
+            "|curso|disciplina|componente(curricular)?|turma|class|subject|group|grupo"
+        )
+    ],
+}
+"""The patterns of each kind of column, in order of precedence."""
+
+_RANKED: Final = [(kind, pattern) for kind, patterns in _HEADINGS.items() for pattern in patterns]
+_ANY_HEADING: Final = re.compile("|".join(f"(?P<_{rank}>{each})" for rank, (_, each) in enumerate(_RANKED)))
+_OF_MOODLE_COURSE: Final = re.compile(r"(?:course|role|type|enrolstatus)(\d+)")
+
+
+class Header:
+    """The kinds of a row's cells, if they are read as headings.
+
+    :param named: the keywords of the headings that the user chose. Each replaces the others of its kind.
+    """
+
+    def __init__(self, row: Row, named: Mapping[Column, str] | None = None) -> None:
+        self.row: Final = row
+        self.named: Final = named or {}
+        self.keywords: Final = list(map(keyword, row.cells))
+        matches = enumerate(map(_ANY_HEADING.fullmatch, self.keywords))
+        self._ranks: Final = {index: int(str(match.lastgroup)[1:]) for index, match in matches if match}
+        self.kinds: Final = {index: _RANKED[rank][0] for index, rank in self._ranks.items()}
+        """The kind of each column whose heading is a usual one."""
+        if "apelido" in self.keywords and self.find(Column.EMAIL) and not self.find(Column.NAME):
+            self.kinds[self.keywords.index("apelido")] = Column.NAME  # in Brazil a nickname, not a surname
+
+    def has_named_columns(self) -> bool:
+        return all(each == NO_COLUMN or self.keywords.count(each) == 1 for each in self.named.values())
+
+    def find(self, *kinds: Column) -> list[int]:
+        """Return the positions of all columns of these kinds, in order of precedence."""
+        found = []
+        for kind in kinds:
+            if kind not in self.named:
+                usual = (index for index, each in self.kinds.items() if each is kind)
+                found += sorted(usual, key=self._ranks.__getitem__)
+            elif self.named[kind] != NO_COLUMN and self.named[kind] in self.keywords:
+                found.append(self.keywords.index(self.named[kind]))
+        return found
+
+    def best(self, *kinds: Column, course: str = "") -> list[int]:
+        """Return the positions with the highest precedence. More than one means an ambiguous header."""
+        found = [index for index in self.find(*kinds) if self.applies_to(index, course)]
+        return sorted({index for index in found if self._ranks.get(index) == self._ranks.get(found[0])})
+
+    def course_of(self, index: int) -> str:
+        """Return the 2 of ``role2``, or an empty string. Moodle has several courses in a row."""
+        match = _OF_MOODLE_COURSE.fullmatch(self.keywords[index])
+        return match[1] if match else ""
+
+    def applies_to(self, index: int, course: str) -> bool:
+        return self.course_of(index) in ("", course) or self.keywords[index] in self.named.values()
+
+    def names_people(self) -> bool:
+        """Return whether this is a class list's header. A lone "RA" could be somebody's initials."""
+        has_numbers = self.find(Column.STUDENT_NUMBER) and self.find(Column.STATUS, Column.SPACE, Column.ROLE)
+        return bool(has_numbers or self.find(Column.NAME, Column.USER, Column.EMAIL))

@@ -1,0 +1,212 @@
+"""How class lists, ``space sync`` and ``user --names-from`` read tables, workbooks and exports."""
+
+from datetime import date
+from itertools import product
+from pathlib import Path
+from zipfile import ZipFile
+
+from openpyxl import Workbook
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.lists import files, workbook
+from bulletin.cli.lists.enrolments import Cause, EnrolmentReader
+from bulletin.cli.lists.exports import read_enrolments
+from bulletin.cli.lists.leavers import read_leavers
+from bulletin.cli.lists.options import COLUMNS, WORDS, Words
+from bulletin.core.board.settings import MEMBER, OWNER
+from bulletin.core.board.text.class_lists.reader import read_class_list
+from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.board.text.names import NameIndex
+from bulletin.i18n import Language, UserError
+
+USERS = dict.fromkeys(("ana", "bia", "1", "20231001", "20231002"), "")
+
+
+def options(columns="", words=""):
+    return COLUMNS.parse(columns) if columns else {}, WORDS.parse(words) if words else Words()
+
+
+def leavers(text, erases=True, **given):
+    return read_leavers(text, USERS, *options(**given), erases=erases).names
+
+
+def enrolled(text, **given):
+    rows = EnrolmentReader(*options(**given)).read(text).rows
+    return [row.user for row in rows if row.status is Status.ACTIVE]
+
+
+def chosen(text):
+    return [user for entry in read_class_list(text, NameIndex.of(USERS)).entries for user in entry.users]
+
+
+class TableTests(SynchronousTestCase):
+    def test_same_people_in_all_three_places_however_the_table_is_saved(self):
+        table = 'Espaço,Matrícula,Papel,Obs\n7A,20231001,Docente,"a\n""b"""\n,,,\n\n7A,20231002,Discente,\n'
+        for title, separator in product(("", "Alunos\n", "Alunos,,,\n\n", "Usuários,2027\n"), ",;\t|"):
+            text = (title + table).replace(",", separator)
+            self.assertEqual(
+                [chosen(text), enrolled(text), leavers(text)], [["20231001", "20231002"]] * 3, text
+            )
+
+    def test_statuses_of_suap_and_sigaa(self):
+        for status, words in {
+            Status.ACTIVE: "Aprovado,Reprovado por falta,Prova Final,Aprovado/Reprovado no Módulo,REP. FALTA,"
+            "ATIVO - FORMANDO,Matrícula Vínculo Institucional",
+            Status.LEFT: "Trancado Voluntariamente,Dispensado,Evasão,Jubilado,Transferido Interno,INDEFERIDA,"
+            "Transferido Externo,Cancelamento Compulsório,Cancelamento por Duplicidade,DESISTENCIA",
+            Status.UNKNOWN: "EM ESPERA,Pendente,Intercâmbio,Não matriculado",
+        }.items():
+            for word in words.split(","):
+                (row,) = EnrolmentReader().read(f"space,user,role,Situação no Diário\n7A,ana,,{word}").rows
+                self.assertEqual(row.status, status, word)
+
+    def test_which_columns_are_guessed_to_be_a_status(self):
+        for heading, one, other, is_status in (
+            ("Fase", "Cursando", "Trancado", True),
+            ("Obs", "", "Transferida", True),
+            ("Sobrenome", "Ativo", "Trancado", False),
+            ("Course title", "Active", "Suspended", False),
+            ("Matéria", "Active Learning", "Suspended Bridges", False),
+            ("Bolsista", "Sim", "Não", False),
+            ("Tarefa 1", "Concluído", "Não concluído", False),
+        ):
+            text = f"space,user,role,{heading}\n7A,ana,,{one}\n7A,bia,,{other}"
+            self.assertEqual(
+                [chosen(text), enrolled(text)], [["ana"] if is_status else ["ana", "bia"]] * 2, text
+            )
+            self.assertEqual(enrolled(text, columns="status=-"), ["ana", "bia"])
+
+    def test_class_list_reports_its_columns_and_whom_it_leaves_out(self):
+        read = read_class_list("Login,Fase,Nota\nana,Ativa,7\nbia,Trancada,8", NameIndex.of(USERS))
+        self.assertEqual(
+            (read.columns, read.left_out), ((("Login",), ("Fase",), ("Nota",)), ["bia (Trancada)"])
+        )
+
+    def test_mapped_word_leaves_a_flag_alone(self):
+        text = "space,user,role,status,ativo\n7A,ana,S,M,S\n7A,bia,S,S,S"
+        self.assertIn("--map S=", str(self.assertRaises(UserError, enrolled, text, words="M=active")))
+        self.assertEqual(enrolled(text, words="S=member,S=left,M=active"), ["ana"])
+
+
+class LeaverTests(SynchronousTestCase):
+    def test_table_in_which_somebody_may_stay_is_refused(self):
+        rows = "20231001\tAluna Um\t{}\n20231002\tAluno Dois\t{}"
+        headers = "Matrícula\tNome\tSituação\n", "Lista\nMatrícula\tNome\tFase\n", "A\tB\tC\n", "Lista\n", ""
+        for header, status in product(headers, ("Matriculado", "Trancado", "Férias", "")):
+            self.assertRaises(UserError, leavers, header + rows.format("Formado", status))
+        for header in headers[:2]:
+            self.assertEqual(leavers(header + rows.format("Formada", "Jubilado")), ["20231001", "20231002"])
+
+    def test_table_that_is_not_understood_is_refused(self):
+        for text in (
+            "Nº\tNome\n1\tZeca",
+            "Nome,Sobrenome\nana,Reis",
+            "user_id,Nome\n1,Zeca\n2,Rui\n3,Eva",
+            "Nome,Matrícula\nana,20239999",
+            "Responsável\tAluno\nana\tZeca Reis",
+            "user,Formado\nana,Sim\nbia,Não",
+            "user,Situação acadêmica\nana,M",
+            "user,Situação no Curso,Situação\nana,Matriculado,Concluído",
+            'user,Obs\nana,"x\nbia,',
+        ):
+            self.assertRaises(UserError, leavers, text)
+        self.assertRaises(UserError, leavers, "ana\nbia", columns="status=Fase")
+        self.assertEqual(leavers("Aluno\tTurma\nana\t7A"), ["ana"])
+        self.assertEqual(leavers("Nº;Conta\n1;ana", columns="user=Conta"), ["ana"])
+
+    def test_leaving_a_class_is_not_leaving_the_school(self):
+        for header, row in (
+            ("Situação no Curso", "Trancado"),
+            ("Situação", "Cancelado"),
+            ("Situação no Diário", "Concluído"),
+            ("status,course_id", "deleted,7A"),
+        ):
+            text = f"user,{header}\nana,{row}"
+            self.assertRaises(UserError, leavers, text)
+            self.assertEqual(leavers(text, erases=False), ["ana"])
+            self.assertEqual(leavers(text, words=f"{row.split(',')[0]}=left-school"), ["ana"])
+        self.assertEqual(
+            leavers("user,Situação no Curso,Situação no Diário\nana,Cancelado,Aprovado"), ["ana"]
+        )
+
+
+class ExportTests(SynchronousTestCase):
+    def read(self, columns="", **tables):
+        with ZipFile(path := self.mktemp(), "w") as archive:
+            for name, text in tables.items():
+                archive.writestr(f"export/{name}.csv", text.replace(" ", "\n"))
+        return read_enrolments(path, EnrolmentReader(*options(columns)), Language("en"))
+
+    def test_canvas(self):
+        read = self.read(
+            enrollments="course_id,section_id,user_id,role c,,1,teacher ,s,1,student c,,2,student "
+            "c,,3,student c,,bia,student c,,,observer",
+            users="user_id,login_id,status 1,old,deleted 1,ana,active 2,bia,deleted 3,eva, 3,rui,",
+            courses="course_id,short_name,long_name c,ALG,Algebra",
+            sections="section_id,course_id s,c",
+        )
+        self.assertEqual(
+            [row[:3] for row in read.rows[:3]], [("c", "ana", OWNER), ("c", "ana", MEMBER), ("c", "bia", "")]
+        )
+        self.assertEqual(
+            [row.doubt.cause for row in read.rows[3:]], [Cause.NO_USER_NAME] * 2 + [Cause.OUTSIDER]
+        )
+        self.assertEqual(read.titles, {"c": "Algebra"})
+
+    def test_students_and_teachers_of_sds_may_share_an_id(self):
+        read = self.read(
+            StudentEnrollment="Section_SIS_ID,SIS_ID c,1",
+            TeacherRoster="Section_SIS_ID,SIS_ID c,1",
+            Student="SIS_ID,Username 1,ana",
+            Teacher="SIS_ID,Username 1,bia",
+            Section="SIS_ID,Section_Name c,Algebra",
+        )
+        self.assertEqual([row[:3] for row in read.rows], [("c", "ana", MEMBER), ("c", "bia", OWNER)])
+        self.assertEqual(read.titles, {"c": "Algebra"})
+
+    def test_option_chooses_the_user_column_in_either_file(self):
+        tables = {
+            "enrollments": "classSourcedId,userSourcedId,role c,1,student",
+            "users": "userId,sourcedId,username,identifier 2,1,ana,007 1,2,bia,008",
+        }
+        for columns, user in ("", "ana"), ("user=identifier", "007"), ("user=userSourcedId", "1"):
+            self.assertEqual(self.read(columns, **tables).rows[0].user, user)
+
+    def test_two_exports_or_an_oversized_one_are_refused(self):
+        table = "space,user,role 7A,ana,"
+        self.assertRaises(UserError, self.read, **{"a/enrollments": table, "b/enrollments": table})
+        self.patch(files, "FILE_BYTES_MAX", 20)
+        self.assertRaises(UserError, self.read, enrollments=table)
+
+
+class WorkbookTests(SynchronousTestCase):
+    def setUp(self):
+        self.book, self.path = Workbook(), self.mktemp()
+        self.sheet = self.book.active
+        self.sheet.append([731, 731, 731, "007", 20231001.0, 10**17, date(2027, 7, 12)])
+
+    def read(self):
+        self.book.save(self.path)
+        return files.read_list_file(self.path)
+
+    def test_cells_read_as_the_sheet_shows_them(self):
+        self.sheet["A1"].number_format, self.sheet["B1"].number_format = "00000", r'00"."00\-0'
+        self.book.create_sheet("empty")
+        shown = ["00731", "00.73-1", "731", "007", "20231001", "1.000000E+17", "2027-07-12 00:00:00"]
+        self.assertEqual(self.read().split("\t"), shown)
+
+    def test_second_sheet_is_refused(self):
+        self.book.create_sheet("others").append(["bia"])
+        self.assertRaises(UserError, self.read)
+
+    def test_hidden_row_is_refused_unless_it_is_empty(self):
+        self.sheet.row_dimensions[2].hidden = True
+        self.assertIn("731", self.read())
+        self.sheet.row_dimensions[1].hidden = True
+        self.assertRaises(UserError, self.read)
+
+    def test_oversized_or_damaged_workbook_is_refused(self):
+        self.patch(workbook, "CELLS_MAX", 3)
+        self.assertRaises(UserError, self.read)
+        Path(self.path).write_bytes(Path(self.path).read_bytes().replace(b"Content_Types", b"Content_Typos"))
+        self.assertRaises(UserError, files.read_list_file, self.path)
