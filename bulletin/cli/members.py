@@ -4,7 +4,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from typing import Final
 
-from bulletin.cli.lists.preview import describe_columns
+from bulletin.cli.lists.preview import notify_of_columns
 from bulletin.cli.output import CommandContext, name_list, shown_name
 from bulletin.cli.parser import Argument, command
 from bulletin.client.api import Board
@@ -66,8 +66,7 @@ async def resolve_people(host: CommandContext, words: Sequence[str]) -> list[Per
 async def _read_list(host: CommandContext, text: str) -> Sequence[ClassListEntry]:
     """Return a class list's entries, after saying how its table was read."""
     show, read = host.show, await host.board.preview_class_list(text)
-    if read.used:
-        show.console.print_error(describe_columns(show, ColumnUse(read.used, read.guessed, read.ignored)))
+    notify_of_columns(show, ColumnUse(read.used, read.guessed, read.ignored))
     if read.left_out:
         show.notice(N_("Left out because of their status: {rows}"), rows="; ".join(read.left_out))
     return read.entries

@@ -5,11 +5,19 @@ from bulletin.core.board.text.class_lists.table import ColumnUse
 from bulletin.core.errors import N_
 
 
-def describe_columns(show: Printer, columns: ColumnUse) -> str:
+def _sentences(columns: ColumnUse) -> list[tuple[str, str]]:
     templates = (
         N_("Columns used: {headings}."),
         N_("Guessed to be a status: {headings}."),
         N_("Columns ignored: {headings}."),
     )
-    parts = zip(templates, columns, strict=True)
-    return " ".join(show.translate(template, headings=", ".join(each)) for template, each in parts if each)
+    return [(template, ", ".join(each)) for template, each in zip(templates, columns, strict=True) if each]
+
+
+def describe_columns(show: Printer, columns: ColumnUse) -> str:
+    return " ".join(show.translate(template, headings=headings) for template, headings in _sentences(columns))
+
+
+def notify_of_columns(show: Printer, columns: ColumnUse) -> None:
+    for template, headings in _sentences(columns):
+        show.notice(template, headings=headings)
