@@ -9,6 +9,7 @@ less reliable than real ones.
     tiers, run                 the table of tiers, and the base class of their runs
     time, network, machine     the simulated clock, network and processes
     disk, store, blobs         a server's log files, tables and attachments, in memory
+    row_check                  reads back every row that is written to those tables
     fault_scheduler            when faults are injected and undone
     machine_faults             crashes, pauses and disk faults
     network_faults             partitions, loss, duplication and delay

@@ -26,6 +26,7 @@ from bulletin.core.store.records import SEQ_BITS
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.simulation.blobs import SimulatedBlobs, SimulatedBlobStore
 from bulletin.simulation.disk import SimulatedFiles
+from bulletin.simulation.row_check import check_rows, check_updated_rows
 from bulletin.storage.indexes.search_index import SearchIndex
 from bulletin.storage.indexes.search_queries import index_entries, needs_index, run_query, run_without_index
 from bulletin.storage.sql import blob_tables, tables
@@ -167,7 +168,9 @@ class SimulatedStore:
         for row in applied.rows:
             if isinstance(row, StreamRow):
                 self._numbers[row.name] = row.number
+        check_rows(applied.rows)
         released = tables.write_rows(self.disk.database, [applied], term, self.disk.window)
+        check_updated_rows(self.disk.database, applied.rows)
         move_inline_pieces(self.disk.database, self.disk.blobs)
         self._call(self._on_written, released, done)
 
