@@ -37,6 +37,7 @@ SLOW = (
     "test_invocation",
     "test_packaging",
     # Campaigns: many seeds, faults or combinations
+    "generated.test_campaign",
     "simulation.test_board_tier",
     "simulation.test_campaign",
     "simulation.test_log_tier",

@@ -1,0 +1,290 @@
+"""One successful example of every operation and setting, so that coverage never depends on luck.
+
+The scenes run in order on one board, which is reloaded after each. Random runs start from that board, and
+vary these requests. So use the fields' English names, and undo whatever would make most requests fail.
+
+``root`` is the administrator. ``ana`` owns the channels, and ``bia`` and ``caio`` are members. ``davi`` has
+no password.
+"""
+
+from bulletin.core.board.commands import token_id
+from bulletin.core.server.blobs.claim import START_DELAY_SECONDS
+from tests.core.server.push.test_push import KEYS, PAGE, SERVICE
+from tests.generated.board import OPERATOR, PASSWORD
+from tests.support.id_tokens import ISSUER, PROVIDER
+
+DAY = 86_400
+QUESTION, ANSWER, POLL = 1, 2, 3
+"""The posts of a channel from `create_forum`. Every write that names one in "forum" is also run in races."""
+
+SCENES = []
+
+
+def scene(function):
+    SCENES.append(function)
+    return function
+
+
+def key(name):
+    """Return a key for a bot, a webhook or a link."""
+    return f"bib_{name:x<32}"
+
+
+def upload(board, user, name="lista.txt"):
+    """Upload a file, and return the field ``files`` that attaches it."""
+    file = board.cluster.rng.randbytes(16).hex()
+    board.do(user, "upload", file=file, size=3, part=1, data="YWJj")
+    return [{"id": file, "name": name, "type": "text/plain"}]
+
+
+def create_forum(board, channel):
+    board.do("ana", "channel", channel=channel, threads=True)
+    board.do("bia", "publish", channel=channel, message="Quando é a prova, @ana?", files=upload(board, "bia"))
+    board.do("caio", "publish", channel=channel, message="Amanhã", reply=QUESTION)
+    board.do("caio", "poll", channel=channel, question="Onde?", options=["aqui", "lá"], multiple=True)
+
+
+@scene
+def founding(board):
+    board.do(OPERATOR, "create_link", kind="setup", key=key("setup"))
+    board.do("root", "setup", key=key("setup"), password=PASSWORD, board_name="Escola", policy="aberto")
+    board.register("ana", "bia", "caio")
+    board.do("davi", "login")
+    board.set("root", "papel", "dono", channel="geral", which="ana")
+    create_forum(board, "forum")
+
+
+@scene
+def posts(board):
+    seq = board.do("davi", "publish", channel="geral", message="oi @todos", secret="s")["seq"]
+    board.do("davi", "edit", channel="geral", seq=seq, message="oi @bia", secret="s")
+    board.do("ana", "delete", channel="geral", seq=seq)
+    board.do("caio", "edit", channel="forum", seq=ANSWER, message="Hoje, @bia")
+    board.do("ana", "react", channel="forum", seq=ANSWER, emoji="👍")
+    board.do("ana", "pin", channel="forum", seq=ANSWER)
+    board.do("bia", "vote", channel="forum", seq=POLL, options=[1])
+    for query in "history", "pins", "files", "reply_counts", "threads", "settings":
+        board.do("bia", query, channel="forum")
+    board.do("bia", "search", text="prova")
+    board.do("bia", "check_mentions", channel="forum", text="@ana")
+    for query in "mentions", "unread", "users", "channels", "people", "about", "present", "settings":
+        board.do("ana", query)
+    board.do("ana", "changes", cursor=board.do("ana", "changes")["cursor"])
+
+
+@scene
+def private_messages(board):
+    board.do("ana", "message", dst="bia", message="oi")
+    board.do("bia", "react", dst="bia", seq=1, emoji="❤️")
+    board.do("ana", "edit", dst="bia", seq=1, message="olá")
+    board.do("ana", "message", dst="bia", message="veja", files=upload(board, "ana"))
+    board.do("ana", "delete", dst="bia", seq=2)
+    board.do("bia", "history")
+    group = board.do("ana", "group", members=["bia", "caio"])["channel"]
+    board.do("bia", "publish", channel=group, message="oi")
+    board.do("bia", "partners")
+
+
+@scene
+def files(board):
+    [file] = upload(board, "ana")
+    board.do("ana", "cancel_upload", file=file["id"])
+    [file] = upload(board, "ana")
+    board.do("ana", "publish", channel="geral", message="veja", files=[file])
+    board.do("bia", "download", file=file["id"])
+    board.cluster.run(START_DELAY_SECONDS)  # The board claims its store.
+
+
+@scene
+def threads(board):
+    board.do("ana", "follow", channel="forum", seq=QUESTION)
+    board.do("ana", "mark_thread", channel="forum", thread=QUESTION, seq=ANSWER)
+    board.do("ana", "thread", channel="forum", seq=QUESTION)
+    board.do("bia", "resolve", channel="forum", seq=QUESTION)
+    board.do("bia", "accept", channel="forum", seq=ANSWER)
+    board.do("ana", "mark_thread_unread", channel="forum", seq=QUESTION)
+    board.do("ana", "unanswered", channel="forum")
+    board.do("ana", "close_matches", text="provas")
+
+
+@scene
+def anonymous_questions(board):
+    board.set("ana", "anonimas", channel="forum")
+    attached = upload(board, "bia", "a.c")
+    seq = board.do("bia", "ask_anonymously", channel="forum", message="a.c", files=attached)["seq"]
+    board.do("bia", "ask_anonymously", channel="forum", message="Alguém?", reply=seq)
+    board.do("ana", "reveal_asker", channel="forum", seq=seq)
+
+
+@scene
+def channel_settings(board):
+    board.do("ana", "channel", channel="avisos")
+    for text in "um", "dois":
+        board.do("ana", "publish", channel="avisos", message=text)
+    for setting in "privado", "fios", "anuncios", "mencao_todos":
+        board.set("ana", setting, channel="avisos")
+    board.set("ana", "topico", "Provas", channel="avisos")
+    board.set("ana", "titulo", "Mural", channel="avisos")
+    board.set("ana", "papel", "moderador", channel="avisos", which="bia")
+    board.set("ana", "papel", "dono", channel="geral", which="bia")
+    board.set("ana", "papel", "membro", channel="avisos", which="caio")
+    board.set("ana", "silenciado", 60, channel="avisos", which="caio")
+    board.set("ana", "guardar_dias", 30, channel="avisos")
+    board.set("ana", "guardar_posts", 2, channel="avisos")
+    seq = board.do("ana", "publish", channel="avisos", message="três")["seq"]
+    board.do("ana", "channel", channel="velho")
+    board.set("ana", "arquivado", channel="velho")
+    board.check()
+    board.set("ana", "removido", channel="velho")
+    board.do("ana", "seen_by", channel="avisos", seq=seq)
+
+
+@scene
+def own_settings(board):
+    board.set("bia", "apelido", "Beatriz Souza")
+    board.set("bia", "avisos", "nada", which="geral")
+    board.set("bia", "lido", 1, which="forum", generation=1)
+    board.set("bia", "bloqueado", which="davi")
+    board.set("bia", "conversa_silenciada", which="davi")
+    board.set("bia", "sossego", "22:00-07:00 UTC")
+    board.set("bia", "pausa", 3600)
+    board.do("bia", "find_people", matching="a")
+    board.do("bia", "read_class_list", text="Beatriz Souza\ncaio")
+    board.do("bia", "left_posts")
+
+
+@scene
+def board_settings(board):
+    board.set("root", "nome", "Escola Nova")
+    board.set("root", "pagina", "https://board.test")
+    board.set("root", "politica", "aberto")
+    board.set("root", "criar_canais", "todos")
+    board.set(OPERATOR, "administrador", which="root")
+    board.do("root", "settings", log=True)
+    for limit in (
+        *("arquivo_max", "espaco_conta", "espaco_aberto", "cota_canais", "cota_itens", "cota_usuarios"),
+        *("limite_canais", "limite_grupos", "limite_itens", "limite_arquivos"),
+    ):
+        board.set("root", limit, 1_000_000)
+    board.set("root", "sem_limite", which="ana")
+    board.set("root", "convida", which="ana")
+    restrictions = {"convite": "código", "limite_ritmo": True, "robos_reservados": True}
+    for setting, value in restrictions.items():
+        board.set("root", setting, value)
+    board.check()
+    for setting in restrictions:
+        board.set("root", setting, None)
+    board.do("root", "busiest")
+    board.do("root", "lockouts")
+    board.do(OPERATOR, "accounts")
+
+
+@scene
+def links(board):
+    link = board.do("root", "create_link", kind="invite", key=key("invite"))["link"]
+    board.do("root", "links")
+    board.do("davi", "check_link", key=key("invite"))
+    board.do("root", "revoke_link", link=link)
+    board.do("root", "create_link", kind="reset", key=key("reset"), which="caio")
+    board.do("caio", "reset_password", key=key("reset"), password=PASSWORD)
+
+
+@scene
+def logins(board):
+    board.do("bia", "push_key")
+    board.do("bia", "subscribe_push", subscription={"endpoint": f"{SERVICE}/a", "keys": KEYS}, page=PAGE)
+    board.do("bia", "test_push")
+    board.register("eva")
+    board.set("eva", "ficha", None, which=token_id(board.tokens["eva"]))
+    board.set("root", "senha", None, which="eva")
+    board.do("eva", "login", password=PASSWORD, shared=True)
+    board.do("eva", "extend_login")
+    board.do("eva", "end_logins", revoke=True)
+    board.do("bia", "terminal_token", key=key("terminal"))
+    board.do("bia", "grants")
+
+
+@scene
+def webhooks(board):
+    old = board.do("ana", "create_webhook", channel="geral", name="alertas", key=key("old"))["webhook"]
+    board.do("bia", "create_webhook", channel="geral", name="alertas", key=key("hook"))
+    board.do("ana", "revoke_webhook", channel="geral", webhook=old)
+    seq = board.do("alertas", "hook", channel="geral", message="Disco cheio")["seq"]
+    board.do("ana", "webhooks", channel="geral")
+    board.do("davi", "check_webhook", channel="geral", key=key("hook"))
+    board.do("caio", "report", channel="geral", seq=seq)  # It accuses both creators.
+
+
+@scene
+def bots(board):
+    board.do("ana", "add_bot", name="ajudante", key=key("first"))
+    board.do("ana", "revoke_bot", name="ajudante")
+    board.do("ana", "add_bot", name="ajudante", key=key("bot"))
+    board.set("ana", "papel", "membro", channel="avisos", which="ajudante")
+    board.do("ajudante", "updates", cursor=board.do("ajudante", "updates")["cursor"])
+    board.do("ana", "bots")
+
+
+@scene
+def reports(board):
+    board.do("bia", "check_report", channel="forum", author="caio")
+    board.do("bia", "report", channel="forum", seq=ANSWER, reason="Errado")
+    board.do("ana", "close_report", report=board.do("ana", "reports")["reports"][0]["id"], delete=False)
+    board.do("caio", "report", channel="forum", seq=QUESTION, to_administrators=True)
+    board.do("bia", "report", seq=1)
+
+
+@scene
+def spaces(board):
+    board.do("ana", "create_space", space="turma", moderators=["bia"], members=["eva"])
+    board.do("ana", "add_space_channel", space="turma", title="Laboratório", kind="threads")
+    board.set("ana", "titulo_espaco", "Turma 7", channel="turma")
+    board.do("ana", "set_roles", space="turma", members=["root"], remove=["eva"])
+    link = board.do("ana", "create_link", kind="join", space="turma", key=key("lost"))["link"]
+    board.do("ana", "revoke_link", space="turma", link=link)
+    board.do("ana", "create_link", kind="join", space="turma", key=key("join"))
+    board.do("caio", "join_space", key=key("join"))
+    board.do("ana", "channel", channel="anexo", private=True)
+    board.do("ana", "check_move", channel="anexo", space="turma")
+    board.set("ana", "espaco", "turma", channel="anexo")
+    board.do("bia", "spaces")
+    board.do("bia", "space_members", space="turma")
+
+
+@scene
+def imports(board):
+    board.do(OPERATOR, "import_user", user="antiga", source="slack", verifier="01")
+    board.do(OPERATOR, "import_channel", channel="acervo", source="slack", total=3, topic="2019")
+    post = {"user": "antiga", "channel": "acervo", "source": "slack", "timestamp": 1.5e9}
+    board.do(OPERATOR, "import_post", **post, number=1, message="oi", reactions={"👍": ["antiga"]})
+    board.do(OPERATOR, "imports", source="slack")
+
+
+@scene
+def removal_and_erasure(board):
+    board.register("spam")
+    board.do("spam", "channel", channel="ofertas")
+    board.do("spam", "publish", channel="geral", message="Compre")
+    board.do("root", "delete_recent", which="spam")
+    for operation in "user_posts", "audit_export", "user_data":
+        board.do(OPERATOR, operation, which="spam")
+    board.erase("spam")
+
+
+@scene
+def single_sign_on(board):
+    board.do(OPERATOR, "sso_check", issuer=ISSUER)
+    board.set("root", "politica", "contas")
+    board.do(OPERATOR, "sso_set", **PROVIDER, required=True, days=1)
+    board.jump_clock(2 * DAY)  # Logins with a password expire.
+    board.do(OPERATOR, "sso_set", **PROVIDER)
+    board.register("root", "ana", "bia", "caio", "eva")
+    for user in "gil", "hugo":
+        board.do(user, "sso_login", **board.id_token(user), create=True)
+    board.set("root", "banido", which="hugo")
+    board.do("root", "sso_release", which="hugo")
+    board.do("root", "sso_unlinked")
+    board.do("davi", "sso")
+    board.check()
+    board.do(OPERATOR, "sso_set")
+    board.set("root", "politica", "aberto")
