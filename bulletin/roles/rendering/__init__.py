@@ -10,6 +10,7 @@ the lengths and classes of its tokens.
     process             starts, times out and stops the worker
     worker              the child's main loop and resource limits
     mathml, allow_list  convert TeX to MathML Core; filter the result
-    aliases, problems   what the converter lacks; why a formula is refused
+    aliases, rewrites   the commands that the converter lacks; the syntax that it lacks
+    problems            why a formula is refused
     tokens              classifies the tokens of code
 """

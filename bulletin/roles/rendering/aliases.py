@@ -9,18 +9,36 @@ COMMANDS: Final = {
     **{name: rf"\mathbb{{{name}}}" for name in "NZQRC"},
     **dict.fromkeys(("dotsc", "dotso"), r"\ldots"),
     **dict.fromkeys(("dotsb", "dotsm", "dotsi"), r"\cdots"),
-    **dict.fromkeys(("hbox", "mbox", "textrm", "textnormal", "textup"), r"\text{#1}"),
+    **dict.fromkeys(("hbox", "mbox", "textrm", "textnormal", "textup", "textmd", "clap"), r"\text{#1}"),
     "emph": r"\textit{#1}",
     "pmb": r"\boldsymbol{#1}",
     "cr": r"\\",
-    "mathclap": "{#1}",
+    **dict.fromkeys(("mathclap", "mathnormal", "smash", "vcenter"), "{#1}"),
+    "sout": r"\cancel{#1}",
+    "underbar": r"\underline{#1}",
+    "strut": r"\mathstrut",
+    "intop": r"\int\limits",
+    "varliminf": r"\liminf",
+    "varlimsup": r"\limsup",
+    "varinjlim": r"\operatorname*{inj\,lim}",
+    "varprojlim": r"\operatorname*{proj\,lim}",
+    "TeX": r"\text{TeX}",
     "euro": r"\text{€}",
     "LaTeX": r"\text{LaTeX}",
     # These only affect sizes, or a printed page.
-    **dict.fromkeys(("tiny", "scriptsize", "footnotesize", "small", "normalsize"), ""),
+    **dict.fromkeys(("tiny", "Tiny", "scriptsize", "footnotesize", "small", "normalsize"), ""),
     **dict.fromkeys(("large", "Large", "LARGE", "huge", "Huge"), ""),
-    **dict.fromkeys(("allowbreak", "nobreak", "qedhere", "nonumber", "notag"), ""),
+    **dict.fromkeys(("allowbreak", "nobreak", "qedhere", "nonumber", "notag", "oldstyle", "hfill"), ""),
 }
+
+TABLE_COMMANDS: Final = {
+    **{f"{kind}matrix": f"{kind}matrix" for kind in ("", "small", *"pbBvV")},
+    "array": "matrix",
+    "cases": "cases",
+    "displaylines": "gathered",
+    **dict.fromkeys(("eqalign", "eqalignno"), "aligned"),
+}
+r"""The environment for each command that takes its rows as an argument, such as plain TeX's ``\pmatrix``."""
 
 ENVIRONMENTS: Final = {
     # Automatic numbers would start again in each formula. The starred forms show only explicit tags.

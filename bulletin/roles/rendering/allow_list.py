@@ -20,8 +20,15 @@ _CONTAINERS: Final = re.compile(
     "math|mrow|mstyle|mfrac|msqrt|mroot|mphantom|mpadded|mspace|mtable|mtr|mtd"
     "|msub|msup|msubsup|munder|mover|munderover|mmultiscripts|mprescripts"
 )
-_TEXT_STYLES: Final = {"b": "tex-bold", "i": "tex-italic", "em": "tex-italic", "code": "tex-code"}
-"""The class for each HTML element inside a text."""
+_TEXT_STYLES: Final = {
+    "b": "tex-bold",
+    "i": "tex-italic",
+    "em": "tex-italic",
+    "code": "tex-code",
+    "span math-core-sans-serif-font": "tex-sans",
+    "span font-variant-caps: small-caps": "tex-small-caps",
+}
+"""The class for each HTML element inside a text, by its name and the values of its attributes."""
 
 _LENGTH: Final = r"0|1?[0-9](\.[0-9]+)?(r?em|ex)"
 _ATTRIBUTES: Final = {
@@ -88,9 +95,10 @@ def _copy(element: Element, depth: int) -> list[Any]:
 
 def _copy_token(token: Element) -> list[Any]:
     attributes, (_, *inner) = _attributes(token), token.iter()
-    _require(all(each.tag in _TEXT_STYLES and not each.attrib for each in inner))
+    styles = [" ".join([each.tag, *each.attrib.values()]) for each in inner]
+    _require(all(each in _TEXT_STYLES for each in styles))
     if inner:
-        attributes["class"] = " ".join(_TEXT_STYLES[each.tag] for each in inner)
+        attributes["class"] = " ".join(_TEXT_STYLES[each] for each in styles)
     return [token.tag, attributes, "".join(token.itertext())]
 
 

@@ -1,54 +1,24 @@
 """Converts TeX to MathML Core with ``math-core``, which refuses what it doesn't understand."""
 
 import re
-from collections.abc import Callable
+import unicodedata
 from itertools import accumulate
 from typing import Any, Final
 from xml.etree.ElementTree import fromstring
 
 from math_core import LatexError, LatexToMathML
 
-from bulletin.roles.rendering.aliases import COMMANDS, ENVIRONMENTS
+from bulletin.roles.rendering.aliases import COMMANDS
 from bulletin.roles.rendering.allow_list import DEPTH_MAX, allowed_tree
 from bulletin.roles.rendering.problems import FormulaError
+from bulletin.roles.rendering.rewrites import escape, rewrite
 
 EXPANSION_MAX: Final = 16
 """Elements and characters for each character of the source, so that a short post stays cheap to lay out."""
 
-_OUTSIDE_BRACKETS: Final = r"(?!\[|(?:(?!\\\{|\\langle)[^(\[])*(?:[)\]]|\\\}|\\rangle))"
-"""Fails if the next bracket closes, as in a point, an interval or a set."""
-
-
-_ARGUMENT: Final = r"\s*\{((?:[^{}]|\{(?:[^{}]|\{[^{}]*\})*\})*)\}"
 _COMMENT: Final = re.compile(r"(?<![\\\d])(?<!\d )%.*\n")
-
-
-def _rewrite_text(match: re.Match[str]) -> str:
-    r"""Move the formulas out of a ``\text``, and keep the blank after an escaped sign."""
-    command = match[1]
-    text = re.sub(r"(?<![\\\w])\$([^$]+)\$", lambda inner: f"}}{inner[1]}{command}{{", match[2])
-    text = re.sub(r"(?<!\\)\$", r"\\$", text)  # as in R$ 5
-    text = re.sub(r"(\\[%$#&_{}]) ", r"\1\\ ", text)
-    return f"{{{command}{{{text}}}}}"
-
-
-_REWRITES: Final[tuple[tuple[str, str | Callable[[re.Match[str]], str]], ...]] = (
-    # The blank keeps the rules below from reading a line break's second backslash as the start of a command.
-    (r"\\\\(?:\[ *-?[\d.]+ *(?:pt|em|ex|mm|cm|in) *\])?", r"\\\\ "),
-    (r"(?<!\\)%", r"\\%"),  # in a chat it is a percentage, and a comment would hide the rest
-    (r"\\label *\{[^{}]*\}", " "),
-    (
-        rf"(?<![\d,_^])(?<!tag\{{)(\d+),(?=\d+(?![\d,]){_OUTSIDE_BRACKETS})",
-        r"\1{,}",
-    ),  # a decimal comma; not in 1,2,3
-    (r"(\\begin\{(?:\w?matrix\*|aligned|alignedat|gathered)\})\[[lcrtb]\]", r"\1"),  # only alignment
-    (r"(\\begin\{align(?:ed)?at\*?\})\s*\{\d+\}", r"\1"),  # the number of columns
-    (r"\\begin\{eqnarray\*?\}", r"\g<0>{rcl}"),
-    (r"(\\left|\\right) *([<>])", lambda match: match[1] + {"<": r"\langle ", ">": r"\rangle "}[match[2]]),
-    (rf"\\substack{_ARGUMENT}", r"{\\begin{subarray}{c}\1\\end{subarray}}"),
-    (rf"(\\text(?:bf|it|rm|tt|normal)?|\\[hm]box){_ARGUMENT}", _rewrite_text),
-)
-_ENVIRONMENT: Final = re.compile(r"\\(begin|end)\s*\{([\w*]+)\}")
+_UNKNOWN: Final = re.compile(r'Unknown (?:command|environment) "(.{1,40}?)"')
+_UNSUPPORTED_CHARACTER: Final = re.compile(r"Direct Unicode input is not supported.*'(.)'")
 _TOKEN: Final = re.compile(r"\\[a-zA-Z]+|\\.|[{}&]", re.DOTALL)
 _CONVERTER: Final = LatexToMathML(macros=COMMANDS, allow_unreliable_rendering=True, fancy_error=False)
 
@@ -62,10 +32,7 @@ def render_formula(source: str) -> list[Any]:
     delimiter = 0 if source.startswith("\\begin") else 1 if source[0] == "$" and not is_display else 2
     # A bare environment comes from a LaTeX file, where comments are meant as such.
     tex = _prepare(source[delimiter:-delimiter] if delimiter else _COMMENT.sub("\n", source))
-    try:
-        markup = _CONVERTER.convert_with_local_state(tex, displaystyle=is_display)
-    except LatexError as error:
-        raise _explain(str(error), tex, source) from error
+    markup = _convert(tex, source, is_display=is_display)
     root = fromstring(markup.replace("&ApplyFunction;", "\u2061"))  # noqa: S314 - it declares no entities
     if sum(1 + len(each.text or "") for each in root.iter()) > EXPANSION_MAX * len(source):
         raise FormulaError("large")
@@ -74,10 +41,40 @@ def render_formula(source: str) -> list[Any]:
     return allowed_tree(root)
 
 
+def _convert(tex: str, source: str, *, is_display: bool) -> str:
+    """Return the MathML. Supply each symbol that the converter reports as missing, and try again."""
+    supplied: set[str] = set()
+    while True:
+        try:
+            return _CONVERTER.convert_with_local_state(tex, displaystyle=is_display)
+        except LatexError as error:
+            missing = _UNKNOWN.search(str(error)) or _UNSUPPORTED_CHARACTER.search(str(error))
+            if not missing or missing[1] in supplied:
+                raise _explain(str(error), tex, source) from error
+        supplied.add(name := missing[1])
+        if missing.re is _UNKNOWN:
+            tex = _symbol_definition(name) + tex
+        else:
+            tex = tex.replace(name, rf"\text{{{name}}}")
+
+
+def _symbol_definition(command: str) -> str:
+    r"""Return the TeX that defines a symbol of one of LaTeX's packages, such as ``\upbeta``, or ""."""
+    from latex2mathml.symbols_parser import convert_symbol  # noqa: PLC0415 - slow, and rarely needed
+
+    code_point = convert_symbol(command)
+    if code_point is None:
+        return ""
+    symbol = chr(int(code_point, 16))
+    if unicodedata.category(symbol).startswith("M"):
+        return ""  # An accent would land on the previous letter.
+    is_upright = symbol.isalpha() and (command.startswith(r"\up") or command.endswith("up"))
+    body = rf"\mathrm{{{symbol}}}" if is_upright else escape(symbol)
+    return rf"\def{command}{{{body}}}"
+
+
 def _prepare(tex: str) -> str:
-    for pattern, replacement in _REWRITES:
-        tex = re.sub(pattern, replacement, tex)
-    tex = _ENVIRONMENT.sub(lambda match: rf"\{match[1]}{{{ENVIRONMENTS.get(match[2], match[2])}}}", tex)
+    tex = rewrite(tex)
     tokens = _TOKEN.findall(tex)
     if max(accumulate((each == "{") - (each == "}") for each in tokens), default=0) > DEPTH_MAX:
         raise FormulaError("large")  # The converter would overflow its stack.
@@ -91,7 +88,7 @@ def _prepare(tex: str) -> str:
 
 
 def _explain(message: str, tex: str, source: str) -> FormulaError:
-    if unknown := re.search(r'Unknown (?:command|environment) "(.{1,40}?)"', message):
+    if unknown := _UNKNOWN.search(message):
         return FormulaError("unknown", unknown[1])
     if "Expected closing" in message:
         return FormulaError("unclosed")

@@ -147,6 +147,28 @@ class FormulaTests(SynchronousTestCase):
         }.items():
             self.assertEqual(text_of(rendered(source)), text)
 
+    def test_what_the_converter_lacks_is_drawn_like_its_equivalent(self):
+        for tex, equivalent in {
+            r"\upbeta \Mars \percent": r"\mathrm{β} ♂ \%",
+            r"∴ \hourglass": r"\text{∴} \text{⧖}",
+            r"\pmatrix{1 & 2 \cr 3 & 4}": r"\begin{pmatrix} 1 & 2 \\ 3 & 4 \end{pmatrix}",
+            r"\DeclareMathOperator{\tr}{tr} \tr A": r"\operatorname{tr} A",
+            r"\newcommand{\R}{r} \renewcommand\dd{d} \R \dd": "r d",
+            r"\big{(} x_\rm{a} \Big{\}}": r"\big( x_{\rm a} \Big\}",
+            r"\text{a_b & $c_d$}": r"\text{a\_b \& $c_d$}",
+            r"\verb|a_%|": r"\texttt{a\_\%}",
+            r"\color{#ff0000} a": r"\color[HTML]{ff0000} a",
+            r"{\scr L} \smash[b]{y} \unicode{x3B1} \mathsfit{x}": r"{\cal L} y α 𝘹",
+            r"{a \above 1pt b} {a \above 0pt b}": r"{a \over b} {a \atop b}",
+            "a \\\nb": r"a \ b",
+        }.items():
+            self.assertIsNotNone(rendered(f"${tex}$"), tex)
+            self.assertEqual(rendered(f"${tex}$"), rendered(f"${equivalent}$"), tex)
+
+    def test_text_keeps_its_font(self):
+        for command, name in ("textsf", "tex-sans"), ("textsc", "tex-small-caps"):
+            self.assertIn(["mtext", {"class": name}, "a"], list(elements(rendered(rf"$\{command}{{a}}$"))))
+
     def test_strokes_tags_and_stacks_are_kept(self):
         self.assertIn("↛", normalize("NFC", text_of(rendered(r"$a_n \not\to 0$"))))
         self.assertEqual(rows_of(rendered(r"$$y = 3 \tag{4}$$")), [["y=3", "(4)"]])
