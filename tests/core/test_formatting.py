@@ -26,6 +26,7 @@ TOKENS = [
     *("|", "a|b\n-|-:\n", "\n|c|d|", "a\tb\n", "\nc\t7", '\t"a\nb"', "~a~", "~a/"),
     *("### A", "\n# B\nC d", "\n---\n", "````", "**b**", "\\begin{align}", "\\end{align}", "\\item", "\\to", "th a"),
     *("\nx = 1", ";\n", "+\n", "\nk: 1", "  a) "),
+    *("$ ", " $", "$ x $", "s", "=", " e ", "x_1", "<p>"),
 ]  # fmt: skip
 
 FORMULAS = [
@@ -33,8 +34,13 @@ FORMULAS = [
     *("$ x^2 $", "$$\n  a\n- b^2\n$$", "$2 + 2$", r"\( -x \)", "$a *b* c$", "$2+2=$", "$0^-$", "$ x + 1 $"),
     *("$$\n2x - 3\n$$", "$$ f(x) $$", r"\[ 2x \]", "$$\nx=1;\ny=2\n$$", r"$$f=1 \text{ se $x>0$}$$"),
     *(r"\[x\]", r"$3 \times 5 $", "$a +\nb$", "\\begin{align*}\n  a &= b \\label{x}\n\\end{align*}"),
+    *(r"$ 3 \times 5$", "$ u_1 = u_2 $", "$ n $", "$ T=1$", "$h = 1.65 $", "$x_n r_n $", "$ [0, 1) $"),
+    *("$ σ $", "$ 2 + 2 $", "$ f(x) = |x| $", "$ area = b h $", "$ sin(x) dx $"),
 ]
 NO_FORMULAS = [
+    "4 x $ 2 = 8$",
+    *("$ 5 x $ 6", "$ 5 + $ 6 = $ 11", "de $ 5 a $ 10", "$ 5 each = $ 20", "5 $ x 2 = 10 $", "$ x or $ y"),
+    *("$ ou $", "$ x + $ y", "$ ls $ pwd", "$code = $?;", "my $a = lc $_;", "my ($a,$s,$d)", "$5 $ 6"),
     *("$1-$.50", r"US$ 5 \times 3 = US$ 15", "$ printf 'a\\nb'\n$ ls", r"grep '\(\bfoo\)' f"),
     *("R$ 5 e R$ 10", "R$5,00 ou R$6", "$5-$10", "$5 ou R$ 25", "5 $ + 3 $", "$5 or 5$", "$$ ou $$$"),
     *("$HOME/$USER", "$A:${B}", 'cp "$a" "$@"', "$dir/$*", "=$A$1", "$ ls\n$ pwd", r"\$x\$", "`$x$`"),
@@ -97,6 +103,9 @@ class FormattingTests(SynchronousTestCase):
         cases["Resolva $x^2=4$:\n  a) ache f(2) se $f(x)=3x$"] = ["$x^2=4$", "$f(x)=3x$"]
         cases["\\begin{enumerate}\n  \\item $x$"] = ["$x$"]
         cases[r"the $n$th has 5 cm\(^3\)"] = ["$n$", r"\(^3\)"]
+        cases[r"the $x$s are $\pm$1"] = ["$x$", r"$\pm$"]
+        cases["<center>\n  $\\pi$\n</center>"] = [r"$\pi$"]
+        cases["<p>\n  $a$\n</p>"] = []
         cases["$$ ou $x^2$ e $$"] = ["$x^2$"]
         cases["a|b\n-|-\n\\(|x|\\)|c"] = [r"\(|x|\)"]
         cases["a|b\n-|-\n$\\|v\\|$|c"] = [r"$\|v\|$"]
@@ -166,6 +175,7 @@ class FormattingTests(SynchronousTestCase):
                 "````a```",
                 "$x$ a:",
             ),
+            *("$ 1 ", "$ a= $", "<a$\\pi$"),
             "`a ",
             "```a",
             "[",

@@ -41,37 +41,71 @@ _SPECIAL_VARIABLE: Final = re.compile(r"[^^](?:[-+=>.,]\$_|-\$\?)")
 # Dollars with a blank on their inner side are usually currency or prompts, so these need a sign of mathematics.
 _PADDED: Final = re.compile(r"^\$+[ \t\n]|[ \t\n]\$+$")
 _PADDED_DISPLAY: Final = re.compile(r"[\\^_=+<>]|^(?![\s\S]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])")
-_PADDED_INLINE: Final = re.compile(r"^\$ (?=.* \$$)(?:[0-9]*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))")
+_PADDED_INLINE: Final = re.compile(
+    r"^\$(?: |[a-zA-Z](?=[_^]))[^\"]*?(?:\\[a-zA-Z]{2}|\^|_\{|_[a-zA-Z0-9]\b)", re.ASCII
+)
 
+_NO_EXPRESSION: Final = re.compile(
+    r"""
+    ^[^a-zA-Z0-9\u0391-\u03c9]*$ | ["#&?]                 # no operand, or the punctuation of programs
+    | ^\$\ *[*/,.;:)}] | [-+*/,;(\[{]\ *\$$               # an operator without its operand: $ x + $ y
+    | ^\$(?!\ |[a-zA-Z|(][^\ ]*\ ?[=<>]\ ?[-\w(])         # an amount or a variable, but no equation: $5 $
+    | ^\$\ (?:e|ou|or|to|ls|cd)\ \$$ | \d,?\ [aeoé]\ \$$  # short words: $ ou $, and $ 5 e $
+    | [a-zß-ÿ]{2}[.,]?\ +\w                               # a word before an operand
+    | [\w'][.,]?\ +(?!d[a-z]\b)[a-zß-ÿ]{2,}(?![a-z(])     # a word after an operand, except dx
+    | ^(?![^=]*=)[^=]*[a-z]{3}(?![a-z(])                  # any word outside an equation
+    """,
+    re.VERBOSE | re.ASCII,
+)
+"""Matches a text between padded dollars that is not even a plain expression such as ``$ f(x) = 2 $``."""
+
+_OTHER_DOLLARS: Final = re.compile(
+    r"\$ ?[0-9][^$]*\$ [-(.]?[0-9]|[0-9] \$[^$]*[0-9] ?\$|^ ?[-+*x=] ?\$ [0-9.,]+ ?=|\$(?:[_^]|::)"
+)
+"""Matches dollars of the text around: ``$ 5 x $ 6``, ``5 $ + 3 $``, ``x $ 2 = 8$`` and ``$_``."""
 
 _SURELY_TEX: Final = re.compile(
-    r"^\\begin|^(?!\$ )[^\"]*?(?:[^\w\\]|\b\w|[0-9])\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{0-9]", re.ASCII
+    r"^\\begin|^(?!\$ (?:[a-z]{2}|\d|\.?/))[^\"]*?(?:[^\w\\]|\b\w|[0-9])\\[a-zA-Z]{2}"
+    r"|^(?:\$|\\\()(?:[\^_][{0-9]|\^[a-z]\$)",
+    re.ASCII,
 )
-r"""Matches a command or a leading exponent, which outweigh odd neighbors and blanks, as in ``cm\(^3\)``."""
+r"""Matches a command or a leading exponent, which outweigh odd neighbors and blanks, as in ``cm\(^3\)``.
+
+It does not after what may be a prompt or a price, such as ``$ printf`` or ``$ 5``.
+"""
+
+_LEADING_COMMAND: Final = re.compile(r"\$\\[a-zA-Z]{2}[^\"\n]*(?<! )\$$")
+r"""Matches what no price or variable begins with, so a word or a number may follow: ``$\pm$1``."""
 
 _OPERATOR_AT_BREAK: Final = re.compile(r"[-+=<>] ?\n|\n[+=<]")
 """Matches where an editor has wrapped a formula between single dollars."""
 
-_NEXT_CHARACTER: Final = re.compile(r"(?:th(?= [a-z])|\.(?=[0-9]))?(.)")
-"""Finds a formula's right neighbor. It skips the suffix in ``the $n$th root``, and the point in ``$1-$.50``."""
+_NEXT_CHARACTER: Final = re.compile(r"(?:(?:th|s)(?=[.,:]?(?:[ \n]|$))|\.(?=[0-9]))?(.?)")
+"""Finds a formula's right neighbor. It skips the suffix of ``$n$th`` or ``$x$s``, and a decimal point."""
 
 _SURE_NEIGHBORS: Final = re.compile(r"[^$/R'\"][^a-zA-Z0-9_${(/]")
 
 
-def _is_formula(source: str, neighbors: str) -> bool:
+def _is_formula(source: str, neighbors: str, surrounded: str) -> bool:
+    """Judge a candidate, given its two neighbors, and itself with a few characters on each side."""
     if len(source) < 3 or _NOT_TEX.search(source):
         return False
     if _SURELY_TEX.search(source) and _SURE_NEIGHBORS.match(neighbors):
+        return True
+    if _LEADING_COMMAND.match(source) and neighbors[0] not in "'\"":
         return True
     if source[0] == "\\":
         is_escaped = _CHECKBOX_OR_KEY.search(neighbors[0] + source + neighbors[1])
         return not is_escaped and bool(_BRACKET_NEIGHBORS.match(neighbors))
     if not _DOLLAR_NEIGHBORS.match(neighbors) or _SPECIAL_VARIABLE.match(source[-3:] + neighbors[1]):
         return False
-    if source[1] != "$" and "\n" in source and not _OPERATOR_AT_BREAK.search(source):
+    if source[1] == "$":
+        return not _PADDED.search(source) or bool(_PADDED_DISPLAY.search(source))
+    if "\n" in source and not _OPERATOR_AT_BREAK.search(source):
         return False
-    evidence = _PADDED_DISPLAY if source[1] == "$" else _PADDED_INLINE
-    return not _PADDED.search(source) or bool(evidence.search(source))
+    if not _PADDED.search(source) or _PADDED_INLINE.search(source):
+        return True
+    return not _OTHER_DOLLARS.search(surrounded) and not _NO_EXPRESSION.search(source)
 
 
 def split_formulas(text: str, is_wanted: Callable[[re.Match[str]], bool] = bool) -> list[str]:
@@ -83,8 +117,8 @@ def split_formulas(text: str, is_wanted: Callable[[re.Match[str]], bool] = bool)
         continues_list = end and start == end + 1 and text[start] == "\\"  # as in \(a\),\(b\)
         before = " " if continues_list else text[start - 1] if start else "\n"
         after = _NEXT_CHARACTER.match(text, position)
-        neighbors = before + (after[1] if after else "\n")
-        if not _is_formula(match[0], neighbors):
+        neighbors = before + ((after and after[1]) or "\n")
+        if not _is_formula(match[0], neighbors, text[max(start - 2, 0) : position + 3]):
             position = start + (1 if text[start] == "$" else 2)
         elif is_wanted(match):
             pieces += text[end:start], match[0]

@@ -14,6 +14,9 @@ _NEUTRAL: Final = re.compile(
 )
 """Matches inline code, links, e-mail addresses and LaTeX's commands, whose punctuation is no sign of a program."""
 
+_TEX_COMMAND: Final = re.compile(r"\\[a-zA-Z]{2}")
+_TAG: Final = re.compile(r"</?[a-z][^<>\n]*>")
+
 _PROSE_SIGNS: Final = (
     # a formula
     r"\ufffc",
@@ -61,7 +64,11 @@ def is_prose(text: str, *, has_fences: bool = False) -> bool:
 
     :param has_fences: whether its post has a code block, which suggests that the rest is no code.
     """
-    masked = _NEUTRAL.sub("X", _FORMULA.join(split_formulas(text)[::2]))
+    pieces = split_formulas(text)
+    masked = _FORMULA.join(pieces[::2])
+    if any(map(_TEX_COMMAND.search, pieces[1::2])):
+        masked = _TAG.sub("X", masked)  # Notes from a notebook use HTML for their layout.
+    masked = _NEUTRAL.sub("X", masked)
     if "@" in masked and mask_indented_code(masked) != masked:
         return False  # An indented @name notifies nobody, so it must not be shown as a mention.
     signs = len(_PROSE_SIGN.findall(masked)) + bool(has_fences and _SIGN_BESIDE_FENCES.search(masked))

@@ -22,16 +22,28 @@ const NOT_TEX = new RegExp([
 const CHECKBOX_OR_KEY = /\n\\\[\w\\\] |\\\[\w\\\]\w/;
 const SPECIAL_VARIABLE = /^[^^](?:[-+=>.,]\$_|-\$\?)/;
 const PADDED_DISPLAY = /[\\^_=+<>]|^(?![^]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])/;
-const PADDED_INLINE = /^\$ (?=.* \$$)(?:\d*[a-z] ?[-+<>]|.*(?:\\[a-zA-Z]{2}|\^|[a-z)] ?=))/;
-const SURELY_TEX = /^\\begin|^(?!\$ )[^"]*?(?:[^\w\\]|\b\w|\d)\\[a-zA-Z]{2}|^(?:\$|\\\()[\^_][{\d]/;
+const PADDED_INLINE = /^\$(?: |[a-zA-Z](?=[_^]))[^"]*?(?:\\[a-zA-Z]{2}|\^|_\{|_[a-zA-Z\d]\b)/;
+const NO_EXPRESSION = new RegExp([
+  /^[^a-zA-Z\d\u0391-\u03c9]*$|["#&?]|^\$ *[*/,.;:)}]|[-+*/,;([{] *\$$/,
+  /^\$(?! |[a-zA-Z|(][^ ]* ?[=<>] ?[-\w(])|^\$ (?:e|ou|or|to|ls|cd) \$$|\d,? [aeoé] \$$/,
+  /[a-zß-ÿ]{2}[.,]? +\w|[\w'][.,]? +(?!d[a-z]\b)[a-zß-ÿ]{2,}(?![a-z(])/,
+  /^(?![^=]*=)[^=]*[a-z]{3}(?![a-z(])/,
+].map(({ source }) => source).join('|'));
+const OTHER_DOLLARS = /\$ ?\d[^$]*\$ [-(.]?\d|\d \$[^$]*\d ?\$|^ ?[-+*x=] ?\$ [\d.,]+ ?=|\$(?:[_^]|::)/;
+const SURELY_TEX = new RegExp([
+  /^\\begin|^(?!\$ (?:[a-z]{2}|\d|\.?\/))[^"]*?(?:[^\w\\]|\b\w|\d)\\[a-zA-Z]{2}/,
+  /^(?:\$|\\\()(?:[\^_][{\d]|\^[a-z]\$)/,
+].map(({ source }) => source).join('|'));
+const LEADING_COMMAND = /^\$\\[a-zA-Z]{2}(?:[^"\n]*[^"\n ])?\$$/;
 const SURE_NEIGHBORS = /^[^$/R'"][^\w${(/]/;
 const OPERATOR_AT_BREAK = /[-+=<>] ?\n|\n[+=<]/;
-const NEXT_CHARACTER = /^(?:th(?= [a-z])|\.(?=\d))?(.)/;
+const NEXT_CHARACTER = /^(?:(?:th|s)(?=[.,:]?(?:[ \n]|$))|\.(?=\d))?(.?)/;
 
-/** @type {(source: string, neighbors: string) => boolean} */
-const isFormula = (source, neighbors) => {
+/** @type {(source: string, neighbors: string, surrounded: string) => boolean} */
+const isFormula = (source, neighbors, surrounded) => {
   if (source.length < 3 || NOT_TEX.test(source)) return false;
   if (SURELY_TEX.test(source) && SURE_NEIGHBORS.test(neighbors)) return true;
+  if (LEADING_COMMAND.test(source) && !/^['"]/.test(neighbors)) return true;
   if (source[0] === '\\') {
     return BRACKET_NEIGHBORS.test(neighbors) && !CHECKBOX_OR_KEY.test(neighbors[0] + source + neighbors[1]);
   }
@@ -39,7 +51,8 @@ const isFormula = (source, neighbors) => {
   if (SPECIAL_VARIABLE.test(source.slice(-3) + neighbors[1])) return false;
   if (source[1] !== '$' && source.includes('\n') && !OPERATOR_AT_BREAK.test(source)) return false;
   if (!/^\$+[ \t\n]|[ \t\n]\$+$/.test(source)) return true;
-  return (source[1] === '$' ? PADDED_DISPLAY : PADDED_INLINE).test(source);
+  if (source[1] === '$') return PADDED_DISPLAY.test(source);
+  return PADDED_INLINE.test(source) || !(OTHER_DOLLARS.test(surrounded) || NO_EXPRESSION.test(source));
 };
 
 /**
@@ -54,8 +67,9 @@ export function splitFormulas(text, isWanted = () => true) {
     const { 0: source, index } = found;
     const after = index + source.length;
     const continuesList = end && index === end + 1 && source[0] === '\\';
-    const next = NEXT_CHARACTER.exec(text.slice(after, after + 4))?.[1] ?? '\n';
-    if (!isFormula(source, (continuesList ? ' ' : text[index - 1] ?? '\n') + next)) {
+    const next = NEXT_CHARACTER.exec(text.slice(after, after + 4))?.[1] || '\n';
+    const surrounded = text.slice(Math.max(index - 2, 0), after + 3);
+    if (!isFormula(source, (continuesList ? ' ' : text[index - 1] ?? '\n') + next, surrounded)) {
       CANDIDATE.lastIndex = index + (source[0] === '$' ? 1 : 2);
     } else if (isWanted(source, index)) {
       pieces.push(text.slice(end, index), source);

@@ -8,6 +8,8 @@ const anyOf = (/** @type {RegExp[]} */ ...patterns) => patterns.map(({ source })
 
 const FORMULA = '\ufffc';
 const NEUTRAL = /`[^`\n]+`|https?:\/\/[^ \n]+|\w@|\\(?!begin\{|end\{|item\b)[a-zA-Z]{2,}\*?(?:\{[^{}\n]*\})*/g;
+const TEX_COMMAND = /\\[a-zA-Z]{2}/;
+const TAG = /<\/?[a-z][^<>\n]*>/g;
 const PROSE_SIGN = new RegExp(anyOf(
   /\ufffc/,
   /(?:^| )\*\*\*?[^ *\n/][^*\n]*\*\*/,
@@ -33,7 +35,10 @@ const CODE_SIGN = new RegExp(`${OUTSIDE_LISTS_AND_LATEX}(?:${anyOf(
  * @param {boolean} hasFences Whether its post has a code block, which suggests that the rest is no code.
  */
 export function isProse(text, hasFences = false) {
-  const masked = splitFormulas(text).filter((_, index) => index % 2 === 0).join(FORMULA).replace(NEUTRAL, 'X');
+  const pieces = splitFormulas(text);
+  const rest = pieces.filter((_, index) => index % 2 === 0).join(FORMULA);
+  const hasTex = pieces.some((piece, index) => index % 2 && TEX_COMMAND.test(piece));
+  const masked = (hasTex ? rest.replace(TAG, 'X') : rest).replace(NEUTRAL, 'X');
   if (masked.includes('@') && maskIndentedCode(masked) !== masked) return false;
   const signs = (masked.match(PROSE_SIGN)?.length ?? 0) + Number(hasFences && SIGN_BESIDE_FENCES.test(masked));
   return signs > 0 && signs > 2 * (masked.match(CODE_SIGN)?.length ?? 0);
