@@ -51,9 +51,9 @@ class TableTests(SynchronousTestCase):
     def test_statuses_of_suap_and_sigaa(self):
         for status, words in {
             Status.ACTIVE: "Aprovado,Reprovado por falta,Prova Final,Aprovado/Reprovado no Módulo,REP. FALTA,"
-            "ATIVO - FORMANDO,Matrícula Vínculo Institucional",
+            "APR,REPMF,MATR,Em recuperação,ATIVO - FORMANDO,Matrícula Vínculo Institucional",
             Status.LEFT: "Trancado Voluntariamente,Dispensado,Evasão,Jubilado,Transferido Interno,INDEFERIDA,"
-            "Transferido Externo,Cancelamento Compulsório,Cancelamento por Duplicidade,DESISTENCIA",
+            "Transferido Externo,Cancelamento Compulsório,Cancelamento por Duplicidade,DESISTENCIA,TRANC",
             Status.UNKNOWN: "EM ESPERA,Pendente,Intercâmbio,Não matriculado",
         }.items():
             for word in words.split(","):
@@ -64,6 +64,11 @@ class TableTests(SynchronousTestCase):
         for heading, one, other, is_status in (
             ("Fase", "Cursando", "Trancado", True),
             ("Obs", "", "Transferida", True),
+            ("Obs", "-", "Matrícula trancada", True),
+            ("Sit.", "APR", "TRANC", True),
+            ("Resultado", "Aprovado", "Exame", False),
+            ("Homework status", "late", "completed", False),
+            ("Group status", "member", "invited", False),
             ("Sobrenome", "Ativo", "Trancado", False),
             ("Course title", "Active", "Suspended", False),
             ("Matéria", "Active Learning", "Suspended Bridges", False),
@@ -107,6 +112,7 @@ class LeaverTests(SynchronousTestCase):
             "user,Formado\nana,Sim\nbia,Não",
             "user,Situação acadêmica\nana,M",
             "user,Situação no Curso,Situação\nana,Matriculado,Concluído",
+            "user,Turma,Situação,Situação no Curso\nana,7A,Matriculado,Cancelado",
             'user,Obs\nana,"x\nbia,',
         ):
             self.assertRaises(UserError, leavers, text)
@@ -119,6 +125,8 @@ class LeaverTests(SynchronousTestCase):
             ("Situação no Curso", "Trancado"),
             ("Situação", "Cancelado"),
             ("Situação no Diário", "Concluído"),
+            ("Situação,Disciplina", "Concluído,Cálculo"),
+            ("Situação no Curso,Situação", "Trancado,Concluído"),
             ("status,course_id", "deleted,7A"),
         ):
             text = f"user,{header}\nana,{row}"

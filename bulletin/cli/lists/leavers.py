@@ -8,8 +8,8 @@ from bulletin.cli.lists.files import check_shape
 from bulletin.cli.lists.options import Words, as_argument
 from bulletin.core.board.text.class_lists.headings import FLAGS, Column, Header
 from bulletin.core.board.text.class_lists.rows import Row, split_rows
-from bulletin.core.board.text.class_lists.status import SCHOOL_WORDS, WORDS, Status
-from bulletin.core.board.text.class_lists.table import ColumnUse, Table, Verdict, split_table
+from bulletin.core.board.text.class_lists.status import Scope, Status
+from bulletin.core.board.text.class_lists.table import ColumnUse, Table, split_table
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
@@ -60,17 +60,17 @@ def read_leavers(
     else:
         table = _without_header(text, named, words)
     index = _user_column(table, users)
+    names = []
     for row in table.rows:
-        name = normalize_name(row.cell(index))
-        if name in users or (
-            name and any(row.cell(each.position) for each in table.status_columns)
-        ):  # no title
-            _check_status(table, row, Status.LEFT_SCHOOL if erases else Status.LEFT)
-    if not (
-        names := list(dict.fromkeys(filter(None, (normalize_name(row.cell(index)) for row in table.rows))))
-    ):
+        if name := normalize_name(row.cell(index)):
+            names.append(name)
+            # A line with neither an account nor a status is a title or a total.
+            if name in users or any(row.cell(each.position) for each in table.status_columns):
+                _check_status(table, row, Status.LEFT_SCHOOL if erases else Status.LEFT)
+    if not names:
         raise UserError(N_("The list names nobody. Give one person in each line."))
-    return Leavers(names, table.column_use([index]) if len(table.header.keywords) > 1 else ColumnUse())
+    columns = table.column_use([index]) if len(table.header.keywords) > 1 else ColumnUse()
+    return Leavers(list(dict.fromkeys(names)), columns)
 
 
 def _is_header(header: Header, users: Container[str]) -> bool:
@@ -123,17 +123,16 @@ def _user_column(table: Table, users: Container[str]) -> int:
 
 def _check_status(table: Table, row: Row, needed: Status) -> None:
     """Refuse a row unless a status says that the person has left, and no other contradicts it."""
-    stated: list[Verdict] = []
-    objections: list[Verdict] = []
-    for column in table.status_columns:
-        verdict = table.read_status(row, column)
-        if not column.is_guess:
-            stated.append(verdict)
-        # A graduate may have passed a class, and may still have an enabled login.
-        is_of_person = verdict.cell and column.vocabulary in (WORDS, SCHOOL_WORDS)
-        if column.is_guess or (is_of_person and verdict.status < Status.LEFT):
-            objections.append(verdict)
-    for status, cell, heading, is_guess in [max(stated), *objections] if stated else objections:
+    verdicts = [(column.scope, table.read_status(row, column)) for column in table.status_columns]
+    # A graduate may have passed a class, and may still have an enabled login, so those contradict nothing.
+    decisive = [
+        verdict
+        for scope, verdict in verdicts
+        if verdict.is_guess or (verdict.cell and scope not in (Scope.CLASS, Scope.LOGIN))
+    ]
+    if stated := [verdict for _, verdict in verdicts if not verdict.is_guess]:
+        decisive.insert(0, max(stated))
+    for status, cell, heading, is_guess in decisive:
         if status < needed:
             raise UserError(
                 _GUESSED if is_guess else _REFUSALS.get(status, _STILL_THERE),

@@ -1,13 +1,13 @@
 """The words with which schools' systems say whether somebody is still enrolled.
 
 The patterns match a cell's `keyword`. The Portuguese ones cover SIGAA's statuses of students and of
-enrolments, and SUAP's of the course and of the class ("diário").
+enrolments (also abbreviated, as in TRANC), and SUAP's of the course and of the class ("diário").
 """
 
 import re
 from collections import Counter
 from collections.abc import Mapping
-from enum import IntEnum
+from enum import Enum, IntEnum, auto
 from typing import Final
 
 from bulletin.core.board.text.class_lists.headings import Column
@@ -25,15 +25,28 @@ class Status(IntEnum):
     LEFT_SCHOOL = 4
 
 
+class Scope(Enum):
+    """What a status column is about. "Cancelado" ends a class or a degree, depending on this."""
+
+    CLASS = auto()
+    SCHOOL = auto()
+    UNSTATED = auto()
+    LOGIN = auto()
+    """A flag, such as Moodle's ``suspended``."""
+
+
 Vocabulary = Mapping[Status, str]
 """A regular expression for the keywords of each status. The first that matches counts."""
 
 _GENDER: Final = "(o|a|oa)"
+_GRADE: Final = (
+    f"(aprovad|reprovad){_GENDER}((por|com|cdep|pelo|reprovado).*)?|rep(por)?(falta|media|nota).*"
+    "|(em)?(provafinal|recuperacao)|aprn?|rep[mn]?f?|rec"
+)
 _ACTIVE: Final = (
-    "active|enabled|enrolled|registered|current|add|cursando|emcurso|regular|(em)?provafinal|dependencia"
+    f"{_GRADE}|active|enabled|enrolled|registered|current|add|cursando|emcurso|regular|dependencia|matr"
     f"|(ativ|matriculad|inscrit|formand|graduand|vinculad){_GENDER}|ativo(formando|graduando|dependencia)"
-    f"|(aprovad|reprovad){_GENDER}((por|com|cdep|pelo|reprovado).*)?|rep(por)?(falta|media|nota).*"
-    "|(matricula)?vinculoinstitucional|(estagiario)?concludente|aguardando(colacaodegrau|enade|seminario)"
+    "|vinculoinstitucional|(estagiario)?concludente|aguardando(colacaodegrau|enade|seminario)"
 )
 _PENDING: Final = (
     "pending|invited|waitlisted|emespera|pendente(decadastro)?|intercambio|emhomologacao"
@@ -43,7 +56,7 @@ _LEFT_CLASS_OR_PAUSED: Final = (
     "deletedlastcompleted|inactive|completed|concluded|disabled|suspended|dropped|unenrolled|cumpriu"
     f"|(inativ|suspens|dispensad|indeferid){_GENDER}|trancad{_GENDER}(voluntariamente)?|trancamento"
     f"|transferid{_GENDER}intern(o|a|amente)|cancelamentoporduplicidade"
-    "|aproveitamento(de)?estudos?|certificacao(de)?conhecimentos?"
+    "|aproveitamento(de)?estudos?|certificacao(de)?conhecimentos?|tranc|canc|disp|cump|incorp"
 )
 _LEFT_CLASS_OR_SCHOOL: Final = (
     f"withdrawn|desistente|desistencia|abandono|cancelamento|(cancelad|transferid|excluid){_GENDER}"
@@ -53,6 +66,7 @@ _LEFT_SCHOOL: Final = (
     f"graduated|(formad|desligad|jubilad|egress|falecid){_GENDER}|transferid{_GENDER}extern(o|a|amente)"
     f"|cancelamento(compulsorio|pordesligamento)|cancelad{_GENDER}(compulsoria|voluntaria)mente"
 )
+_HINT_IN_HEADING: Final = re.compile("status|situac|^sit$")
 _EVERYDAY_WORDS: Final = re.compile(
     "add|del|current|regular|enabled|disabled|completed|pending|pendente|invited|intercambio|cumpriu"
     f"|((nao)?(concluid|cadastrad)|dispensad|indeferid){_GENDER}"
@@ -69,9 +83,11 @@ def _vocabulary(*left_school: str) -> Vocabulary:
     }
 
 
-WORDS: Final = _vocabulary(_LEFT_SCHOOL, _USUALLY_LEFT_SCHOOL)
-CLASS_WORDS: Final = _vocabulary(_LEFT_SCHOOL)
-SCHOOL_WORDS: Final = _vocabulary(_LEFT_SCHOOL, _USUALLY_LEFT_SCHOOL, _LEFT_CLASS_OR_SCHOOL)
+WORDS_BY_SCOPE: Final = {
+    Scope.CLASS: _vocabulary(_LEFT_SCHOOL),
+    Scope.UNSTATED: _vocabulary(_LEFT_SCHOOL, _USUALLY_LEFT_SCHOOL),
+    Scope.SCHOOL: _vocabulary(_LEFT_SCHOOL, _USUALLY_LEFT_SCHOOL, _LEFT_CLASS_OR_SCHOOL),
+}
 
 _YES: Final = "y|yes|s|sim|true|verdadeiro|1"
 _NO: Final = "n|no|nao|false|falso|0"
@@ -82,30 +98,37 @@ FLAG_WORDS: Final[Mapping[Column | None, Vocabulary]] = {
 }
 
 
-def words_under(heading: str, *, lists_classes: bool) -> Vocabulary:
-    """Return a status column's vocabulary. "Cancelado" ends a class or a degree, depending on the heading."""
+def scope_of(heading: str) -> Scope:
+    """Return what a status column is about, by its heading's keyword. A "curso" is a whole degree."""
     if re.search("curso|user", heading):
-        return SCHOOL_WORDS
+        return Scope.SCHOOL
     is_of_class = re.search("turma|disciplina|componente|diario|periodo|class|course|enrol", heading)
-    return CLASS_WORDS if is_of_class or lists_classes else WORDS
+    return Scope.CLASS if is_of_class else Scope.UNSTATED
 
 
-def meaning(word: str, vocabulary: Vocabulary = WORDS) -> Status:
-    return next((status for status, words in vocabulary.items() if re.fullmatch(words, word)), Status.UNKNOWN)
+def meaning(word: str, vocabulary: Vocabulary = WORDS_BY_SCOPE[Scope.UNSTATED]) -> Status:
+    """Return the status that a keyword means. "Matrícula trancada" is the same as "trancada"."""
+    found = (status for status, words in vocabulary.items() if re.fullmatch(f"(matricula)?({words})", word))
+    return next(found, Status.UNKNOWN)
 
 
-def looks_like_status(heading: str, words: Counter[str], *, is_wary: bool) -> bool:
-    """Return whether a column with an unknown heading seems to be a status, given its keywords.
+def _known(words: Counter[str]) -> list[str]:
+    return [word for word in words if meaning(word) is not Status.UNKNOWN]
 
-    :param is_wary: whether any hint is enough.
-    """
-    known = [word for word in words if meaning(word) is not Status.UNKNOWN]
-    if re.search("status|situac|^sit$", heading):
-        return bool(words if is_wary else known)
-    has_telling_word = not all(map(_EVERYDAY_WORDS.fullmatch, known))
-    if is_wary:  # "Regular" beside "Concluído", or "Sim" beside "Não" under "Formado"
-        return has_telling_word or (
-            len(words) > 1 and (bool(known) or meaning(heading) is not Status.UNKNOWN)
-        )
+
+def is_likely_status(heading: str, words: Counter[str]) -> bool:
+    """Return whether a column with an unknown heading is probably a status, given its cells' keywords."""
+    known = _known(words)
+    if all(_EVERYDAY_WORDS.fullmatch(word) or re.fullmatch(_GRADE, word) for word in known):
+        return False
     is_mostly_known = 2 * len(known) >= len(words) or 2 * sum(words[word] for word in known) >= words.total()
-    return has_telling_word and is_mostly_known
+    return is_mostly_known or bool(_HINT_IN_HEADING.search(heading))
+
+
+def may_be_status(heading: str, words: Counter[str]) -> bool:
+    """Like `is_likely_status`, but any hint is enough."""
+    known = _known(words)
+    if _HINT_IN_HEADING.search(heading) or not all(map(_EVERYDAY_WORDS.fullmatch, known)):
+        return True
+    # "Regular" beside "Concluído", or "Sim" beside "Não" under "Formado"
+    return len(words) > 1 and (bool(known) or meaning(heading) is not Status.UNKNOWN)

@@ -17,11 +17,14 @@ from bulletin.core.board.text.class_lists.rows import (
 )
 from bulletin.core.board.text.class_lists.status import (
     FLAG_WORDS,
+    WORDS_BY_SCOPE,
+    Scope,
     Status,
     Vocabulary,
-    looks_like_status,
+    is_likely_status,
+    may_be_status,
     meaning,
-    words_under,
+    scope_of,
 )
 
 SEPARATOR: Final = re.compile("[,;\t\r\n]")
@@ -34,6 +37,10 @@ COLUMNS_MAX: Final = 1000
 
 _STATUS_WORDS_MAX: Final = 50
 """A column with more different cells is not guessed to be a status."""
+
+_CLASS_HEADING: Final = re.compile(
+    r"turma|disciplina|componente|materia$|subject|^(class|course|section)(name|title|code)?$"
+)
 
 
 class Split(NamedTuple):
@@ -75,6 +82,7 @@ class StatusColumn(NamedTuple):
 
     position: int
     heading: str
+    scope: Scope
     vocabulary: Vocabulary
     is_guess: bool = False
 
@@ -118,17 +126,19 @@ class Table:
         self._verdicts: Final[dict[tuple[int, str], Verdict]] = {}
         stated = sorted(set(header.find(Column.STATUS, *FLAGS)))
         guessed = [] if Column.STATUS in header.named else self._guess_statuses(is_wary=is_wary)
-        lists_classes = bool(header.find(Column.SPACE, Column.SECTION))
-        self.status_columns: Final = [
-            StatusColumn(
-                index,
-                self.heading(index),
-                FLAG_WORDS.get(header.kinds.get(index))
-                or words_under(header.keywords[index], lists_classes=lists_classes),
-                index in guessed,
-            )
-            for index in stated + guessed
-        ]
+        others = (each for index, each in enumerate(header.keywords) if index not in stated)
+        self._lists_classes: Final = bool(
+            header.find(Column.SPACE, Column.SECTION) or any(map(_CLASS_HEADING.search, others))
+        )
+        self.status_columns: Final = [self._status_column(i, is_guess=i in guessed) for i in stated + guessed]
+
+    def _status_column(self, index: int, *, is_guess: bool) -> StatusColumn:
+        if words := FLAG_WORDS.get(self.header.kinds.get(index)):
+            return StatusColumn(index, self.heading(index), Scope.LOGIN, words)
+        scope = scope_of(self.header.keywords[index])
+        # Beside "Disciplina", a plain "Situação" may say only that this subject was completed.
+        words = WORDS_BY_SCOPE[Scope.CLASS if scope is Scope.UNSTATED and self._lists_classes else scope]
+        return StatusColumn(index, self.heading(index), scope, words, is_guess)
 
     def heading(self, index: int) -> str:
         return self.header.row.cell(index) or f"#{index + 1}"
@@ -152,9 +162,10 @@ class Table:
         _, cell = key = column.position, row.cell(column.position)
         if key not in self._verdicts:
             word = keyword(cell)
-            status = meaning(word, column.vocabulary) if cell else Status.ACTIVE
+            is_empty = not cell or (column.is_guess and not cell.strip("-"))  # as in a column of remarks
+            status = Status.ACTIVE if is_empty else meaning(word, column.vocabulary)
             # The user's "S" for "suspended" must not change the "S" for "sim" in a flag.
-            if status is Status.UNKNOWN or column.vocabulary not in FLAG_WORDS.values():
+            if status is Status.UNKNOWN or column.scope is not Scope.LOGIN:
                 status = self._statuses.get(word, status)
             self._verdicts[key] = Verdict(status, cell, column.heading, column.is_guess)
         return self._verdicts[key]
@@ -180,4 +191,5 @@ class Table:
         for index in unknown:
             for cell, count in cells[index].items():
                 words[index][keyword(cell)] += count
-        return sorted(i for i in words if looks_like_status(header.keywords[i], words[i], is_wary=is_wary))
+        is_status = may_be_status if is_wary else is_likely_status
+        return sorted(index for index in words if is_status(header.keywords[index], words[index]))
