@@ -34,9 +34,12 @@ def read_list_from_stdin() -> str:
     return read_list_file("-")
 
 
-async def resolve_people(host: CommandContext, words: Sequence[str]) -> list[Person]:
+async def resolve_people(
+    host: CommandContext, words: Sequence[str], *, removes: bool = False
+) -> list[Person]:
     """Return the people whom the words name, once each. A word is a user name, a display name, or a class list.
 
+    :param removes: whether these people will lose access, so that a table may list those who have left.
     :raises Refused: a name is nobody's.
     :raises UserError: an entry is uncertain, or several are wrong.
     """
@@ -49,13 +52,10 @@ async def resolve_people(host: CommandContext, words: Sequence[str]) -> list[Per
         if word in people and has_sso:
             await _check_unclaimed(board, word)
         user = word if word in people else word.removeprefix("@")
-        entries += [ClassListEntry(word, (user,))] if user in people else await _read_list(host, word)
-    if unknown := list(dict.fromkeys(entry.status for entry in entries if entry.status)):
-        template = N_(
-            "Nothing was changed, because these statuses are unknown: {words}. "
-            "Replace each with 'active' or 'inactive', or delete that column."
-        )
-        raise UserError(template, words=name_list(unknown))
+        if user in people:
+            entries.append(ClassListEntry(word, (user,)))
+        else:
+            entries += await _read_list(host, word, removes=removes)
     if problems := [entry for entry in entries if len(entry.users) != 1]:
         raise await _list_error(board, problems)
     users = dict.fromkeys(entry.users[0] for entry in entries)
@@ -63,13 +63,29 @@ async def resolve_people(host: CommandContext, words: Sequence[str]) -> list[Per
     return [people[user] for user in users if user in people]
 
 
-async def _read_list(host: CommandContext, text: str) -> Sequence[ClassListEntry]:
+async def _read_list(host: CommandContext, text: str, *, removes: bool) -> Sequence[ClassListEntry]:
     """Return a class list's entries, after saying how its table was read."""
     show, read = host.show, await host.board.preview_class_list(text)
     notify_of_columns(show, ColumnUse(read.used, read.guessed, read.ignored))
-    if read.left_out:
-        show.notice(N_("Left out because of their status: {rows}"), rows="; ".join(read.left_out))
-    return read.entries
+    if unknown := list(dict.fromkeys(entry.status for entry in read.entries if entry.status)):
+        template = N_(
+            "Nothing was changed, because these statuses are unknown: {words}. "
+            "Replace each with 'active' or 'inactive', or delete that column."
+        )
+        raise UserError(template, words=name_list(unknown))
+    if not read.left_out:
+        return read.entries
+    rows = "; ".join(f"{each.entry} ({each.status})" for each in read.left_out)
+    if not removes:
+        show.notice(N_("Left out because of their status: {rows}"), rows=rows)
+        return read.entries
+    if read.entries:
+        template = N_(
+            "Nothing was changed, because the table has both active people and these others: {rows}. "
+            "Keep only the rows to remove. To remove everybody, delete the status column."
+        )
+        raise UserError(template, rows=rows)
+    return read.left_out
 
 
 async def _has_sso(board: Board) -> bool:
@@ -138,7 +154,7 @@ async def set_roles(host: CommandContext, channel: str, role: Value, words: Sequ
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:  # it may be a display name
                 raise
-    people = await resolve_people(host, words)
+    people = await resolve_people(host, words, removes=role is None)
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     if role is not None:

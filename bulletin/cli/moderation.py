@@ -171,7 +171,7 @@ async def apply_subcommand(
 async def author_to_delete(host: CommandContext, change: str, users: Sequence[str]) -> str:
     """Return whose posts `DELETE_RECENT` deletes. Call it before the subcommand, so that a refusal changes nothing."""
     if change == "remove":  # which also takes lists and display names
-        users = [person.name for person in await resolve_people(host, users)]
+        users = [person.name for person in await resolve_people(host, users, removes=True)]
     if change not in {"mute", "ban", "remove"} or len(users) != 1:
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
     if not (await host.board.settings(mine=True))[ADMINISTRATOR]:

@@ -13,7 +13,7 @@ from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.text.class_lists.people import ListTooLong
-from bulletin.core.board.text.class_lists.reader import read_class_list
+from bulletin.core.board.text.class_lists.reader import Entry, read_class_list
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Reason, Refusal
@@ -55,6 +55,12 @@ async def closest_user(name: str, find: Callable[[FindPeople], Awaitable[PeopleF
     near = await find(query(near=True))
     alike = (await find(query(matching=name[: max(1, len(name) // 2)]))).people if near.more else ()
     return closest_match(name, (person.name for person in (*near.people, *alike)))
+
+
+def _to_wire(entries: list[Entry]) -> tuple[ClassListEntry, ...]:
+    return tuple(
+        ClassListEntry(each.text, tuple(each.users), each.is_partial, each.status) for each in entries
+    )
 
 
 def _index(people: list[Person]) -> NameIndex:
@@ -149,10 +155,7 @@ class DirectoryOperations(CommunityOperations):
             found, columns, left_out = read_class_list(text, _index(await self._everybody()))
         except ListTooLong:
             raise too_long from None
-        entries = (
-            ClassListEntry(each.text, tuple(each.users), each.is_partial, each.status) for each in found
-        )
-        return ClassListRead(tuple(entries), (), *columns, tuple(left_out))
+        return ClassListRead(_to_wire(found), (), *columns, _to_wire(left_out))
 
     async def partners(self) -> list[str]:
         """Return the users with whom this user has exchanged private messages, sorted."""

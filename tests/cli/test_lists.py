@@ -83,9 +83,8 @@ class TableTests(SynchronousTestCase):
 
     def test_class_list_reports_its_columns_and_whom_it_leaves_out(self):
         read = read_class_list("Login,Fase,Nota\nana,Ativa,7\nbia,Trancada,8", NameIndex.of(USERS))
-        self.assertEqual(
-            (read.columns, read.left_out), ((("Login",), ("Fase",), ("Nota",)), ["bia (Trancada)"])
-        )
+        self.assertEqual(read.columns, (("Login",), ("Fase",), ("Nota",)))
+        self.assertEqual([(each.users, each.status) for each in read.left_out], [(["bia"], "Trancada")])
 
     def test_mapped_word_leaves_a_flag_alone(self):
         text = "space,user,role,status,ativo\n7A,ana,S,M,S\n7A,bia,S,S,S"

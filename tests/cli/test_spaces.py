@@ -53,6 +53,12 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"space {action} 7A")
             self.run_as("caio", "publish 7A/conversa oi", status=status)
 
+    def test_removal_takes_a_table_of_leavers_but_refuses_one_with_active_people_too(self):
+        self.run_as("ana", "space member 7A bia caio")
+        self.run_as("ana", "space remove 7A", "user,Situação\nbia,Trancado\ncaio,Cursando", status=1)
+        self.run_as("ana", "space remove 7A", "user,Motivo\nbia,Trancado")
+        self.assertEqual(list(self.roster("7A")), ["ana", "caio"])
+
     def test_a_pattern_limits_and_deletes_only_archived_spaces_and_asks_first(self):
         self.run_as("ana", "space archive *a --yes")
         self.run_as("ana", "space keep-days 7* 30 --yes")

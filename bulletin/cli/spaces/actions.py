@@ -112,15 +112,16 @@ async def _create(client: CommandRunner, name: str) -> None:
     client.show.notice(message, command=command(client, "link", name))
 
 
-async def _people(client: CommandRunner, words: Sequence[str]) -> list[Person]:
-    people = await resolve_people(client, [read_list_from_stdin() + "\n"] if words == ("-",) else words)
+async def _people(client: CommandRunner, words: Sequence[str], *, removes: bool) -> list[Person]:
+    given = [read_list_from_stdin() + "\n"] if words == ("-",) else words
+    people = await resolve_people(client, given, removes=removes)
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return people
 
 
 async def _set_roles(role: str | None, client: CommandRunner, space: str, *words: str) -> None:
-    board, show, people = client.board, client.show, await _people(client, words)
+    board, show, people = client.board, client.show, await _people(client, words, removes=role is None)
     if role is not None:
         check_members(people)
     # A class list includes the teacher, whom adding it must not demote.
@@ -228,7 +229,7 @@ async def _rename(client: CommandRunner, space: str, title: str) -> None:
 
 
 async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> None:
-    for person in await _people(client, words):
+    for person in await _people(client, words, removes=not allowed):
         await client.board.allow_inviting(person.name, allowed=allowed)
         message = (
             N_("{user} may invite new people.") if allowed else N_("{user} may no longer invite new people.")

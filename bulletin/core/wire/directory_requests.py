@@ -98,7 +98,7 @@ class ClassListEntry:
 
     :param users: whom the entry may mean. It chooses somebody only if there is exactly one.
     :param partial: whether it means nobody for certain, but its words occur in somebody's name.
-    :param status: the unknown status because of which it means nobody, or empty.
+    :param status: the status because of which it gives no access, or empty.
     """
 
     entry: Annotated[str, Field("entry", string, "", always=True)]
@@ -114,7 +114,7 @@ class ClassListRead(Reply):
     :param used: the headings of a table's columns that were read.
     :param guessed: the headings of those that were read as a status only because of their cells.
     :param ignored: the other headings.
-    :param left_out: the rows whose status gives no access. They have no entry.
+    :param left_out: the rows whose status gives no access. They are not among the ``entries``.
     """
 
     entries: Annotated[tuple[ClassListEntry, ...], objects_field("entries", ClassListEntry)]
@@ -122,7 +122,9 @@ class ClassListRead(Reply):
     used: Annotated[tuple[str, ...], Field("used", list_of(string), ())] = ()
     guessed: Annotated[tuple[str, ...], Field("guessed", list_of(string), ())] = ()
     ignored: Annotated[tuple[str, ...], Field("ignored", list_of(string), ())] = ()
-    left_out: Annotated[tuple[str, ...], Field("left_out", list_of(string), ())] = ()
+    left_out: Annotated[
+        tuple[ClassListEntry, ...], objects_field("left_out", ClassListEntry, default=())
+    ] = ()
 
 
 @operation(

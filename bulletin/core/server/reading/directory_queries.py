@@ -13,6 +13,7 @@ from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
 from bulletin.core.board.settings import ADMINISTRATOR, MAY_INVITE, PASSWORD, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.class_lists.reader import Entry
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import ERASED_NAME
@@ -161,15 +162,15 @@ def _class_list_reply(board: StateMachine, request: Request, page: ClassListPage
         return Refusal(Code.INVALID_FIELD, "texto", Reason.SLOW_LIST)
     if page.reading is None:
         return _list_too_long()
-    entries = tuple(
+
+    def to_wire(entry: Entry) -> ClassListEntry:
         # Somebody may have been erased while the list was being read.
-        ClassListEntry(
-            text, tuple(users) if all(map(board.names.is_listed, users)) else (), is_partial, status
-        )
-        for text, users, is_partial, status in page.reading.entries
-    )
+        users = tuple(entry.users) if all(map(board.names.is_listed, entry.users)) else ()
+        return ClassListEntry(entry.text, users, entry.is_partial, entry.status)
+
+    entries = tuple(map(to_wire, page.reading.entries))
     people = _profiles(board, request, (user for each in entries for user in each.users))
-    return ClassListRead(entries, people, *page.reading.columns, tuple(page.reading.left_out))
+    return ClassListRead(entries, people, *page.reading.columns, tuple(map(to_wire, page.reading.left_out)))
 
 
 @resolves(ListPartners, Askers.MEMBERS)

@@ -43,7 +43,7 @@ class Entry(NamedTuple):
     """One person of a list, who is chosen if ``users`` has exactly one name.
 
     :param is_partial: whether the text is only a part of somebody's name, or the row leaves a doubt.
-    :param status: the unknown status because of which the row chooses nobody.
+    :param status: the status because of which the row gives no access.
     """
 
     text: str
@@ -53,11 +53,11 @@ class Entry(NamedTuple):
 
 
 class Reading(NamedTuple):
-    """What a class list says. ``left_out`` labels the rows whose status gives no access."""
+    """What a class list says. ``left_out`` has the rows whose status gives no access."""
 
     entries: list[Entry]
     columns: ColumnUse
-    left_out: list[str]
+    left_out: list[Entry]
 
 
 class _Row(NamedTuple):
@@ -83,14 +83,19 @@ def read_class_list(
     is_one_line = len(text.strip().splitlines()) == 1
     people, entries = People(names, is_overdue, reveals_claims=reveals_claims, is_one_line=is_one_line), []
     reader = _Reader(people, text)
-    for label, users, _, status in reader.entries():
-        # A removed user is never chosen, but still makes a namesake uncertain.
-        candidates = users[:CANDIDATES_MAX] if any(map(people.is_active, users)) else []
-        is_partial = not candidates and bool(people.with_words(label))
-        entries.append(Entry(label[:CELL_LENGTH_MAX], candidates, is_partial, status))
+    for entry in reader.entries():
+        entries.append(_finished(entry, people))
         if len(entries) > ENTRIES_MAX:
             raise ListTooLong
-    return Reading(entries, reader.columns, reader.left_out)
+    return Reading(entries, reader.columns, [_finished(entry, people) for entry in reader.left_out])
+
+
+def _finished(entry: Entry, people: People) -> Entry:
+    """Bound an entry's size, and note whether its text is a part of somebody's name."""
+    # A removed user is never chosen, but still makes a namesake uncertain.
+    candidates = entry.users[:CANDIDATES_MAX] if any(map(people.is_active, entry.users)) else []
+    is_partial = not candidates and bool(people.with_words(entry.text))
+    return Entry(entry.text[:CELL_LENGTH_MAX], candidates, is_partial, entry.status)
 
 
 def _is_one_word(name: str) -> bool:
@@ -114,7 +119,7 @@ class _Reader:
         self._header, rows = split_table(text)
         self._lines = list(islice(rows, ENTRIES_MAX + TITLE_ROWS_MAX + 1))
         self.columns = ColumnUse()
-        self.left_out: list[str] = []
+        self.left_out: list[Entry] = []
 
     def entries(self) -> Iterator[Entry]:
         lines = self._lines
@@ -268,7 +273,7 @@ class _Reader:
             elif status is Status.UNKNOWN:
                 yield Entry(f"{entry.text} (status: {stated}?)", [], status=stated)
             else:
-                self.left_out.append(f"{entry.text} ({stated})"[:CELL_LENGTH_MAX])
+                self.left_out.append(entry._replace(status=stated))
 
     def _labelled(self, cells: list[str], columns: list[list[int]]) -> Entry:
         people = self._people

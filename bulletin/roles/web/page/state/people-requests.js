@@ -62,7 +62,7 @@ export const readOneByOne = async (users) => {
  * @param {Store} store
  * @param {string} text
  * @returns {Promise<{entries: {entry: string, users: string[], partial?: boolean, status?: string}[],
- *   used?: string[], guessed?: string[], ignored?: string[], left_out?: string[]}>}
+ *   used?: string[], guessed?: string[], ignored?: string[], left_out?: {entry: string, status: string}[]}>}
  */
 export async function readClassList({ user, directory }, text) {
   try {

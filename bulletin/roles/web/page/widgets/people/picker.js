@@ -39,7 +39,11 @@ export class PeoplePicker {
   #reading = new Set();
   /** Why the last list could not be read. */
   #failure = '';
-  /** @type {{used?: string[], guessed?: string[], ignored?: string[], left_out?: string[]}} How the last table was read. */
+  /**
+   * How the last table was read.
+   * @type {{used?: string[], guessed?: string[], ignored?: string[],
+   *   left_out?: {entry: string, status: string}[]}}
+   */
   #table = {};
   #chips = element('ul', { 'aria-label': say('chosen') });
   #list = element('ul', { role: 'listbox', 'aria-label': say('suggestions'), tabIndex: -1, hidden: true });
@@ -299,7 +303,7 @@ export class PeoplePicker {
     if (leftOut.length) lines.push(element('p', { className: 'left-out' }, say('leftOut', { names: leftOut.slice(0, PROBLEMS_SHOWN).join(', ') }), ...rest(leftOut)));
     const inactive = this.#table.left_out ?? [];
     if (inactive.length) {
-      const names = inactive.slice(0, PROBLEMS_SHOWN).join('; ');
+      const names = inactive.slice(0, PROBLEMS_SHOWN).map((row) => `${row.entry} (${row.status})`).join('; ');
       lines.push(element('p', { className: 'inactive' }, say('inactive', { names }), ...rest(inactive)));
     }
     const columns = /** @type {const} */ (['used', 'guessed', 'ignored'])
