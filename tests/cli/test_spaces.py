@@ -269,7 +269,7 @@ class SyncTests(SpaceCase):
             self.assertEqual("bia" in self.roster("7A"), "observer" not in row, row)
 
     def test_classes_of_an_export_keep_their_ids_and_get_titles_only_when_new(self):
-        self.sync("c3,bia,")
+        self.sync("c3,bia, c2,nobody,")  # c2 is empty, as an interrupted run leaves it
         (folder := Path(self.mktemp())).mkdir()
         for name, text in {
             "enrollments": "classSourcedId,userSourcedId,role c1,1,P c2,2,S c3,1,S c4,1,S",

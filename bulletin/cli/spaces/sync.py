@@ -121,10 +121,11 @@ class Sync:
                 refusals.append((plan.name, reason, explanation))
             else:
                 accepted.append(plan)
-        wanted = {plan.name: enrolments.titles.get(plan.name, "") for plan in accepted if plan.creates}
-        titles = new.unique_titles(wanted)
+        titles = new.unique_titles({plan.name: enrolments.titles.get(plan.name, "") for plan in accepted})
         for plan in accepted:
-            plan.title = titles.get(plan.name, "")
+            # An interrupted run leaves a new space without a title and without members.
+            if plan.creates or not (spaces[plan.name].title or plan.current):
+                plan.title = titles.get(plan.name, "")
         return accepted, refusals
 
     async def _compare(self, plan: SpacePlan, space: Space, accounts: Accounts) -> str:
@@ -141,20 +142,11 @@ class Sync:
         return ""
 
     async def _apply(self, plans: Sequence[SpacePlan]) -> None:
-        board, show, done = self.client.board, self.client.show, 0
+        show, done = self.client.show, 0
         try:
             for plan in with_progress(self.client.show, N_("Syncing"), plans):
                 try:
-                    if plan.creates:
-                        await board.create_space(
-                            plan.name, roles=plan.added, language=show.language.code, join=False
-                        )
-                    else:
-                        await board.set_roles(plan.name, plan.changes, adopt=plan.adopts)
-                    if plan.title:
-                        await self._set_title(plan.name, plan.title)
-                    if plan.resets:
-                        await board.reset_space(plan.name)
+                    await self._update(plan)
                     done += 1
                 except Refused as refused:
                     refusal = refused.refusal
@@ -172,6 +164,19 @@ class Sync:
         finally:
             show.say(N_("Spaces updated: {number} of {total}."), number=done, total=len(plans))
             show.record(type="applied", spaces=done)
+
+    async def _update(self, plan: SpacePlan) -> None:
+        """Apply one plan. A title precedes the members, so that a later run can tell if it is still due."""
+        board, language = self.client.board, self.client.show.language.code
+        if plan.creates:
+            roles = {} if plan.title else plan.added
+            await board.create_space(plan.name, roles=roles, language=language, join=False)
+        if plan.title:
+            await self._set_title(plan.name, plan.title)
+        if plan.title or not plan.creates:
+            await board.set_roles(plan.name, plan.changes, adopt=plan.adopts)
+        if plan.resets:
+            await board.reset_space(plan.name)
 
     async def _set_title(self, space: str, title: str) -> None:
         """Give a new space its title. Only the board knows all the titles that it could imitate."""

@@ -131,7 +131,7 @@ class NewSpaces:
         return ""
 
     def unique_titles(self, wanted: Mapping[str, str]) -> dict[str, str]:
-        """Return the reserved spaces' titles. One that is in use, or wanted twice, gets the space's name."""
+        """Return the titles by space. One that is in use, or wanted twice, gets the space's name."""
         titles = {name: _shortened(title, NAME_BYTES_MAX) for name, title in wanted.items() if title != name}
         uses = Counter(map(folded, (*titles.values(), *wanted, *self._space_by_title, *self._channels)))
         return {
@@ -256,7 +256,7 @@ class SpacePlan:
 
     @property
     def has_work(self) -> bool:
-        return bool(self.creates or self.adopts or self.resets or self.changes)
+        return bool(self.creates or self.title or self.adopts or self.resets or self.changes)
 
     @property
     def leavers(self) -> list[str]:

@@ -74,10 +74,10 @@ def _in_english(roles: Mapping[str, str]) -> dict[str, str]:
 
 
 def _describe_space(show: Printer, plan: SpacePlan) -> Iterator[str]:
-    if plan.title:
-        yield show.translate(N_("create it with the title '{title}'"), title=plan.title)
-    elif plan.creates or plan.adopts:
+    if plan.creates or plan.adopts:
         yield show.translate(N_("create it") if plan.creates else N_("adopt it"))
+    if plan.title:
+        yield show.translate(N_("give it the title '{title}'"), title=plan.title)
     if plan.resets:
         yield show.translate(N_("remove its mutes, its retention limits and the webhooks of non-owners"))
     elif plan.adopts:
