@@ -86,6 +86,13 @@ class TableTests(SynchronousTestCase):
         self.assertEqual(read.columns, (("Login",), ("Fase",), ("Nota",)))
         self.assertEqual([(each.users, each.status) for each in read.left_out], [(["bia"], "Trancada")])
 
+    def test_error_names_the_missing_column_and_a_repeated_option_supplies_it(self):
+        text = "Alunos\nMatrícula,Turma,Papel\nana,7A,"
+        for columns, missing in ("", "space"), ("space=Turma,status=Fsae", "status"):
+            error = self.assertRaises(UserError, enrolled, text, columns=columns)
+            self.assertIn(f"--columns {missing}=HEADING", str(error))
+        self.assertEqual(enrolled(text, columns="space=Turma\0role=-"), ["ana"])
+
     def test_mapped_word_leaves_a_flag_alone(self):
         text = "space,user,role,status,ativo\n7A,ana,S,M,S\n7A,bia,S,S,S"
         self.assertIn("--map S=", str(self.assertRaises(UserError, enrolled, text, words="M=active")))

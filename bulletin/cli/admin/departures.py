@@ -112,6 +112,13 @@ async def remove_or_erase_listed(
             for each in accounts
             if each.is_erased and each.person.has_password and not each.person.owner
         }
+    if not chosen and columns.used:
+        raise UserError(
+            N_(
+                "Nothing was changed, because none of these people has an account. "
+                "If another column has the user names, add --columns user=HEADING"
+            )
+        )
     if not chosen:
         raise UserError(
             N_("Nothing was changed. The file needs one user name in each line, or a column 'user'.")

@@ -17,7 +17,7 @@ from bulletin.cli.lists.files import check_shape
 from bulletin.cli.lists.options import Words, as_argument
 from bulletin.cli.lists.roles import OUTSIDER, ROLE_OF_MOODLE_TYPE, role_of
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.class_lists.headings import Column, Header
+from bulletin.core.board.text.class_lists.headings import NO_COLUMN, Column, Header
 from bulletin.core.board.text.class_lists.rows import Row, keyword
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.board.text.class_lists.table import ColumnUse, Table, Verdict, split_table
@@ -124,7 +124,7 @@ class EnrolmentReader:
     def read(self, text: str) -> Enrolments:
         header, rows = split_table(text, self._courses, self.named)
         if header is None:
-            raise UserError(_NO_HEADER)
+            raise self._header_error(text)
         table, courses, result = Table(header, rows, self.words.statuses), self._courses(header), Enrolments()
         statuses = {
             course: [each for each in table.status_columns if header.applies_to(each.position, course)]
@@ -143,15 +143,37 @@ class EnrolmentReader:
             result.id_heading = table.heading(user)
         return result
 
+    def _header_error(self, text: str) -> UserError:
+        """Say which columns the likeliest header lacks."""
+        usual, _ = split_table(text, lambda each: each.kinds and len(each.keywords) > 1)
+        if usual is None:
+            return UserError(_NO_HEADER)
+        header = Header(usual.row, self.named)
+        course = next(map(header.course_of, header.find(Column.SPACE)), "")
+        misspelled = [kind for kind, each in self.named.items() if each not in (*header.keywords, NO_COLUMN)]
+        if not (kinds := misspelled or self._unclear(self._candidates(header, course), course)):
+            return UserError(_NO_HEADER)
+        message = N_(
+            "A column is missing or ambiguous among these headings: {headings}. Add --columns {options}. "
+            "If the file has no roles, write role=-"
+        )
+        headings = ", ".join(map(quote_input, filter(None, header.row.cells)))
+        return UserError(message, headings=headings, options=",".join(f"{kind}=HEADING" for kind in kinds))
+
     def _courses(self, header: Header) -> dict[str, dict[Column, int]]:
         """Return the columns of each enrolment in a row, by Moodle's course number or an empty string."""
         numbers = dict.fromkeys(
             map(header.course_of, header.find(Column.SPACE) or header.find(Column.SECTION))
         )
-        courses = {number: found for number in numbers if (found := self._positions(header, number))}
+        courses = {}
+        for number in numbers:
+            found = self._candidates(header, number)
+            if not self._unclear(found, number):
+                courses[number] = {kind: each[0] for kind, each in found.items() if each}
         return {"": courses[""]} if "" in courses else courses
 
-    def _positions(self, header: Header, course: str) -> dict[Column, int] | None:
+    def _candidates(self, header: Header, course: str) -> dict[Column, list[int]]:
+        """Return the possible positions of each of an enrolment's cells."""
         ids = [Column.USER_ID, Column.RECORD_ID] if self.role else [Column.USER_ID]
         users = [Column.USER, *ids, Column.STUDENT_NUMBER] if self.users is None else ids
         others = [Column.ROLE, Column.ROLE_ID, Column.ROLE_TYPE, Column.END]
@@ -159,12 +181,15 @@ class EnrolmentReader:
         found[Column.SPACE] = header.best(Column.SPACE, Column.SECTION, course=course)
         found[Column.USER] = header.best(*users)
         found[Column.SECTION] = header.best(Column.SECTION) if self.sections else []
+        return found
+
+    def _unclear(self, found: Mapping[Column, list[int]], course: str) -> list[Column]:
+        """Return the kinds of column that have several candidates, or are required and have none."""
+        required = {Column.SPACE, Column.USER}
         # An overlooked role column would enrol parents and guests, so only some files may lack it.
-        is_role_optional = course or self.role or {Column.SPACE, Column.USER} <= self.named.keys()
-        has_role = found[Column.ROLE] or is_role_optional or Column.ROLE in self.named
-        if not (found[Column.SPACE] and found[Column.USER] and has_role) or max(map(len, found.values())) > 1:
-            return None
-        return {kind: each[0] for kind, each in found.items() if each}
+        if not (course or self.role or Column.ROLE in self.named or required <= self.named.keys()):
+            required.add(Column.ROLE)
+        return [kind for kind, each in found.items() if len(each) > 1 or (kind in required and not each)]
 
     def _enrolment(self, row: Row, cells: Mapping[Column, str], verdict: Verdict) -> Enrolment:
         space, user = cells[Column.SPACE], cells[Column.USER]

@@ -29,8 +29,13 @@ class Words(NamedTuple):
     statuses: Mapping[str, Status] = {}
 
 
+def _items(text: str) -> list[str]:
+    """Split a value at its commas, and at the NUL characters that join a repeated option."""
+    return text.replace("\0", ",").split(",")
+
+
 def _parse_columns(text: str) -> dict[Column, str]:
-    pairs = (each.partition("=") for each in text.split(","))
+    pairs = (each.partition("=") for each in _items(text))
     named = {kind.strip().lower(): keyword(heading) for kind, _, heading in pairs}
     if not (all(named.values()) and named.keys() <= _NAMEABLE):
         raise UsageError(
@@ -40,7 +45,7 @@ def _parse_columns(text: str) -> dict[Column, str]:
 
 
 def _parse_map(text: str) -> Words:
-    parts = (each.rpartition("=") for each in text.replace("\0", ",").split(","))
+    parts = (each.rpartition("=") for each in _items(text))
     pairs = [(keyword(word), meaning.strip().lower()) for word, _, meaning in parts]
     meanings = [*_ROLES, *_STATUSES]
     if not all(word and meaning in meanings for word, meaning in pairs):
@@ -60,5 +65,5 @@ def as_argument(cell: str) -> str:
     return word if word.isalnum() or word == "-" else "WORD"
 
 
-COLUMNS: Final = OptionType(_parse_columns)
+COLUMNS: Final = OptionType(_parse_columns, repeatable=True)
 WORDS: Final = OptionType(_parse_map, repeatable=True)

@@ -37,7 +37,7 @@ _CAUSES: Final = {
     Cause.PENDING: N_("The status '{cell}' is undecided. To enrol these people, add --map {word}=active."),
     Cause.GUESSED_STATUS: N_(
         "'{cell}' under '{heading}' seems to be a status. Confirm that with --columns status={column}, "
-        "or name the right column."
+        "or name the right column. Other status columns are then ignored."
     ),
     Cause.OUTSIDER: N_("The role '{cell}' gives no access. To change that, add --map {word}=member."),
     Cause.ROLE_ID: N_("The role_id {cell} is unknown. Say what it means, as in --map {word}=member."),
