@@ -181,9 +181,15 @@ class QuestionTests(BrowserCase):
         self.act("marta", "pin", seq=1)
         pupil = self.enter("bia", PHONE)
         pupil.find("#pinned")
-        pupil.open("/#geral")
+        pupil.find(card(7)).click()
+        pupil.find(post(7))
         self.page.role.kill()
         pupil.find(".offline")
+        pupil.send_posts("Também quero saber")
+        pupil.find(".cancel").click()
+        pupil.expect_value("#text").to_equal("Também quero saber")
+        pupil.wait_until_gone("#answering")
+        pupil.open("/#geral")
         pupil.open(f"/#{self.channel}")
         pupil.find("#pinned")
         pupil.find("#ask-title").send_keys("O que é **isto**?", Keys.ENTER)
@@ -245,6 +251,14 @@ class QuestionTests(BrowserCase):
         pupil.find(post(8))
         sent = self.act("jp", "history")["messages"][-1]
         self.assertEqual((sent["user"], sent["message"]), ("(anonymous)", "Segredo meu\n1.heic\n2.pdf"))
+
+        # The correction of a mention is an edit, which lists the attachments again.
+        pupil.run(DROP_NAMED_FILE, "Beatriz.txt", "x = 1")
+        pupil.send_posts("@mar veja")
+        pupil.find(post(9))
+        pupil.find("#mention-hint .offer").click()
+        pupil.expect(lambda: self.act("jp", "history")["messages"][-1]["message"]).to_contain("@Marta Lima")
+        self.assertNotIn("Beatriz", repr(self.act("jp", "history")))
 
     def test_a_closed_tabs_draft_arrives_with_its_audience(self):
         self.act("tiago", "set", channel=None, setting="bloqueado", which="bia", value=True)

@@ -290,8 +290,8 @@ export class Chat {
   }
 
   /** Points out mentions that reach nobody, except the one that the page puts before a reply. */
-  #checkMentions({ to, text, reply, files = [], isAnonymous }, seq) {
-    const edit = { target: { channel: to.slice(1), seq }, text, files, isAnonymous };
+  #checkMentions({ to, text, reply, isAnonymous }, seq) {
+    const edit = { target: { channel: to.slice(1), seq }, text, isAnonymous };
     const answered = reply && this.conversation.answered(reply);
     this.hint.check(to, answered ? splitMention(text, answered.user)[1] : reply ? withoutMention(text) : text, this.#corrector(edit));
   }
@@ -299,6 +299,8 @@ export class Chat {
   #corrector = (edit) => (correct) =>
     this.sender.saveEdit({
       draft: this.composer.draft,
+      // Not the outbox entry's: the board renames the files of an anonymous post, and an edit lists them.
+      files: this.conversation.answered(edit.target.seq)?.arquivos ?? [],
       ...edit,
       original: edit.text,
       text: correct(edit.text),

@@ -207,9 +207,11 @@ export class Sender {
 
   /** @type {(entry: PostEntry, haveFilesExpired: boolean) => void} */
   #giveBack = (entry, haveFilesExpired) => {
-    const { to, text, reply } = entry;
-    const answered = reply ? this.hooks.loaded(to, reply) : undefined;
-    const [, typed] = splitMention(text, to[0] === '#' ? answered?.user : undefined);
+    const { to, text, reply, chain } = entry;
+    const parent = reply ? this.hooks.loaded(to, reply) : undefined;
+    const [mention, typed] = splitMention(text, to[0] === '#' ? parent?.user : undefined);
+    // A plain reply in a thread has the root as its parent, and must not gain a mention of its author.
+    const answered = reply === chain && !mention ? undefined : parent;
     this.hooks.composer().giveBack({ ...entry, text: typed }, { answered, haveFilesExpired });
   };
 }
