@@ -196,3 +196,20 @@ test('a draft stays in its tab if the shared storage is blocked', () => {
   drafts.leave({ keepsWaiting: false });
   assert.equal(browser.openTab(session).shown.text, 'kept');
 });
+
+test('a draft that waits for consent outlasts a hidden tab, and any other is still sent', async () => {
+  for (const [name, expected] of [['a.heic', ['question', 0]], ['a.png', ['', 1]]]) {
+    const browser = new Browser();
+    const { drafts } = browser.openTab();
+    drafts.update(PLACE, { title: 'question', audience: 'staff' });
+    drafts.attach(PLACE, [{ name }]);
+    drafts.send(PLACE);
+    browser.pending.pop()();
+    await settle();
+    drafts.leave({ keepsWaiting: true });
+    for (const end of browser.pending) end();
+    await settle();
+    assert.deepEqual([browser.openTab().shown.title, browser.sent.length], expected);
+    assert.equal(drafts.wasCancelled(PLACE), false, 'the user changed nothing');
+  }
+});

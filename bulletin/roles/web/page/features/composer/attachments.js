@@ -96,7 +96,8 @@ export class Attachments {
     const items = draft.files;
     find('attached').hidden = !items.length;
     const [line, state] = [find('attached-state'), this.#state(draft)];
-    if (line.textContent !== state) line.textContent = state; // else a screen reader would repeat it
+    const isNewState = line.textContent !== state;
+    if (isNewState) line.textContent = state; // else a screen reader would repeat it
     const hasOriginals = draft.audience !== 'anonymous' && items.some(({ prepared }) => prepared?.original);
     find('whole').parentElement.hidden = !hasOriginals;
     find('whole').checked = draft.sendsOriginals;
@@ -116,6 +117,10 @@ export class Attachments {
       progress.hidden = Boolean(upload?.about.id || problem || question);
       progress.value = job?.share ?? 0;
     });
+    // On a phone, the list has room for only three files.
+    const asking = find('attached').querySelector('.asking');
+    if (asking !== this.firstAsking || isNewState) asking?.scrollIntoView({ block: 'nearest' });
+    this.firstAsking = asking;
   }
 
   #row = (item) => element('li', {},

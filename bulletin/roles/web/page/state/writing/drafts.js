@@ -145,7 +145,7 @@ export class Drafts {
     this.#progressed(file);
   };
 
-  /** @param {DraftFile} file */
+  /** @param {DraftFile} file It was prepared, uploaded or consented to, or has failed. */
   #progressed = (file) => {
     for (const [place, draft] of this.#all) {
       if (!draft.files.includes(file)) continue;
@@ -174,7 +174,7 @@ export class Drafts {
     if (!draft.files.every((file) => file.error || file.uploadFor(draft))) return;
     wait.isFindingStaff = draft.audience === 'staff';
     const staff = wait.isFindingStaff ? await this.hooks.findStaff(place) : undefined;
-    if (this.#waiting.get(place) !== wait) return;
+    if (this.#waiting.get(place) !== wait) return; // the draft changed meanwhile
     this.#waiting.delete(place);
     if (wait.isFindingStaff && !staff) return this.hooks.changed(place);
     const entry = toEntry(draft, { place, user: this.user, staff });
@@ -208,11 +208,12 @@ export class Drafts {
     if (this.isLeft(place)) return this.#adopt(place);
     const draft = this.get(place);
     if (hasContent(draft)) return;
+    // The default is never 'staff', so it would undo that choice.
     if (draft.audience !== 'staff') this.update(place, { audience: this.#defaultAudience(place) });
     this.#adopt(place);
   }
 
-  /** @param {string} place */
+  /** @param {string} place Moves the draft that was left there from the shared storage into this tab. */
   #adopt(place) {
     const left = this.shared.read(place);
     this.shared.write(place, BLANK);
@@ -228,11 +229,14 @@ export class Drafts {
   leave({ keepsWaiting }) {
     for (const place of this.own.places()) {
       const draft = this.get(place);
-      if (!hasText(draft) || (keepsWaiting && this.isWaiting(place))) continue;
+      const needsConsent = draft.files.some((file) => file.riskFor(draft));
+      const goesOutUnattended = keepsWaiting && this.isWaiting(place) && !needsConsent;
+      if (!hasText(draft) || goesOutUnattended) continue;
       const { title, text, audience } = draft;
       const before = this.shared.read(place);
       if (this.shared.write(place, merge(before, { ...BLANK, title, text, audience }))) {
         this.#left.add(place);
+        this.#waiting.delete(place); // else the update would count as the user's change
         this.update(place, { title: '', text: '' });
       } else this.shared.write(place, before); // the storage is full or blocked
     }
