@@ -60,8 +60,8 @@ async function prepare(file) {
  * @returns {Prepared}
  */
 function uncleaned(version, risk) {
-  const toAsker = durationInName(version.about.nome) ? 'recordingIdentifies' : 'fileNamesAuthor';
-  return { named: { ...version, risk }, anonymous: { ...version, risk: toAsker } };
+  const anonymousRisk = durationInName(version.about.nome) ? 'recordingIdentifies' : 'fileNamesAuthor';
+  return { named: { ...version, risk }, anonymous: { ...version, risk: anonymousRisk } };
 }
 
 /**

@@ -55,7 +55,7 @@ export class DraftFile {
    * @param {File} file The user has chosen, dropped, pasted or recorded it.
    */
   static chosen(services, file) {
-    return new DraftFile(services, file).#await(services.prepare(file));
+    return new DraftFile(services, file).#prepareWith(services.prepare(file));
   }
 
   /**
@@ -68,18 +68,18 @@ export class DraftFile {
     const { key, about } = upload;
     const file = new DraftFile(services, { name: about.nome, size: about.tamanho });
     file.upload = upload;
-    return file.#await(services.uploads.content(key).then(async (kept) => {
+    return file.#prepareWith(services.uploads.content(key).then(async (kept) => {
       if (!kept && !about.id) throw new Refused({ description: say('fileNotKept') });
       const named = { about, content: new File(kept ? [kept] : [], about.nome, { type: about.tipo }) };
-      if (about.id) upload.content = named.content;
-      if (wasAnonymous) return { named, anonymous: named };
+      if (about.id) upload.content = named.content; // so that `syncUpload` keeps the finished upload
+      if (wasAnonymous) return { named, anonymous: named }; // already stripped, or consented to
       if (!kept) return { named, anonymous: { ...named, risk: 'fileNamesAuthor' } };
       return { named, anonymous: (await services.prepare(named.content)).anonymous };
     }));
   }
 
   /** @param {Promise<Prepared>} preparation */
-  #await(preparation) {
+  #prepareWith(preparation) {
     preparation.then((prepared) => (this.prepared = prepared), (error) => (this.#readError = error))
       .then(() => this.services.progressed(this));
     return this;

@@ -9,8 +9,12 @@ import { BLANK, hasText, isSame, merge, narrowest } from './draft.js';
  * @typedef {typeof import('../../basics/storage.js').local} Storage
  */
 
-// A tab of version 1.1 deletes such a key at logout, but never shows it: it could lose the audience.
+// A draft is one line of JSON, under a key such as 'draft/bia/audience+#duvidas'.
+// That key is chosen for tabs of version 1.1, which could show the text without its audience. They never
+// read it, their sidebar skips what begins with 'audience', and their logout deletes all of 'draft/bia/'.
 const RECORD = 'audience+';
+/** What precedes the place in a record's key, and in each of the keys of version 1.1. */
+const BEFORE_PLACE = /^[^/]*\/[^/]*\/(?:audience\+?|0)?/;
 
 export class DraftStorage {
   /**
@@ -26,7 +30,7 @@ export class DraftStorage {
   /** Returns the places that have a stored draft, which may lack a text. */
   places() {
     const keys = [this.prefix, `answers/${this.person}/`].flatMap((prefix) => this.storage.keys(prefix));
-    return [...new Set(keys.map((key) => key.replace(/^[^/]*\/[^/]*\/(?:audience\+?|0)?/, '')))];
+    return [...new Set(keys.map((key) => key.replace(BEFORE_PLACE, '')))];
   }
 
   placesWithText = () => this.places().filter((place) => hasText(this.read(place)));

@@ -50,7 +50,7 @@ export const narrowest = (...audiences) =>
  */
 export const merge = (earlier, later) => ({
   title: later.title || earlier.title,
-  text: joined(later.title && earlier.title, earlier.text, later.text),
+  text: joined(later.title && earlier.title, earlier.text, later.text), // a second title becomes text
   audience: narrowest(earlier.audience, later.audience),
   answered: earlier.answered ?? later.answered,
   reopens: earlier.reopens || later.reopens,
