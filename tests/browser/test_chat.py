@@ -128,7 +128,7 @@ class WalkthroughTests(BrowserCase):
         field.send_keys(Keys.CONTROL, "v")
         bia.expect(lambda: field.get_property("value")).to_equal(program)
         self.assert_accessible(bia, "a channel")
-        bia.find("#block").click()
+        bia.find("#paste-block").click()
         bia.expect(lambda: field.get_property("value")).to_equal(f"```\n{program}\n```\n")
         field.clear()
 

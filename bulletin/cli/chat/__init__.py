@@ -18,6 +18,7 @@
     retrying_client.py  a client that caches names and retries while the board is unreachable
     renderer.py         formats posts, notices and errors
     terminal.py         the prompt, on prompt_toolkit; terminal_device.py reads and writes for it
+    pasting.py          repairs text that was copied from a PDF
     draft_warning.py    warns, while the user types, that ``@all`` will notify nobody
     local_state.py      the files that persist between sessions
 

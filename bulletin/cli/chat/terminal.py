@@ -23,12 +23,14 @@ from prompt_toolkit.formatted_text import FormattedText
 from prompt_toolkit.history import FileHistory, History, InMemoryHistory
 from prompt_toolkit.input import Input
 from prompt_toolkit.key_binding import KeyBindings, KeyPressEvent
+from prompt_toolkit.keys import Keys
 from prompt_toolkit.output import Output
 from prompt_toolkit.renderer import print_formatted_text
 from prompt_toolkit.styles import default_ui_style
 from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 
+from bulletin.cli.chat.pasting import LOOSE_ACCENT, MARK, repair
 from bulletin.cli.chat.renderer import Row, Style
 from bulletin.cli.chat.terminal_device import RawInput, open_output
 from bulletin.core.errors import N_
@@ -42,6 +44,9 @@ COMPLETION_TIMEOUT_SECONDS: Final = 0.5
 
 PROMPT_STYLE: Final = "bold"
 
+_MARKED: Final = N_("Characters that could not be copied are marked with �. Compare them with the original.")
+_LOOSE: Final = N_("Some accents were copied apart from their letters. Check the spelling.")
+
 _log = Logger()
 
 
@@ -50,6 +55,12 @@ def open_terminal(language: Language, encoding: str) -> "Terminal":
     stdin = os.fdopen(0, encoding=encoding, closefd=False)
     stdout = os.fdopen(1, "w", encoding=encoding, closefd=False)
     return Terminal(RawInput(stdin), open_output(stdout), language)
+
+
+def _is_dropped_file(text: str) -> bool:
+    """Return whether a pasted text is a file's path, which must stay exact."""
+    path = text.strip(" \n'\"")
+    return any(map(os.path.exists, (path, path.replace("\\", ""))))
 
 
 class BestEffortHistory(FileHistory):
@@ -277,9 +288,20 @@ class Terminal:
             (("c-c",), self._interrupt),
             (("c-d",), self._delete_or_quit),
             (("c-z",), self._suspend),
+            ((Keys.BracketedPaste,), self._paste),
         ):
             keys.add(*sequence, filter=has_focus(DEFAULT_BUFFER))(handler)
         return keys
+
+    def _paste(self, event: KeyPressEvent) -> None:
+        buffer = event.current_buffer
+        text = event.data.replace("\r\n", "\n").replace("\r", "\n")
+        if self._secret is None and not _is_dropped_file(text):
+            text = repair(text, buffer.document.text_before_cursor)
+            for notice, applies in (_MARKED, MARK in text), (_LOOSE, LOOSE_ACCENT.search(text)):
+                if applies:
+                    self.show([((Style.NOTICE, self._language.translate(notice)),)])
+        buffer.insert_text(text)
 
     def _enter(self, event: KeyPressEvent) -> None:
         buffer = event.current_buffer

@@ -127,6 +127,24 @@ class TerminalTests(SynchronousTestCase):
 
         self.run_screen(scenario)
 
+    def test_a_paste_is_repaired_unless_it_is_a_password_or_a_file(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        file = Path(folder.name, "fi\ufb01.pdf")
+        file.touch()
+
+        async def scenario():
+            await self.type_keys("\x1b[200~equa¸c˜ao\r\x03x\x1b[201~" + ENTER, "equação\n\ufffdx")
+            await self.type_keys(f"\x1b[200~'{file}' \x1b[201~" + ENTER, f"'{file}' ")
+            answered = self.screen.ask_secret("Password: ")
+            self.keys.send_text("\x1b[200~n˜ao\x1b[201~" + ENTER)
+            await self.until(lambda: answered.called)
+            self.assertEqual(answered.result, "n˜ao")
+            self.screen.end_secret()
+            self.keys.send_text(CTRL_D)
+
+        self.run_screen(scenario)
+
     def test_ctrl_c_clears_the_line_and_quits_when_repeated(self):
         """In a line that has text, Ctrl-D deletes a character instead of quitting."""
 

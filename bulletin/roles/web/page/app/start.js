@@ -17,6 +17,7 @@ import { dropLink, restartOnLinks } from '../features/entry/links.js';
 import { logOutOthers } from '../features/entry/other-users.js';
 import { showBadges } from '../features/inbox/badges.js';
 import { offerSound } from '../features/inbox/chime.js';
+import { startPasting } from '../features/pasting/paste.js';
 import { offerPrivacy } from '../features/privacy/menu.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
@@ -85,6 +86,7 @@ async function start() {
   showBoardName();
   restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
   ignoreDoubleClicks();
+  startPasting();
   // By default, a manifest is requested without the password or cookie that a reverse proxy may ask for.
   setTimeout(() => document.head.append(element('link', { rel: 'manifest', href: 'manifest.json', crossOrigin: 'use-credentials' })), LATER);
 

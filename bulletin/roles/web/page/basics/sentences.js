@@ -213,7 +213,6 @@ const ENGLISH = {
   forGood: 'permanently',
   // writing
   editing: 'Editing a post',
-  makeBlock: 'Send as a code block',
   write: 'Write to {name}',
   writeShort: 'Message',
   writeReply: 'Write a reply',
@@ -490,7 +489,6 @@ const PORTUGUESE = {
   week1: '1 semana',
   forGood: 'para sempre',
   editing: 'Editando uma mensagem',
-  makeBlock: 'Enviar como bloco de código',
   write: 'Escreva para {name}',
   writeShort: 'Mensagem',
   writeReply: 'Escreva uma resposta',

@@ -2,6 +2,7 @@
 // The list of suggestions above the composer's text field.
 
 import { element } from '../../basics/dom.js';
+import { replaceRange } from '../../basics/editing.js';
 import { isProgram } from '../../model/formatting/markup.js';
 import { PeopleSearch } from '../../state/people-search.js';
 import { EMOJI, loadRows } from '../../widgets/emoji/table.js';
@@ -62,7 +63,7 @@ export class Completion {
     const expanded = expandShortCodes(field.value);
     if (expanded === field.value || isProgram(field.value)) return;
     const cursor = expandShortCodes(this.#before()).length;
-    field.value = expanded;
+    replaceRange(field, expanded, 0, field.value.length);
     field.setSelectionRange(cursor, cursor);
     this.changed();
   }

@@ -4,7 +4,6 @@ import { find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { direction } from '../../model/formatting/direction.js';
 import { isInFormulaBlock } from '../../model/formatting/formulas.js';
-import { isProgram } from '../../model/formatting/markup.js';
 import { displayName } from '../../model/names/directory.js';
 import { isSamePost } from '../../model/pending.js';
 import { placeKey } from '../../model/places.js';
@@ -16,6 +15,7 @@ import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { DRAWINGS } from '../conversation/actions.js';
 import { renderText } from '../conversation/log.js';
+import { PasteNote } from '../pasting/note.js';
 import { AskForm } from '../questions/ask-form.js';
 import { FollowUpOptions } from '../questions/follow-up.js';
 import { Attachments } from './attachments.js';
@@ -55,7 +55,8 @@ export class Composer {
     this.call = fittedLabel(this.text); // says what the field is for
     this.preview = formulaPreview(this.text, (text) => renderText(text, sender.board, this.name));
     this.text.oninput = () => this.#changed();
-    this.text.onpaste = (event) => this.#pasted(event.clipboardData.getData('text/plain').replace(/\r\n?/g, '\n'));
+    this.pasteNote = new PasteNote([this.ask.title, this.text]);
+    find('answering').before(this.pasteNote.element);
     this.text.onkeydown = (event) => this.#key(event);
     this.completion = new Completion(this.text, find('names'), sender.board, sources, () => this.#changed());
     find('composer').onsubmit = (event) => {
@@ -63,7 +64,7 @@ export class Composer {
       this.#submit();
     };
     // A press on the button must not close the keyboard of a phone.
-    for (const id of ['send', 'names', 'block']) find(id).onpointerdown = (event) => event.preventDefault();
+    for (const id of ['send', 'names']) find(id).onpointerdown = (event) => event.preventDefault();
     find('emoji-open').append(icon(DRAWINGS.react));
     find('emoji-open').onclick = () => chooseEmoji(find('field'), (emoji) => this.completion.insert(emoji));
     find('record').onclick = () => this.#record(sender.board);
@@ -290,24 +291,6 @@ export class Composer {
     if (reopens) this.followUp.reopen(entry);
   }
 
-  /** Offers to keep a pasted program or log together, until something else is typed. */
-  #pasted(pasted) {
-    if (!isProgram(pasted)) return;
-    this.text.addEventListener('input', () => {
-      const end = this.text.selectionStart;
-      const begin = end - pasted.length;
-      const { value } = this.text;
-      if (value.slice(begin, end) !== pasted || isInCodeBlock(value.slice(0, begin))) return;
-      find('block').hidden = false;
-      find('block').onclick = () => {
-        const before = begin && value[begin - 1] !== '\n' ? '\n' : '';
-        this.text.setRangeText(`${before}\`\`\`\n${pasted.replace(/\n$/, '')}\n\`\`\`\n`, begin, end, 'end');
-        this.#changed();
-        this.text.focus();
-      };
-    }, { once: true });
-  }
-
   #changed() {
     this.#store();
     this.#fitText();
@@ -316,7 +299,7 @@ export class Composer {
   /** Updates what depends on the field's text. */
   #fitText() {
     const { text } = this;
-    find('block').hidden = true;
+    this.pasteNote.show();
     text.dir = direction(text.value);
     const { placeholder } = text;
     if (!text.value) text.placeholder = ''; // one that wraps would be measured

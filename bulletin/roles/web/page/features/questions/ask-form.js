@@ -4,7 +4,6 @@
 import { Refused } from '../../api/ask.js';
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
-import { TITLE_LENGTH_MAX, splitTitle } from '../../model/questions.js';
 import { AUDIENCES, hasContent } from '../../state/writing/draft.js';
 import { reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
@@ -51,7 +50,6 @@ export class AskForm {
       drafts.update(this.name, { title: this.title.value });
       this.#unfold(true);
     };
-    this.title.onpaste = (event) => this.#paste(event);
     this.title.onkeydown = (event) => {
       if (event.key !== 'Enter' || event.isComposing) return;
       event.preventDefault();
@@ -78,18 +76,6 @@ export class AskForm {
     if (!isUnfolded) this.#similar.close();
     this.#problem.textContent = '';
     if (this.name) this.show(this.name);
-  }
-
-  /** @param {ClipboardEvent} event A field of one line would join the lines of a whole pasted question. */
-  #paste(event) {
-    const pasted = event.clipboardData?.getData('text/plain').replace(/\r\n?/g, '\n').trimEnd() ?? '';
-    if (!pasted.includes('\n') && pasted.length <= TITLE_LENGTH_MAX) return;
-    event.preventDefault();
-    const [title, rest] = this.title.value ? [this.title.value, pasted] : splitTitle(pasted);
-    this.#details.setRangeText(rest);
-    this.#details.dispatchEvent(new Event('input'));
-    this.title.value = title;
-    this.title.dispatchEvent(new Event('input'));
   }
 
   /** @param {string} name Returns its owners and moderators, except known bots. */

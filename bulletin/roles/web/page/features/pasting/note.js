@@ -1,0 +1,101 @@
+// @ts-check
+// The line above the composer that points out unreadable characters, and offers another form of a paste.
+
+import { element } from '../../basics/dom.js';
+import { replaceRange } from '../../basics/editing.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { isProgram } from '../../model/formatting/markup.js';
+import { LOOSE_ACCENT, MARK } from '../../model/pasting/repair.js';
+import { isInCodeBlock } from '../composer/suggestions.js';
+
+/** @import { Field } from '../../basics/editing.js' */
+
+const say = sentenceTable(
+  {
+    marked: `Characters that could not be copied are marked with ${MARK}. Compare them with the original.`,
+    loose: 'Some accents were copied apart from their letters. Check the spelling.',
+    next: 'Select the next ({count})',
+    plain: 'Use the plain text',
+    block: 'Send as a code block',
+  },
+  {
+    marked: `Os caracteres que não puderam ser copiados estão marcados com ${MARK}. Confira no original.`,
+    loose: 'Alguns acentos foram copiados longe de suas letras. Confira a ortografia.',
+    next: 'Selecionar o próximo ({count})',
+    plain: 'Usar o texto simples',
+    block: 'Enviar como bloco de código',
+  },
+);
+
+export class PasteNote {
+  #status = element('p', { role: 'status' });
+  #next = element('button', { type: 'button', id: 'next-mark', className: 'plain', hidden: true });
+  #offers = element('span');
+  /** The draft to which the offers apply. */
+  #offeredFor = '';
+  element = element('div', { id: 'paste-note' }, this.#status, this.#next, this.#offers);
+
+  /** @param {Field[]} fields */
+  constructor(fields) {
+    this.fields = fields;
+    this.#next.onclick = () => this.#selectNext();
+    // The field keeps the focus, and a phone its keyboard.
+    this.element.onmousedown = (/** @type {Event} */ event) => event.preventDefault();
+    for (const field of fields) {
+      field.addEventListener('input', () => this.show());
+      field.addEventListener('pasted', (event) =>
+        this.#offer(field, /** @type {CustomEvent} */ (event).detail));
+    }
+  }
+
+  #draft = () => this.fields.map(({ value }) => value).join('\n');
+
+  /** Call it whenever the page has changed a field's text. */
+  show() {
+    const draft = this.#draft();
+    if (draft !== this.#offeredFor) this.#offers.replaceChildren();
+    const count = draft.split(MARK).length - 1;
+    const status = `${count ? say('marked') : ''} ${LOOSE_ACCENT.test(draft) ? say('loose') : ''}`.trim();
+    if (this.#status.textContent !== status) this.#status.textContent = status; // else it is spoken again
+    this.#next.hidden = !count;
+    this.#next.textContent = say('next', { count });
+  }
+
+  #selectNext() {
+    const marks = this.fields.flatMap((field) =>
+      [...field.value.matchAll(new RegExp(MARK, 'g'))].map(({ index }) => ({ field, index })));
+    const { field, index } = marks.find((mark) => mark.index >= (mark.field.selectionEnd ?? 0)) ?? marks[0];
+    if (field === marks[0].field && index === marks[0].index) {
+      for (const each of this.fields) each.setSelectionRange(0, 0); // a new round begins
+    }
+    // Chromium scrolls only to a cursor, and only when the field takes the focus.
+    field.blur();
+    field.setSelectionRange(index, index);
+    field.focus();
+    field.setSelectionRange(index, index + 1);
+  }
+
+  /** @type {(field: Field, pasted: {text: string, plain: string}) => void} */
+  #offer(field, { text, plain }) {
+    const end = field.selectionEnd ?? 0;
+    const start = end - text.length;
+    const before = field.value.slice(0, start);
+    if (field.value.slice(start, end) !== text || isInCodeBlock(before)) return;
+    /** @type {(name: 'plain' | 'block', replacement: string) => void} */
+    const add = (name, replacement) => {
+      const onclick = () => {
+        field.focus();
+        replaceRange(field, replacement, start, end);
+        field.dispatchEvent(new Event('input', { bubbles: true }));
+      };
+      const properties = { type: 'button', id: `paste-${name}`, className: 'plain', onclick };
+      this.#offers.append(element('button', properties, say(name)));
+    };
+    this.#offeredFor = this.#draft();
+    this.#offers.replaceChildren();
+    if (text !== plain) add('plain', plain);
+    if (isProgram(text)) {
+      add('block', `${/[^\n]$/.test(before) ? '\n' : ''}\`\`\`\n${text.replace(/\n$/, '')}\n\`\`\`\n`);
+    }
+  }
+}

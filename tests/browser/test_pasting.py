@@ -1,0 +1,115 @@
+"""Pasting from documents, through the browser's clipboard."""
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+
+ON_NEXT_COPY = """
+    addEventListener('copy', (event) => {
+      event.clipboardData.setData('text/plain', arguments[0]);
+      event.clipboardData.setData('text/html', arguments[1]);
+      event.preventDefault();
+    }, { once: true });
+"""
+PASTE_EACH = """
+    const field = document.getElementById('text');
+    return arguments[0].map(([html, plain]) => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData('text/plain', plain);
+      clipboardData.setData('text/html', html);
+      field.value = '';
+      const event = new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true });
+      return field.dispatchEvent(event) ? null : field.value;
+    });
+"""
+URL = "https://example.org/a"
+TEX = '<math><semantics><mi>x</mi><annotation encoding="application/x-tex">\\vec x</annotation></math>'
+CONVERSIONS = (
+    ("H<sub>2</sub>O, 10<sup>-3 </sup>m", "H2O, 10-3 m", "H₂O, 10⁻³ m"),
+    ("e<sup>iω</sup> 2<sup>n<sup>2</sup></sup>", "eiω 2n2", "e^(iω) 2^(n²)"),
+    ('<style>p {}</style>x<span style="color:red;vertical-align:super">2</span>', "x2", "x²"),
+    ("<p>x<sup>2</sup></p>\n<p>a &lt;b&gt;<br>c</p>", "x2\n\na <b>\nc\n", "x²\n\na <b>\nc\n"),
+    (f'<a href="{URL}">as\nnotas </a>hoje', "as notas hoje", f"[as notas]({URL}) hoje"),
+    (f'<a href="{URL}">lista.pdf</a>', "lista.pdf", f"lista.pdf ({URL})"),
+    ('<a href="mailto:a@example.org">Ana</a>', "Ana", "Ana (a@example.org)"),
+    ("<s>sexta</s> segunda", "sexta segunda", "~~sexta~~ segunda"),
+    ('5 <font face="Symbol">m</font>g', "5 mg", "5 μg"),
+    ("<ol start=3><li>um<ol type=a><li>x</ol><li>dois</ol>", "um\nx\ndois", "3. um\n   a. x\n4. dois"),
+    ("<table><tr><td rowspan=2>a<td>b<tr><td>c|d", "a\nb\nc|d", "| a | b |\n| --- | --- |\n| | c\\|d |"),
+    ("n<sup>2</sup><pre>if a:\n\n  b\n</pre>", "n2\nif a:\n\n  b", "n²\n```\nif a:\n\n  b\n```"),
+    (f'<span class="katex-mathml">{TEX}</span><span class="katex-html">x</span>', "x\nx", "$\\vec x$"),
+    ("<math><mfrac><mn>1</mn><msup><mi>x</mi><mn>2</mn></msup></mfrac></math>", "1x2", "(1/(x²))"),
+    ('Seja <img class="texrender" alt="x^2" src="/probe">', "Seja", "Seja $x^2$"),
+    ("<b>sem</b> perda<sup>®</sup>", "sem perda®", None),
+    (f'<a href="{URL}">A title</a>', URL, None),
+    (f'<b>a</b> <a href="{URL}">b</a>', f"**a** [b]({URL})", None),
+    ('<a href="javascript:void 0">a</a>', "a", None),
+    ("<table><tr><td>a<td>b<tr><td>1<td>2</table>", "a\tb\n1\t2", None),
+    ('<div style="font-family: Consolas"><s>old</s>("n˜ao")</div>', 'old("n˜ao")', None),
+    (f'<pre><a href="{URL}">print</a>(1)</pre>', "print(1)", None),
+    ('a<img src="/probe" onerror="ran = 1"><script>ran = 1</script><video src="/probe">', "a", None),
+)
+"""The clipboard's HTML and plain text, and the draft. None leaves the paste to the browser."""
+
+
+class PastingTests(BrowserCase):
+    def paste(self, selector, plain, html=""):
+        self.ana.run(ON_NEXT_COPY, plain, html)
+        self.ana.find(selector).send_keys(Keys.CONTROL, "cv")
+
+    def test_pasted_text_keeps_its_meaning(self):
+        token = self.page.write("login", user="marta", password="segredo1")["token"]
+        for channel in "geral", "duvidas":
+            self.page.write("channel", user="marta", token=token, channel=channel)
+        self.page.write("set", user="marta", token=token, channel="duvidas", setting="fios", value=True)
+        self.ana = self.person("ana")
+        self.ana.log_in("/#geral")
+        self.ana.set_viewport(390, 664)
+        self.check_conversions(self.ana)
+        self.check_undo_and_code_blocks(self.ana)
+        self.check_marks(self.ana)
+        self.check_questions_and_polls(self.ana)
+
+    def check_conversions(self, ana):
+        ana.find("#text").click()
+        ana.driver.get_log("browser")
+        self.assertEqual(ana.run(PASTE_EACH, CONVERSIONS), [draft for _, _, draft in CONVERSIONS])
+        effects = "return window.ran || performance.getEntries().some(({ name }) => name.endsWith('/probe'))"
+        ana.expect(lambda: ana.run(effects)).to_remain(False)
+        self.assertEqual(ana.driver.get_log("browser"), [])
+
+    def check_undo_and_code_blocks(self, ana):
+        field, draft = ana.find("#text"), ana.expect_value("#text")
+        for undo in lambda: ana.find("#paste-plain").click(), lambda: field.send_keys(Keys.CONTROL, "z"):
+            field.send_keys(Keys.CONTROL, "a", Keys.NULL, "c = ")
+            self.paste("#text", "3×108\n  m/s\n", "3×10<sup>8</sup><br>m/s")
+            draft.to_equal("c = 3×10⁸\nm/s\n")
+            undo()
+            draft.to_equal("c = 3×108\n  m/s\n")
+        field.send_keys(Keys.CONTROL, Keys.SHIFT, "z")
+        draft.to_equal("c = 3×10⁸\nm/s\n")
+        field.send_keys(Keys.CONTROL, "a", Keys.NULL, "```", Keys.ENTER)
+        self.paste("#text", "n˜ao x2", "n˜ao x<sup>2</sup>")
+        draft.to_equal("```\nn˜ao x2")
+        field.send_keys(Keys.CONTROL, "a")
+
+    def check_marks(self, ana):
+        self.paste("#text", "A equa¸c˜ao f(x\x01 \x14 1")
+        self.check_screen(ana, "marks")
+        for character in ")<":
+            ana.find("#next-mark").click()
+            ana.find("#text").send_keys(character)
+        ana.expect_all("#next-mark:not([hidden])").to_be_absent()
+        ana.find("#send").click()
+        ana.wait_for_posts(["A equação f(x) < 1"])
+
+    def check_questions_and_polls(self, ana):
+        ana.open("/#duvidas")
+        self.paste("#ask-title", "Por que 108?\nVeja", f'Por que 10<sup>8</sup>?<p><a href="{URL}">Veja</a>')
+        ana.driver.refresh()
+        ana.expect_value("#ask-title").to_equal("Por que 10⁸?")
+        ana.expect_value("#text").to_equal(f"[Veja]({URL})")
+        ana.open("/#geral")
+        ana.find("#new-poll").click()
+        self.paste(".poll-options input", "n˜ao\n108", "n˜ao<br>10<sup>8</sup>")
+        ana.expect_value(".poll-options input").to_equal("não 10⁸")
