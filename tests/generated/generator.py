@@ -57,7 +57,7 @@ class Focus:
 
     def user_to_erase(self):
         """Mostly spare the senders of the examples, since an erasure is final."""
-        return self.mostly(set(self._users) - {"root", "ana", "bia", "caio"}, [self.user])
+        return self.mostly(set(self._users) - {"root", "ana", "bia", "caio"}, self._users)
 
     def some_users(self):
         return [self.user, *(self.any_user() for _ in range(self.rng.randrange(3)))]

@@ -6,7 +6,7 @@ new settings too.
 
 from bulletin.core.board.model import split_post_key
 from bulletin.core.board.personal_data import values_naming
-from bulletin.core.board.setting_rules import Ends, Erasure, Key, Scope, Writer
+from bulletin.core.board.setting_rules import Ends, Erasure, Key, Place, Scope, Writer
 from bulletin.core.board.settings import (
     FILE,
     POLL,
@@ -92,7 +92,9 @@ def permissions_end_with_their_users_password(_board, settings):
 def erased_users_leave_no_values(board, settings):
     for setting, rule in RULES.items():
         for personal in rule.personal_data:
-            if personal.erasure is Erasure.REMOVES:
+            # A client may later choose any text as such a key, as for a read position.
+            is_free_text = personal.place is Place.KEY and rule.key is Key.OTHER
+            if personal.erasure is Erasure.REMOVES and not is_free_text:
                 for address in values_naming(settings, setting, personal.place, board.erased):
                     yield f"{address} names an erased user"
 
