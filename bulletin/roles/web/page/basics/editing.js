@@ -15,9 +15,9 @@ export function replaceRange(field, text, start, end) {
   const expected = value.slice(0, start) + text + value.slice(end);
   const silence = (/** @type {Event} */ event) => event.stopImmediatePropagation();
   if (document.activeElement === field) {
-    // Chromium's Redo loses text if the replaced range ended with a line break, so shared ones stay in place.
-    let kept = 0;
-    while (kept < end - start && text.at(-1 - kept) === '\n' && value[end - 1 - kept] === '\n') kept += 1;
+    // Chromium's Redo can lose text if the replaced lines reach the field's end, so a shared ending stays.
+    const [ending = ''] = text.slice(1).slice(-100).match(/\n+$|[ -ÿ]$/) ?? [];
+    const kept = value.slice(start, end).endsWith(ending) ? ending.length : 0;
     const head = text.slice(0, text.length - kept);
     field.setSelectionRange(start, end - kept);
     for (const type of ['beforeinput', 'input']) addEventListener(type, silence, true);

@@ -4,6 +4,7 @@
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
+import { repair } from '../../model/pasting/repair.js';
 import { isUnsupported, readClassList } from '../../state/people-requests.js';
 import { PeopleSearch } from '../../state/people-search.js';
 import { reason } from '../question.js';
@@ -173,7 +174,7 @@ export class PeoplePicker {
     if (!SEPARATOR.test(pasted)) return;
     event.preventDefault();
     const { value, selectionStart, selectionEnd } = this.input;
-    this.#take(value.slice(0, selectionStart ?? 0) + pasted + value.slice(selectionEnd ?? 0));
+    this.#take(value.slice(0, selectionStart ?? 0) + repair(pasted) + value.slice(selectionEnd ?? 0));
   }
 
   /** @param {KeyboardEvent} event */
