@@ -51,7 +51,7 @@ class Live(Flag):
     NONE = 0
     POST = auto()
     ROOT = auto()
-    """The first post of its thread, which an inspector must put into `Findings.thread`."""
+    """The first post of its thread. The default inspector puts its number and author into the `Findings`."""
 
 
 @attrs.frozen

@@ -1,5 +1,7 @@
 """Tests that a declaration is all that a new setting or command needs, and that an incomplete one is rejected."""
 
+import importlib
+import pkgutil
 import subprocess
 import sys
 from typing import Annotated
@@ -8,9 +10,9 @@ from unittest.mock import patch
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import settings
+from bulletin.core.board import handlers, settings
 from bulletin.core.board.change_rules import CHANGE_RULES, ChangeRule, on_change
-from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, CommandRule, authenticated
+from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, CommandRule, Live, authenticated
 from bulletin.core.board.commands import NO_FINDINGS, Payload
 from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.model import post_key
@@ -73,6 +75,7 @@ class NewFeatureTests(AccountsTestCase):
         rule = CommandRule(
             kind=100, payload=Flag, handler=flag,
             applies_to=POST, needs=Access.READ, who=authenticated, when_muted=True,
+            live=lambda *_: Live.POST | Live.ROOT,
         )  # fmt: skip
 
         @operation("marcar", "flag", result=Amended, budget=budgets.WRITE)
@@ -122,6 +125,13 @@ class NewFeatureTests(AccountsTestCase):
         self.cluster.leader.core.requests.features.handle(self.request_class, flag_last_post)
         self.refused("nao_autorizado", "flag", seq=1, **self.guest | {"token": self.ana["token"]})
         self.assertEqual(self.done("flag", seq=1, **self.guest)["seq"], 3)
+
+    def test_command_that_needs_its_threads_first_post_needs_no_inspector(self):
+        self.open_room()
+        reply = self.done("publish", message="sim", reply=1, **self.guest)["seq"]
+        self.done("flag", seq=reply, **self.guest)
+        self.done("delete", seq=1, **self.owner)
+        self.refused("mensagem_inexistente", "flag", seq=reply, **self.owner)
 
     def test_command_is_refused_as_declared(self):
         self.open_room()
@@ -233,8 +243,14 @@ class DeclarationTests(SynchronousTestCase):
         self.assertRaises(TypeError, operation("x", "x", result=Amended, budget=budgets.WRITE), WithoutDraft)
         self.assertRaises(TypeError, operation("x", "x", result=About, budget=budgets.WRITE), WithoutResult)
 
-    def test_state_machine_knows_every_command_without_the_wire_modules(self):
+    def test_state_machine_imports_every_command_and_change_rule(self):
         """The offline commands replay the log, and import only the state machine."""
-        script = "from bulletin.core.board.state_machine import COMMAND_RULES; print(sorted(COMMAND_RULES))"
+        for module in pkgutil.iter_modules(handlers.__path__, f"{handlers.__name__}."):
+            importlib.import_module(module.name)
+        script = (
+            "from bulletin.core.board.state_machine import COMMAND_RULES\n"
+            "from bulletin.core.board.change_rules import CHANGE_RULES\n"
+            "print(*COMMAND_RULES, *CHANGE_RULES)"
+        )
         printed = subprocess.check_output([sys.executable, "-c", script], text=True)
-        self.assertEqual(printed.strip(), str(sorted(COMMAND_RULES)))
+        self.assertCountEqual(printed.split(), map(str, [*COMMAND_RULES, *CHANGE_RULES]))

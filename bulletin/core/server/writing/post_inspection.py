@@ -10,7 +10,7 @@ from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECEN
 from bulletin.core.board.handlers.marks import REACT
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.reports import REPORT_POST
-from bulletin.core.board.handlers.threads import ACCEPT, FOLLOW, MARK_THREAD_UNREAD, RESOLVE
+from bulletin.core.board.handlers.threads import FOLLOW, MARK_THREAD_UNREAD
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
@@ -87,6 +87,9 @@ async def require_post(request: Request, draft: Draft) -> Post | None:
 
 
 async def _inspect_post(context: RequestContext, draft: Draft) -> Findings:
+    """Require what the command declares as `Live`. This is the default for a command about a post."""
+    if Live.ROOT in draft.live:
+        return await _inspect_thread(context, draft)
     await require_post(context.request, draft)
     return NO_FINDINGS
 
@@ -243,9 +246,7 @@ def register(features: Features) -> None:
     features.inspect(POST, _inspect_post)
     features.inspect(REPORT_POST, _copy_reported_post)
     features.inspect(FOLLOW, _inspect_thread)
-    features.inspect(RESOLVE, _inspect_thread)
     features.inspect(MARK_THREAD_UNREAD, _inspect_thread)
-    features.inspect(ACCEPT, _inspect_thread)
     features.inspect(POST_ANONYMOUSLY, _inspect_reply, when=lambda draft: _replied_seq(draft) > 0)
     features.inspect(
         PUBLISH, _inspect_reply, when=lambda draft: draft.payload is not None and _replied_seq(draft) > 0
