@@ -11,7 +11,7 @@ from bulletin.core.board import commands
 from bulletin.core.board.rows import OperationRow, SessionsRow, SettingRow
 from bulletin.core.board.settings import RULES, TOKEN
 from bulletin.core.board.text import validation
-from bulletin.core.errors import Refusal
+from bulletin.core.errors import Reason, Refusal
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.store.records import post_key
@@ -53,6 +53,10 @@ def _shortened(value):
 
 class Refused(AssertionError):
     """A request that had to succeed was refused."""
+
+    def __init__(self, request, reply):
+        super().__init__(f"{request} was refused: {reply}")
+        self.awaits_upgrade = reply.get("motivo") == Reason.UPGRADE_PENDING.word
 
 
 class CheckedBoard:
@@ -119,7 +123,7 @@ class CheckedBoard:
         request = Request(sender, operation, fields)
         [reply] = self.send(request)
         if "erro" in reply:
-            raise Refused(f"{request} was refused: {reply}")
+            raise Refused(request, reply)
         return reply
 
     def set(self, sender, setting, value=True, **fields):

@@ -23,11 +23,14 @@ STEPS_PER_ROUND = 10
 
 
 def play_script(board):
+    """Play all scenes. Below the newest level, a scene ends at its first new feature."""
     for scene in SCENES:
         try:
             scene(board)
-        except Refused:
-            if board.state.level == NEWEST_LEVEL:  # At an older level, a scene ends at its first new feature.
+        except Refused as refused:
+            # At still older levels, a scene may lack what an earlier scene would have created.
+            levels_behind = NEWEST_LEVEL - board.state.level
+            if levels_behind == 0 or (levels_behind == 1 and not refused.awaits_upgrade):
                 raise
         board.check()
 
