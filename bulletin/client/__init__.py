@@ -52,7 +52,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import Bot
 from bulletin.core.wire.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
-from bulletin.core.wire.directory_requests import ClassListEntry, ClassListRead
+from bulletin.core.wire.directory_requests import ClassListEntry, ClassListRead, Profile
 from bulletin.core.wire.login_requests import Grant, GrantList
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
@@ -92,6 +92,7 @@ __all__ = [
     "Person",
     "Poll",
     "Posted",
+    "Profile",
     "Published",
     "PublishedPage",
     "Reason",

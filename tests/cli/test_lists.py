@@ -90,7 +90,7 @@ class TableTests(SynchronousTestCase):
         text = "Alunos\nMatrícula,Turma,Papel\nana,7A,"
         for columns, missing in ("", "space"), ("space=Turma,status=Fsae", "status"):
             error = self.assertRaises(UserError, enrolled, text, columns=columns)
-            self.assertIn(f"--columns {missing}=HEADING", str(error))
+            self.assertIn(f"--columns {missing}=", str(error))
         self.assertEqual(enrolled(text, columns="space=Turma\0role=-"), ["ana"])
 
     def test_mapped_word_leaves_a_flag_alone(self):

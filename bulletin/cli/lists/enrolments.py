@@ -158,7 +158,7 @@ class EnrolmentReader:
             "If the file has no roles, write role=-"
         )
         headings = ", ".join(map(quote_input, filter(None, header.row.cells)))
-        return UserError(message, headings=headings, options=",".join(f"{kind}=HEADING" for kind in kinds))
+        return UserError(message, headings=headings, options=",".join(f"{kind}=…" for kind in kinds))
 
     def _courses(self, header: Header) -> dict[str, dict[Column, int]]:
         """Return the columns of each enrolment in a row, by Moodle's course number or an empty string."""
