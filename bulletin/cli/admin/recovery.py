@@ -20,9 +20,9 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.old_copies import remember_backup
 from bulletin.cli.admin.recovery_steps import print_next_steps, warn_of_old_address
 from bulletin.cli.admin.repairs import (
+    CUT,
     DROP_ROW,
-    STOP_BEFORE,
-    check_repairs,
+    plan_repairs,
     report_cut,
     report_dropped_rows,
     warn_of_missing_data,
@@ -34,6 +34,7 @@ from bulletin.cli.admin.restore_checks import (
     warn_of_other_board,
 )
 from bulletin.cli.parser import YES, Argument, command
+from bulletin.core.board.repairs import Cut
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.i18n import UserError
@@ -271,7 +272,7 @@ def _bucket(files: S3Address | None) -> Bucket | None:
         _SERVER_NAME,
         _FILES,
         Option("prefer", DIRECTORY, N_("if histories conflict: keep the one that this directory belongs to")),
-        STOP_BEFORE,
+        CUT,
         DROP_ROW,
         YES,
     ),
@@ -283,11 +284,11 @@ async def rescue(
     files: S3Address | None,
     prefer: Path | None,
     *,
-    stop_before: int | None,
+    cut: int | None,
     drop_row: tuple[str, ...] | None,
     yes: bool,
 ) -> int:
-    repairs = Repairs(stop_before, drop_row or ())
+    repairs = Repairs(None if cut is None else Cut(cut), drop_row or ())
     admin.require_unambiguous_board()
     data = _machine_directory(admin.options["data"])
     if (resumed := await deferToThread(resume_rescue, data)) is not None:
@@ -313,7 +314,7 @@ async def rescue(
         try:
             if prefer is not None and not (disks := await deferToThread(drop_forks, disks, prefer)):
                 break
-            best = await _choose_disk(admin, disks, repairs, yes=yes)
+            best, repairs = await _choose_disk(admin, disks, repairs, yes=yes)
             target, server_name = _prepare_target(data, name, best, local)
             aside, report = await admin.run_in_thread(
                 partial(
@@ -382,8 +383,8 @@ def _machine_directory(data: Path) -> Path:
 
 async def _choose_disk(
     admin: Admin, disks: list[SurvivingData], repairs: Repairs, *, yes: bool
-) -> SurvivingData:
-    """Show what each disk has, and return the best one once the operator has confirmed it."""
+) -> tuple[SurvivingData, Repairs]:
+    """Show what each disk has. Return the best one and its repairs, once the operator has confirmed them."""
     try:
         best = await deferToThread(most_up_to_date, disks)
     except ForkedData:
@@ -394,7 +395,7 @@ async def _choose_disk(
     _print_contents(admin, disks, best)
     is_repair = repairs != NO_REPAIRS or any(disk.bug or disk.recorded_failure for disk in disks)
     (warn_of_missing_data if is_repair else _print_risk)(admin, disks, best)
-    check_repairs(admin, disks, best, repairs)
+    repairs = await plan_repairs(admin, disks, best, repairs)
     if not (best.contents.posts or is_repair):
         raise UserError(
             N_("No posts were found, so nothing was changed. Specify another server's data directory.")
@@ -402,7 +403,7 @@ async def _choose_disk(
     if not yes:
         question = N_("Create a new board from the data in {directory}? [y/N]")
         await admin.confirm(question, directory=best.directory)
-    return best
+    return best, repairs
 
 
 def _prepare_target(

@@ -3,16 +3,25 @@
 from collections.abc import Sequence
 from typing import Final
 
+import attrs
+from twisted.internet.threads import deferToThread
+
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.core.board.command_names import summarise_command
 from bulletin.core.board.failures import CommandFailure, format_position, parse_position
+from bulletin.core.board.repairs import Cut
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, OptionType
 from bulletin.storage.offline.bug_errors import StoppedByBug
-from bulletin.storage.offline.repairs import Repairs, commands_from
-from bulletin.storage.recovery.rescue import SurvivingData, find_missing_servers, may_have_acknowledged
+from bulletin.storage.offline.repairs import Repairs, dropped_commands
+from bulletin.storage.recovery.rescue import (
+    SurvivingData,
+    find_missing_servers,
+    may_have_acknowledged,
+    plan_cut,
+)
 
 
 def _parse_position(text: str) -> int:
@@ -21,10 +30,10 @@ def _parse_position(text: str) -> int:
     return position
 
 
-STOP_BEFORE: Final = Option(
-    "stop-before",
+CUT: Final = Option(
+    "cut",
     OptionType(_parse_position),
-    N_("the position of a command that fails: cut it and all later commands"),
+    N_("the position of a command that fails: cut it out of the log"),
 )
 DROP_ROW: Final = Option(
     "drop-row",
@@ -33,36 +42,38 @@ DROP_ROW: Final = Option(
 )
 
 
-def check_repairs(
+async def plan_repairs(
     admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData, repairs: Repairs
-) -> None:
-    """Print what a rescue from the best data must cut.
+) -> Repairs:
+    """Print what a rescue from the best data must cut, and return the repairs with exactly that cut.
 
     :raises UserError: the repairs don't match the bug that this data has.
     """
     if isinstance(best.bug, CommandFailure):
-        _print_cut(admin, disks, best, best.bug.position)
-        if best.bug.position == repairs.stop_before:
-            return
+        cut = await deferToThread(plan_cut, disks, best, best.bug.position, repairs)
+        _print_cut(admin, disks, best, cut)
+        if repairs.cut is not None and repairs.cut.start == cut.start:
+            return attrs.evolve(repairs, cut=cut)
     if best.bug is not None:
         admin.show.notice(N_("Nothing was changed."))
         raise StoppedByBug(best.directory, best.bug)
-    if repairs.stop_before is not None:
+    if repairs.cut is not None:
         template = N_(
             "No command fails with the data in {directory}, so nothing was changed. If the board doesn't "
-            "start, run 'rescue' without --stop-before, which keeps every command."
+            "start, run 'rescue' without --cut, which keeps every command."
         )
         raise UserError(template, directory=best.directory)
+    return repairs
 
 
-def _print_cut(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData, position: int) -> None:
+def _print_cut(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData, cut: Cut) -> None:
     rows = [
         (format_position(at), *summarise_command(encoded))
-        for at, encoded in commands_from(best.entries, position)
+        for at, encoded in dropped_commands(best.entries, cut)
     ]
-    admin.print_item(N_("A cut at {position} drops these commands:"), position=format_position(position))
+    admin.print_item(N_("A cut at {position} drops these commands:"), position=format_position(cut.start))
     admin.print_table((N_("position"), N_("command"), N_("user"), N_("target")), rows)
-    doubtful = may_have_acknowledged(disks, best, position)
+    doubtful = may_have_acknowledged(disks, best, cut.start)
     fields = "position", "kind", "user", "target"
     admin.show.record(
         cut=[dict(zip(fields, row, strict=True)) for row in rows], may_be_acknowledged=bool(doubtful)
@@ -74,8 +85,7 @@ def _print_cut(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData
         return
     template = N_(
         "Warning: acknowledged posts may be cut, because these servers may have applied the command before: "
-        "{servers}. A cut also undoes the listed deletions, removals, password changes and other "
-        "restrictions, so repeat those before you let users in."
+        "{servers}. Only the listed commands are lost. Deletions, removals and other restrictions are kept."
     )
     admin.show.notice(template, servers=", ".join(doubtful))
 

@@ -46,6 +46,7 @@ class CommandFailure:
     :param was_new: whether the command was committed while the server ran. If so, no earlier run of this
         server can have applied and acknowledged it.
     :param servers: the names of the board's servers at the time. With etcd, the tables don't have them.
+    :param lacks_entries: whether etcd may have later, acknowledged entries that the server had not fetched.
     """
 
     position: int = attrs.field(converter=int)
@@ -53,6 +54,7 @@ class CommandFailure:
     cause: str
     was_new: bool = False
     servers: Sequence[str] = ()
+    lacks_entries: bool = False
 
 
 def describe_cause(error: BaseException) -> str:

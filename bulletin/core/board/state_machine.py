@@ -17,7 +17,7 @@ A login registers its user, and an accepted post or private message registers it
 even if the request names a user, as the protocol specifies. A webhook's name is never registered.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from hashlib import sha256
 from typing import Any, Final, Self
 
@@ -176,23 +176,40 @@ class StateMachine(BoardState):
 
     # Repairs. They bypass the log, so they are only for the one copy from which a new board is made.
 
-    def cut(self, position: int, term: int, encoded: bytes) -> Outcome | None:
+    def cut(
+        self,
+        position: int,
+        term: int,
+        encoded: bytes,
+        stand_in: Callable[[BoardState, Actor, Command], None] | None = None,
+    ) -> Outcome | None:
         """Record a refusal under a command's id instead of applying it, so that a retry is refused too.
 
         Return None if there is nothing to record: the id is unreadable, or already has an answer.
+
+        :param stand_in: runs in place of the handler. Give one if later commands are going to be applied.
         """
         try:
             command = decode(encoded)
             findings = Findings.unpack(command.findings) if command.findings else NO_FINDINGS
         except ValueError:
             return None
+        if stand_in and (findings.refusal or findings.content):
+            return None  # It had no effect, and its retry may have succeeded later in the log.
         auth = authenticate(self.settings, command)
         attempt = self._retries.look_up(command, auth, findings)
         if not attempt.key or attempt.original is not None or attempt.conflict is not None:
             return None
         self._position, self._clock = position, max(command.clock, self._clock + 1)
-        refusal = Refusal(Code.FORBIDDEN, reason=Reason.COMMAND_CUT)
-        answer = pack_answer(refusal, command.id, self._actor(command, auth, findings), term)
+        actor = self._actor(command, auth, findings)
+        if stand_in:
+            try:
+                self._freeze_names_once(command)
+                stand_in(self, actor, command)
+                self._follow_changed_settings(actor)
+            except Exception as error:
+                raise CommandFailed(position, encoded, describe_cause(error)) from error
+        answer = pack_answer(Refusal(Code.FORBIDDEN, reason=Reason.COMMAND_CUT), command.id, actor, term)
         self._retries.record(attempt, findings, answer)
         outcome = Outcome(position, answer, False, tuple(self.rows), None)
         self.rows.clear()

@@ -360,7 +360,9 @@ class Replica:
             started_at = self._catch_up_index if servers else None
             was_new = started_at is not None and entry.index > started_at
         kind = summarise_command(error.encoded).kind
-        failure = CommandFailure(error.position, kind, error.cause, was_new, sorted(servers))
+        is_behind = self._catch_up_index is None or self.log.commit < self._catch_up_index
+        lacks_entries = self.uses_etcd and is_behind and not was_new
+        failure = CommandFailure(error.position, kind, error.cause, was_new, sorted(servers), lacks_entries)
         store.record_failure(failure, [entry, *self.log.drain_committed()] if self.uses_etcd else [])
 
     def check_digests(self, now: Instant) -> None:

@@ -14,8 +14,8 @@ Bug = CommandFailure | RowUnreadable
 
 _COMMAND: Final = N_(
     "Command {position} ({kind}) of the log in {place} fails because of a bug ({cause}). Install a version "
-    "without the bug, which loses nothing. Or stop the board, and cut the log there with: "
-    "rescue --stop-before {position}"
+    "without the bug, which loses nothing. Or stop the board, and cut the command out with: "
+    "rescue --cut {position}"
 )
 _DISPOSABLE_ROW: Final = N_(
     "The row {row} in {place} is intact, but this version cannot read it ({cause}). Install a version that "

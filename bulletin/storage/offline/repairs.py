@@ -9,7 +9,7 @@ import apsw
 import attrs
 
 from bulletin.core.board.failures import CommandFailed
-from bulletin.core.board.repairs import DISPOSABLE, audit_cut, audit_dropped_rows
+from bulletin.core.board.repairs import DISPOSABLE, Cut, audit_cut, audit_dropped_rows
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry
@@ -23,12 +23,11 @@ from bulletin.storage.sql.tables import read_last_applied, transaction, write_ro
 class Repairs:
     """What the operator permits a recovery to leave out.
 
-    :param stop_before: the position of a failing command. It and all later commands are refused. Skipping
-        only that one would be unsafe: without "make private", the posts after it would be public.
+    :param cut: the commands to drop, if the first of them really fails.
     :param drop_rows: the names of unreadable rows, or of the settings that they belong to.
     """
 
-    stop_before: int | None = None
+    cut: Cut | None = None
     drop_rows: tuple[str, ...] = ()
 
     def rows_to_drop(self, tables: apsw.Connection) -> list[RowUnreadable]:
@@ -46,9 +45,9 @@ class Repairs:
 NO_REPAIRS: Final = Repairs()
 
 
-def commands_from(entries: Sequence[Entry], position: int) -> list[tuple[int, bytes]]:
-    """Return the commands at and after a position, each with its position."""
-    return [command for entry in entries for command in commands_of(entry) if command[0] >= position]
+def dropped_commands(entries: Sequence[Entry], cut: Cut) -> list[tuple[int, bytes]]:
+    """Return the commands that a cut drops, each with its position."""
+    return [command for entry in entries for command in commands_of(entry) if cut.drops(command[0])]
 
 
 def replay_and_repair(tables: apsw.Connection, entries: Sequence[Entry], repairs: Repairs) -> tuple[str, ...]:
@@ -63,16 +62,17 @@ def replay_and_repair(tables: apsw.Connection, entries: Sequence[Entry], repairs
         try:
             replay(tables, entries)
         except CommandFailed as error:
-            if error.position != repairs.stop_before:
+            if repairs.cut is None or error.position != repairs.cut.start:
                 raise
-            cut = error.position
+            cut = repairs.cut
         applied, _ = read_last_applied(tables)
         if cut is not None:
+            dropped += _drop_rows(tables, repairs)  # The next replay loads what the first has written.
             replay(tables, [entry for entry in entries if entry.index > applied], cut)
         dropped += _drop_rows(tables, repairs)  # The entries may have written more.
     board, now = load_state_machine(tables), time.time()
     if cut is not None:
-        audit_cut(board, now, cut, len(commands_from(entries, cut)))
+        audit_cut(board, now, cut.start, len(dropped_commands(entries, cut)))
     for setting, count in Counter(row.setting for row in dropped).items():
         audit_dropped_rows(board, now, setting, count)
     if cut is not None or dropped:

@@ -6,7 +6,9 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.failures import CommandFailed, CommandFailure
+from bulletin.core.board.command_names import summarise_command
+from bulletin.core.board.failures import CommandFailed, CommandFailure, format_position
+from bulletin.core.board.repairs import Cut, is_disposable_command
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.log.interface import Entry
@@ -28,7 +30,7 @@ from bulletin.storage.offline.offline_reader import (
     read_membership,
     require_one_board,
 )
-from bulletin.storage.offline.repairs import NO_REPAIRS, Repairs
+from bulletin.storage.offline.repairs import NO_REPAIRS, Repairs, dropped_commands
 from bulletin.storage.offline.server_lineage import have_forked
 from bulletin.storage.recovery.backup_blobs import copy_blobs
 from bulletin.storage.recovery.replacement import (
@@ -46,6 +48,17 @@ _FORKED: Final = N_(
     "{one} and {other} have conflicting histories, probably because one was started from an old copy. "
     "Nothing was changed. They can't be merged, so choose the one to keep with --prefer DIRECTORY."
 )
+_ESSENTIAL_COMMAND: Final = N_(
+    "Command {position} ({kind}) fails, but may have been acknowledged. Cutting it could open access, so "
+    "nothing was changed. Install a version that can apply it, which loses nothing, or restore a backup."
+)
+_UNFETCHED: Final = N_(
+    "{name} stopped before it had fetched the later commands from etcd, so nothing was changed. Start the "
+    "board, wait until every server has failed again, stop it, and repeat this command."
+)
+
+SINGLE_CUTS_MAX: Final = 10
+"""Finding a failing command costs a load of the board. After this many, the rest of its kind are cut untried."""
 
 
 class ForkedData(UserError):
@@ -131,15 +144,15 @@ def _rehearse(data: OfflineData, repairs: Repairs) -> tuple[PostSummary, Members
     except (CommandFailed, RowUnreadable) as error:
         bug = bug_of(error)
     if isinstance(bug, CommandFailure):
-        return *_apply_log(data, dropped, bug.position), bug
+        return *_apply_log(data, dropped, Cut(bug.position)), bug
     return summarise_posts(read_streams(data.connection), data.connection, None), read_membership(data), bug
 
 
 def _apply_log(
-    data: OfflineData, dropped: Collection[int | str], stop_before: int | None
+    data: OfflineData, dropped: Collection[int | str], cut: Cut | None
 ) -> tuple[PostSummary, Membership]:
     board = load_state_machine(data.connection, without=dropped)
-    outcomes = [outcome for entry in data.entries for outcome in apply_entry(board, entry, stop_before)]
+    outcomes = [outcome for entry in data.entries for outcome in apply_entry(board, entry, cut)]
     heads, page_url = board.streams.by_name.values(), board.settings.get(PAGE_URL)
     membership = Membership.from_stored(data.document, board.applied_state().membership)
     return summarise_posts(heads, data.connection, page_url, outcomes), membership
@@ -185,6 +198,42 @@ def may_have_acknowledged(disks: Sequence[SurvivingData], best: SurvivingData, p
         if can_lead and not (failure and failure.position == position and failure.was_new):
             doubtful.add(disk.name)
     return sorted(doubtful)
+
+
+def plan_cut(disks: Sequence[SurvivingData], best: SurvivingData, start: int, repairs: Repairs) -> Cut:
+    """Return what to drop, to get past the failing command at ``start`` without undoing a restriction.
+
+    :raises UserError: there is no such cut.
+    """
+    if not may_have_acknowledged(disks, best, start):
+        return Cut(start)
+    for disk in disks:
+        if disk.recorded_failure and disk.recorded_failure.lacks_entries:
+            raise UserError(_UNFETCHED, name=disk.name)
+    tail = dict(dropped_commands(best.entries, Cut(start)))
+    disposable = {
+        at: summarise_command(each).kind for at, each in tail.items() if is_disposable_command(each)
+    }
+    failing, positions = start, frozenset[int]()
+    with open_offline_data(best.directory) as stored, report_io_errors(best.directory):
+        data = attrs.evolve(stored, entries=best.entries)
+        rows = {row.key for row in repairs.rows_to_drop(data.connection)}
+        while failing in disposable and failing not in positions:  # A stand-in can fail too.
+            positions |= {failing}
+            if len(positions) > SINGLE_CUTS_MAX:
+                positions |= {
+                    at for at in disposable if at > failing and disposable[at] == disposable[failing]
+                }
+            try:
+                _apply_log(data, rows, Cut(start, positions))
+            except CommandFailed as error:
+                failing = error.position
+            else:
+                return Cut(start, positions)
+    if tail.keys() == disposable.keys():
+        return Cut(start)
+    kind = summarise_command(tail[failing]).kind
+    raise UserError(_ESSENTIAL_COMMAND, position=format_position(failing), kind=kind)
 
 
 def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:

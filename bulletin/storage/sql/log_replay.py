@@ -8,6 +8,7 @@ import attrs
 from bulletin.core.board.failures import CommandFailure, describe_cause
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.repairs import Cut, leave_deleted_post
 from bulletin.core.board.rows import PostRow
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
@@ -109,17 +110,18 @@ def commands_of(entry: Entry) -> list[tuple[int, bytes]]:
     return [*enumerate(commands, position_of(entry.index, 1))]
 
 
-def apply_entry(board: StateMachine, entry: Entry, stop_before: int | None = None) -> list[Outcome]:
+def apply_entry(board: StateMachine, entry: Entry, cut: Cut | None = None) -> list[Outcome]:
     """Apply a log entry to the state machine.
 
-    :param stop_before: the position from which commands are refused instead.
+    :param cut: the commands to refuse instead.
     :raises CommandFailed: this version can't apply a command.
     """
     outcomes = []
+    stand_in = leave_deleted_post if cut and cut.only else None
     for position, command in commands_of(entry):
-        if stop_before is None or position < stop_before:
+        if cut is None or not cut.drops(position):
             outcomes.append(board.apply(position, entry.term, command))
-        elif (refused := board.cut(position, entry.term, command)) is not None:
+        elif (refused := board.cut(position, entry.term, command, stand_in)) is not None:
             outcomes.append(refused)
     if entry.kind is EntryKind.MEMBERSHIP:
         board.store_membership(entry.body)
@@ -127,15 +129,15 @@ def apply_entry(board: StateMachine, entry: Entry, stop_before: int | None = Non
     return outcomes
 
 
-def replay(connection: apsw.Connection, entries: Sequence[Entry], stop_before: int | None = None) -> None:
+def replay(connection: apsw.Connection, entries: Sequence[Entry], cut: Cut | None = None) -> None:
     """Load the state machine from a server's database, and apply log entries to both.
 
     :param connection: a read-write connection to the tables.
-    :param stop_before: the position from which commands are refused instead.
+    :param cut: the commands to refuse instead.
     :raises CommandFailed: this version can't apply a command. The tables have all entries before its entry.
     :raises RowDamaged: a row is damaged or missing.
     """
     board = load_state_machine(connection)
     for entry in entries:
-        applied = board.write_batch(apply_entry(board, entry, stop_before))
+        applied = board.write_batch(apply_entry(board, entry, cut))
         write_rows(connection, [applied], entry.term, DEDUP_WINDOW_OPERATIONS)

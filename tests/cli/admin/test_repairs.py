@@ -16,26 +16,31 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import Console, Printer
 from bulletin.core.board.failures import CommandFailure
 from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.repairs import DISPOSABLE, LOG_CUT, ROWS_DROPPED
 from bulletin.core.board.settings import (
     AUDIT_LOG,
+    BANNED,
     BARRED,
     LOGIN_CUTOFF,
+    PUSH,
     REMOVED,
     RESTRICTING,
     THREAD_READ,
     TOPIC,
 )
+from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code
 from bulletin.core.log.interface import position_of
 from bulletin.core.log.membership import Membership
 from bulletin.core.store.errors import StoreError
-from bulletin.core.store.records import encode_row
+from bulletin.core.store.records import decode_post, encode_row
 from bulletin.i18n import Language
 from bulletin.storage.disk.failure_records import FailureRecords
 from bulletin.storage.disk.log_reader import read_entry
 from bulletin.storage.disk.server_directory import ServerDirectory
 from bulletin.storage.offline.offline_reader import find_server_directories
+from bulletin.storage.recovery import rescue
 from tests.processes.shared_bugs import FAILING_COMMAND, UNREADABLE_ROW
 from tests.storage.harness import SqliteHarness
 from tests.support.fake_server_core import FakeServerCore
@@ -95,13 +100,13 @@ class FailingCommandTests(RepairTestCase):
         self.log_failing_command()
         for words in ("doctor",), ("backup", "--to", self.backups), ("rescue", "--yes"):
             await self.admin(1, *words)
-            self.assertIn("--stop-before 3.2", self.output)
+            self.assertIn("--cut 3.2", self.output)
             self.assertNotIn("BOOM", self.output)
         await self.admin(1, "restore", "--yes", self.backups)
 
     async def test_a_cut_keeps_the_earlier_commands_and_refuses_retries_of_the_others(self):
         self.log_failing_command()
-        result = await self.admin(0, "rescue", "--yes", "--stop-before", "3.2")
+        result = await self.admin(0, "rescue", "--yes", "--cut", "3.2")
         self.assertEqual([each["position"] for each in result["cut"]], ["3.2", "3.3", "4.1"])
         self.assertFalse(result["may_be_acknowledged"])
         self.assert_recovered(2, (LOG_CUT, "3.2", 3))
@@ -115,7 +120,7 @@ class FailingCommandTests(RepairTestCase):
         self.log_failing_command(was_new=False)
         self.patch(foreground_job, "can_prompt", lambda: False)
         for words in ("3.1", "--yes"), ("3.3", "--yes"), ("3.2",):
-            self.assertTrue((await self.admin(1, "rescue", "--stop-before", *words))["may_be_acknowledged"])
+            self.assertTrue((await self.admin(1, "rescue", "--cut", *words))["may_be_acknowledged"])
         self.assertEqual([*self.data.iterdir()], [self.disk.directory])
 
     async def test_with_etcd_the_records_replace_the_log_and_the_list_of_voters(self):
@@ -131,13 +136,14 @@ class FailingCommandTests(RepairTestCase):
             failure = attrs.evolve(self.failure, was_new=was_new, servers=servers)
             FailureRecords(self.disk.directory).save_command(failure, self.entries)
             self.assertEqual((await self.admin(1, "rescue"))["may_be_acknowledged"], is_doubtful)
-        await self.admin(0, "rescue", "--yes", "--stop-before", "3.2")
+        await self.admin(0, "rescue", "--yes", "--cut", "3.2")
         self.assert_recovered(2, (LOG_CUT, "3.2", 3))
 
     async def test_a_command_that_cannot_be_decoded_can_be_cut(self):
         self.disk.write(self.core.persist([attrs.evolve(self.core.post("geral", "x"), kind=250)]))
+        self.disk.store.record_failure(CommandFailure(position_of(3, 1), "unknown", "", was_new=True), [])
         self.disk.stop()
-        await self.admin(0, "rescue", "--yes", "--stop-before", "3.1")
+        await self.admin(0, "rescue", "--yes", "--cut", "3.1")
         self.assert_recovered(1, (LOG_CUT, "3.1", 1))
 
     async def test_tables_past_the_command_are_combined_with_the_longest_log(self):
@@ -152,9 +158,71 @@ class FailingCommandTests(RepairTestCase):
         disk.write(core.persist([core.post("geral", "only in the longer log")]))
         disk.stop()
         with FAILING_COMMAND.planted():
-            await self.admin(1, "rescue", "--yes", "--stop-before", "3.1")
+            await self.admin(1, "rescue", "--yes", "--cut", "3.1")
             await self.admin(0, "rescue", "--yes")
         self.assert_recovered(3)
+
+
+class AcknowledgedCommandTests(RepairTestCase):
+    """Entry 3 may have been acknowledged, and fails on replay."""
+
+    def log(self, *commands):
+        self.disk.write(self.core.persist(commands))
+        self.disk.stop()
+        self.enterContext(FAILING_COMMAND.planted())
+
+    def ban(self, user):
+        return self.core.configure(SettingChange(BANNED, "", user, True))
+
+    async def cut(self):
+        """Return the dropped positions, and the texts of the recovered posts."""
+        result = await self.admin(0, "rescue", "--yes", "--cut", "3.1")
+        with closing(apsw.Connection(str(self.disk.directory / "board.sqlite"))) as tables:
+            rows = tables.execute("SELECT key, body FROM posts ORDER BY key")
+            texts = [decode_post(StreamKind.CHANNEL, "geral", *row).message for row in rows]
+        return [each["position"] for each in result["cut"]], texts
+
+    async def assert_refused(self, culprit):
+        await self.admin(1, "rescue", "--yes", "--cut", "3.1")
+        self.assertIn(culprit, self.output)
+        self.assertEqual([*self.data.iterdir()], [self.disk.directory])
+
+    async def test_later_restrictions_and_posts_are_kept_with_their_numbers(self):
+        post = self.core.post
+        registering, refused = post("geral", "BOOM", "eva"), post("geral", "BOOM", "eva")
+        later = post("geral", "secret"), post("geral", "kept"), self.core.edit("geral", 3, "")
+        self.log(registering, registering, self.ban("eva"), refused, *later)
+        self.assertEqual(await self.cut(), (["3.1", "3.4"], ["oi", "", "", "kept"]))
+        self.assertTrue(self.recovered().board.settings.users.is_banned("eva"))
+
+    async def test_after_many_failures_the_rest_of_that_kind_is_cut(self):
+        self.patch(rescue, "SINGLE_CUTS_MAX", 1)
+        self.log(*(self.core.post("geral", text) for text in ("BOOM", "a", "BOOM", "b")), self.ban("ana"))
+        self.assertEqual(await self.cut(), (["3.1", "3.3", "3.4"], ["oi", "", "a", "", ""]))
+
+    async def test_a_failing_restriction_is_not_cut(self):
+        self.log(self.core.post("geral", "BOOM"), self.ban("💣"))
+        await self.assert_refused("3.2 (set:banido)")
+
+    async def test_the_removal_of_a_push_subscription_is_not_cut(self):
+        self.log(self.core.configure(SettingChange(PUSH, "ana", "💣", None)))
+        await self.assert_refused("3.1 (set:push)")
+
+    async def test_a_failing_stand_in_does_not_undo_a_later_restriction(self):
+        self.log(self.core.post("geral", "a"), self.ban("ana"))
+        self.patch(BoardState, "append", None)
+        await self.assert_refused("3.1 (publish)")
+
+    async def test_without_a_later_restriction_no_stand_in_is_needed(self):
+        self.log(self.core.post("geral", "a"), self.core.post("geral", "b"))
+        self.patch(BoardState, "append", None)
+        self.assertEqual(await self.cut(), (["3.1", "3.2"], ["oi"]))
+
+    async def test_commands_that_only_etcd_has_are_not_cut_unseen(self):
+        self.log(self.core.post("geral", "BOOM"))
+        failure = CommandFailure(position_of(3, 1), "publish", "KeyError", lacks_entries=True)
+        FailureRecords(self.disk.directory).save_command(failure, [])
+        await self.assert_refused("etcd")
 
 
 class MissingVoterTests(RepairTestCase):
@@ -218,6 +286,16 @@ class UnreadableRowTests(RepairTestCase):
             await self.admin(1, "rescue", "--yes")
             await self.admin(0, "rescue", "--yes", "--drop-row", "topico/geral/")
             self.assert_recovered(1, (ROWS_DROPPED, TOPIC, 1))
+
+    async def test_a_row_from_the_log_is_dropped_together_with_a_later_failing_command(self):
+        self.disk.start()
+        topic = self.core.configure(SettingChange(TOPIC, "geral", "", "UNREADABLE"))
+        for command in topic, self.core.post("geral", "BOOM"):
+            self.disk.write(self.core.persist([command]))
+        self.disk.stop()
+        with UNREADABLE_ROW.planted(), FAILING_COMMAND.planted():
+            result = await self.admin(0, "rescue", "--yes", "--drop-row", "topico", "--cut", "4.1")
+        self.assertEqual(result["dropped_rows"], ["topico/geral/"])
 
     async def test_a_row_that_restricts_access_is_never_dropped(self):
         self.assertEqual(DISPOSABLE & {*RESTRICTING, REMOVED, BARRED, LOGIN_CUTOFF}, set())

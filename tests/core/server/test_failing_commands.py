@@ -79,10 +79,11 @@ class EtcdTests(RaftTests):
         self.server.kill()
         with FAILING_COMMAND.planted():
             self.restart_until_it_stops()
+            self.assertTrue(self.server.disk.failure.lacks_entries)
             self.patch(SimulatedStore, "record_failure", lambda _store, *record: saved.extend(record))
             self.restart_until_it_stops()
         failure, entries = saved
-        self.assertFalse(failure.was_new)
+        self.assertFalse(failure.was_new or failure.lacks_entries)
         for text in texts:
             self.assertIn(text.encode(), b"".join(entry.body for entry in entries))
 
