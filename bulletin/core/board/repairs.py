@@ -10,9 +10,9 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.command_checks import check_command
 from bulletin.core.board.command_rules import COMMAND_RULES, decode_payload
-from bulletin.core.board.commands import Command, decode
+from bulletin.core.board.commands import AuthMethod, Command, decode
 from bulletin.core.board.failures import format_position
-from bulletin.core.board.handlers import anonymous_posts, marks, posts, threads
+from bulletin.core.board.handlers import anonymous_posts, marks, posts, threads, uploads
 from bulletin.core.board.model import Post
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.state import BoardState
@@ -93,6 +93,9 @@ def leave_deleted_post(board: BoardState, actor: Actor, command: Command) -> Non
     stream = board.streams.by_name[command.target]
     board.rows.append(EditRow(stream.number, post.seq, "", "", actor.time, None, False))
     posts.record_deletions(board.settings, actor, stream.name, [post.seq])
+    if actor.auth is not AuthMethod.WEBHOOK:  # A webhook's attachments are ignored, and so unchecked.
+        for file_id in sorted({file[0] for file in getattr(payload, "files", ())}):
+            uploads.drop_file(board, file_id)
 
 
 def audit_cut(board: StateMachine, time: float, position: int, commands: int) -> None:

@@ -22,6 +22,7 @@ from bulletin.core.board.settings import (
     AUDIT_LOG,
     BANNED,
     BARRED,
+    FILE,
     LOGIN_CUTOFF,
     PUSH,
     REMOVED,
@@ -174,9 +175,9 @@ class AcknowledgedCommandTests(RepairTestCase):
     def ban(self, user):
         return self.core.configure(SettingChange(BANNED, "", user, True))
 
-    async def cut(self):
+    async def cut(self, position="3.1"):
         """Return the dropped positions, and the texts of the recovered posts."""
-        result = await self.admin(0, "rescue", "--yes", "--cut", "3.1")
+        result = await self.admin(0, "rescue", "--yes", "--cut", position)
         with closing(apsw.Connection(str(self.disk.directory / "board.sqlite"))) as tables:
             rows = tables.execute("SELECT key, body FROM posts ORDER BY key")
             texts = [decode_post(StreamKind.CHANNEL, "geral", *row).message for row in rows]
@@ -194,6 +195,11 @@ class AcknowledgedCommandTests(RepairTestCase):
         self.log(registering, registering, self.ban("eva"), refused, *later)
         self.assertEqual(await self.cut(), (["3.1", "3.4"], ["oi", "", "", "kept"]))
         self.assertTrue(self.recovered().board.settings.users.is_banned("eva"))
+
+    async def test_a_dropped_post_loses_its_attachments(self):
+        self.log(*self.core.post_with_file("geral", "BOOM", "a" * 32, "grades.txt"))
+        await self.cut("3.2")
+        self.assertIsNone(self.recovered().board.settings.get(FILE, "a" * 32))
 
     async def test_after_many_failures_the_rest_of_that_kind_is_cut(self):
         self.patch(rescue, "SINGLE_CUTS_MAX", 1)
