@@ -209,6 +209,9 @@ class AcknowledgedCommandTests(RepairTestCase):
     async def test_a_failing_restriction_is_not_cut(self):
         self.log(self.core.post("geral", "BOOM"), self.ban("💣"))
         await self.assert_refused("3.2 (set:banido)")
+        last_resort = await self.admin(1, "backup", "--to", self.backups)
+        await self.admin(0, "restore", "--yes", last_resort["file"])
+        self.assert_recovered(1)
 
     async def test_the_removal_of_a_push_subscription_is_not_cut(self):
         self.log(self.core.configure(SettingChange(PUSH, "ana", "💣", None)))
