@@ -24,8 +24,13 @@ _LAZY_IMPORT: Final = re.compile(r"import\('(\.[^']+)'\)(?!\.[A-Z])")
 """A capital after it marks a type in a JSDoc comment."""
 _COMMENT: Final = re.compile(r"\n */(?:\*\*[^*]*(?:\*(?!/)[^*]*)*\*/|/ .*)(?=\n)")
 """A comment on lines of its own, which bundles omit. No line of a template literal may look like one."""
-_PADDING: Final = re.compile(r"\n +|(?<=;) // [^\n]*\n *")
-"""Indentation, and a comment after a statement. Bundles omit these too, even in a template literal."""
+_PADDING: Final = re.compile(r"\n[\n ]+|(?<=;) // [^\n]*\n *")
+"""Indentation, empty lines, and a comment after a statement. Bundles omit them even in a template literal."""
+_TYPE_CAST: Final = re.compile(r"/\*\* @type \{[^*\n]*\} \*/ ?")
+_STYLE_PADDING: Final = re.compile(
+    r"""("[^"]*"|'[^']*')|/\*.*?\*/\n?|(?<=[\n{;:,])\s+| (?=[{}])""", re.DOTALL
+)
+"""A stylesheet's comments and needless blanks, which bundles omit. The group is a string, which stays."""
 _UNSUPPORTED: Final = re.compile(r"\n(?:import|export)[ {].*")
 
 _REGISTRY: Final = "const $modules = (globalThis[Symbol.for('modules')] ??= {});\n"
@@ -60,7 +65,8 @@ class _Bundler:
 
         def styles(links: re.Match[str]) -> str:
             sources = (_resolve(path, each) for each in re.findall(r'href="([^"]+)"', links[0]))
-            self.bundles[f"/{page}.bundle.css"] = "\n".join(self._texts[source] for source in sources)
+            joined = "".join(self._texts[source] for source in sources)
+            self.bundles[f"/{page}.bundle.css"] = _STYLE_PADDING.sub(r"\1", joined)
             return f'<link rel="stylesheet" href="{page}.bundle.css">'
 
         html = _STYLESHEETS.sub(styles, self._texts[path][1:], count=1)
@@ -75,7 +81,8 @@ class _Bundler:
             return name
         self.bundles[f"/{name}"] = ""  # a module in it may import it lazily
         modules = [path for path in self._dependencies(entry) if path not in loaded]
-        parts = [self._module(page, path, loaded or frozenset(modules)) for path in modules]
+        aliases = {path: f"${number}" for number, path in enumerate(modules)}
+        parts = [self._module(page, path, loaded or frozenset(modules), aliases) for path in modules]
         exports = f"export const {{ {self._exports(entry)} }} = $modules['{entry}'];\n"
         self.bundles[f"/{name}"] = "".join((_REGISTRY, *parts, exports))
         return name
@@ -92,18 +99,26 @@ class _Bundler:
         return TopologicalSorter(graph).static_order()
 
     def _exports(self, path: str) -> str:
-        return ", ".join(match[2] for match in _EXPORT.finditer(self._texts[path]))
+        return ",".join(match[2] for match in _EXPORT.finditer(self._texts[path]))
 
-    def _module(self, page: str, path: str, loaded: frozenset[str]) -> str:
+    def _module(self, page: str, path: str, loaded: frozenset[str], aliases: Mapping[str, str]) -> str:
+        """Return a module's code. It refers to those in the same bundle by their aliases, which are shorter.
+
+        The registry's keys must be paths, since an open page may get a lazy bundle of another build.
+        """
+
         def static(match: re.Match[str]) -> str:
-            return f"\nconst {match[1].replace(' as ', ': ')} = $modules['{_resolve(path, match[2])}'];"
+            source = _resolve(path, match[2])
+            names = "".join(match[1].replace(" as ", ":").split())
+            return f"\nconst {names}={aliases.get(source, f'$modules[{source!r}]')};"
 
         def lazy(match: re.Match[str]) -> str:
             return f"import('./{self._script(page, _resolve(path, match[1]), loaded)}')"
 
-        code = _COMMENT.sub("", self._texts[path])
+        code = _TYPE_CAST.sub("", _COMMENT.sub("", self._texts[path]))
         body = _LAZY_IMPORT.sub(lazy, _EXPORT.sub(r"\n\1", _IMPORT.sub(static, code)))
         if unsupported := _UNSUPPORTED.search(body):
             raise ValueError(f"{path} cannot be bundled, because of: {unsupported[0].strip()}")
         body = _PADDING.sub("\n", body)
-        return f"$modules['{path}'] ??= (() => {{{body}\nreturn {{ {self._exports(path)} }};\n}})();\n"
+        call = f"(() => {{{body}\nreturn {{{self._exports(path)}}};\n}})()"
+        return f"const {aliases[path]} = $modules['{path}'] ??= {call};\n"

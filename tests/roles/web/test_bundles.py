@@ -28,10 +28,15 @@ def loaded_by(files, page):
 class BundleTests(SynchronousTestCase):
     def test_chat_starts_with_three_files_and_without_the_administration_dialog(self):
         files = page_files()
-        _retry, styles, script = loaded_by(files, "/index.html")
-        self.assertLess(styles.index(files["/basics/base.css"]), styles.index(files["/app/chat.css"]))
+        _retry, _styles, script = loaded_by(files, "/index.html")
         self.assertIn(b"class Conversation ", script)
         self.assertNotIn(b"class AdminDialog ", script)
+
+    def test_stylesheets_keep_their_order_and_lose_their_comments(self):
+        page = b'<link rel="stylesheet" href="b.css"><link rel="stylesheet" href="a.css">'
+        files = {"/index.html": page, "/a.css": b"a :is(i) { b: ', ' }", "/b.css": b"/* x\n */\nb {}"}
+        (styles,) = loaded_by(with_bundles(files), "/index.html")
+        self.assertEqual(styles.strip(), b"b{}\na :is(i){b:', '}")
 
     def test_first_visit_stays_within_its_budget(self):
         files = page_files()
@@ -61,7 +66,7 @@ class BundleTests(SynchronousTestCase):
         code = b"\n/** @type {number} */ (a).b();\nconst c = '/** kept */';"
         source = b"// dropped\n/** dropped */" + code + b"\n  /**\n   * dropped\n   */\nd();"
         (script,) = loaded_by(with_bundles({"/index.html": PAGE, "/start.js": source}), "/index.html")
-        self.assertIn(code + b"\nd();", script)
+        self.assertIn(b"\n(a).b();\nconst c = '/** kept */';\nd();", script)
         self.assertNotIn(b"dropped", script)
 
     def test_unsupported_syntax_and_cycles_are_refused_with_the_name_of_the_file(self):
