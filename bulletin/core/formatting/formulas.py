@@ -44,13 +44,17 @@ _PADDED_DISPLAY: Final = re.compile(r"[\\^_=+<>]|^(?![\s\S]*[a-zA-Z]{4})\$\$(?:\
 _PADDED_INLINE: Final = re.compile(
     r"^\$(?: |[a-zA-Z](?=[_^]))[^\"]*?(?:\\[a-zA-Z]{2}|\^|_\{|_[a-zA-Z0-9]\b)", re.ASCII
 )
+_SHELL_COMMAND: Final = re.compile(r"(?=\$ [^\\{=]*[^ ]\$$).* [a-z]{3,} ")
+"""Matches from a prompt to the end of a pattern, as in ``$ grep ^a$``."""
 
 _NO_EXPRESSION: Final = re.compile(
     r"""
     ^[^a-zA-Z0-9\u0391-\u03c9]*$ | ["#&?]                 # no operand, or the punctuation of programs
     | ^\$\ *[*/,.;:)}] | [-+*/,;(\[{]\ *\$$               # an operator without its operand: $ x + $ y
-    | ^\$(?!\ |[a-zA-Z|(][^\ ]*\ ?[=<>]\ ?[-\w(])         # an amount or a variable, but no equation: $5 $
+    | ^\$(?!\ |[a-zA-Z|(][^\ ]*\ ?[-+=<>]\ ?[-\w(])       # an amount or a variable, but no equation: $5 $
     | ^\$\ (?:e|ou|or|to|ls|cd)\ \$$ | \d,?\ [aeoé]\ \$$  # short words: $ ou $, and $ 5 e $
+    | (?:US|[\de]\ R)\$$ | \d\ [A-Z]{3}                   # a currency: $ 1 = 5 R$, and $ 20 USD = $
+    | [\u0400-\u0fff\u3040-\ud7ff]                        # a word in a script that formulas don't use
     | [a-zß-ÿ]{2}[.,]?\ +\w                               # a word before an operand
     | [\w'][.,]?\ +(?!d[a-z]\b)[a-zß-ÿ]{2,}(?![a-z(])     # a word after an operand, except dx
     | ^(?![^=]*=)[^=]*[a-z]{3}(?![a-z(])                  # any word outside an equation
@@ -102,6 +106,8 @@ def _is_formula(source: str, neighbors: str, surrounded: str) -> bool:
     if source[1] == "$":
         return not _PADDED.search(source) or bool(_PADDED_DISPLAY.search(source))
     if "\n" in source and not _OPERATOR_AT_BREAK.search(source):
+        return False
+    if _SHELL_COMMAND.match(source):
         return False
     if not _PADDED.search(source) or _PADDED_INLINE.search(source):
         return True

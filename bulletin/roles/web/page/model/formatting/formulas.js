@@ -23,9 +23,11 @@ const CHECKBOX_OR_KEY = /\n\\\[\w\\\] |\\\[\w\\\]\w/;
 const SPECIAL_VARIABLE = /^[^^](?:[-+=>.,]\$_|-\$\?)/;
 const PADDED_DISPLAY = /[\\^_=+<>]|^(?![^]*[a-zA-Z]{4})\$\$(?:\n|.*[-(x])/;
 const PADDED_INLINE = /^\$(?: |[a-zA-Z](?=[_^]))[^"]*?(?:\\[a-zA-Z]{2}|\^|_\{|_[a-zA-Z\d]\b)/;
+const SHELL_COMMAND = /^(?=\$ [^\\{=]*[^ ]\$$).* [a-z]{3,} /;
 const NO_EXPRESSION = new RegExp([
   /^[^a-zA-Z\d\u0391-\u03c9]*$|["#&?]|^\$ *[*/,.;:)}]|[-+*/,;([{] *\$$/,
-  /^\$(?! |[a-zA-Z|(][^ ]* ?[=<>] ?[-\w(])|^\$ (?:e|ou|or|to|ls|cd) \$$|\d,? [aeoé] \$$/,
+  /^\$(?! |[a-zA-Z|(][^ ]* ?[-+=<>] ?[-\w(])|^\$ (?:e|ou|or|to|ls|cd) \$$|\d,? [aeoé] \$$/,
+  /(?:US|[\de] R)\$$|\d [A-Z]{3}|[\u0400-\u0fff\u3040-\ud7ff]/,
   /[a-zß-ÿ]{2}[.,]? +\w|[\w'][.,]? +(?!d[a-z]\b)[a-zß-ÿ]{2,}(?![a-z(])/,
   /^(?![^=]*=)[^=]*[a-z]{3}(?![a-z(])/,
 ].map(({ source }) => source).join('|'));
@@ -52,6 +54,7 @@ const isFormula = (source, neighbors, surrounded) => {
   if (source[1] !== '$' && source.includes('\n') && !OPERATOR_AT_BREAK.test(source)) return false;
   if (!/^\$+[ \t\n]|[ \t\n]\$+$/.test(source)) return true;
   if (source[1] === '$') return PADDED_DISPLAY.test(source);
+  if (SHELL_COMMAND.test(source)) return false;
   return PADDED_INLINE.test(source) || !(OTHER_DOLLARS.test(surrounded) || NO_EXPRESSION.test(source));
 };
 
