@@ -40,6 +40,13 @@ CONVERSIONS = (
     (f'<span class="katex-mathml">{TEX}</span><span class="katex-html">x</span>', "x\nx", "$\\vec x$"),
     ("<math><mfrac><mn>1</mn><msup><mi>x</mi><mn>2</mn></msup></mfrac></math>", "1x2", "(1/(x²))"),
     ('Seja <img class="texrender" alt="x^2" src="/probe">', "Seja", "Seja $x^2$"),
+    ("x<sup>2</sup><header>10</header><b>20</b>", "x2\n10\n20", "x²\n10\n20"),
+    ("<table><tr><td>Ana<td><td>m<sup>2</sup></table>", "Ana\t\tm2", "Ana\t\tm²"),
+    ("Faça<ol><li>um<li>dois</ol>", "Faça\num\ndois", "Faça\n1. um\n2. dois"),
+    ("1<sup>st</sup> e<sup>st</sup>", "1st est", "1st eˢᵗ"),
+    ("<ol><li>três<li>quatro</ol>", "três\nquatro", None),
+    (f'<a href="{URL}%C3%A7">{URL}ç</a> <a href="{URL}#b">¶</a>', f"{URL}ç ¶", None),
+    ('a.py<table><tr><td><td style="font-family:Monaco">if a:<tr><td><td> b', "a.py\nif a:\n b", None),
     ("<b>sem</b> perda<sup>®</sup>", "sem perda®", None),
     (f'<a href="{URL}">A title</a>', URL, None),
     (f'<b>a</b> <a href="{URL}">b</a>', f"**a** [b]({URL})", None),
@@ -91,6 +98,9 @@ class PastingTests(BrowserCase):
         field.send_keys(Keys.CONTROL, "a", Keys.NULL, "```", Keys.ENTER)
         self.paste("#text", "n˜ao x2", "n˜ao x<sup>2</sup>")
         draft.to_equal("```\nn˜ao x2")
+        field.send_keys(Keys.CONTROL, "a", Keys.NULL, "`")
+        self.paste("#text", "len", f'<a href="{URL}">len</a>')
+        draft.to_equal("`len")
         field.send_keys(Keys.CONTROL, "a")
 
     def check_marks(self, ana):

@@ -31,12 +31,14 @@ _SYMBOL_FONT: Final = (
     + MARK * 33
     + "€ϒ′≤⁄∞ƒ♣♦♥♠↔←↑→↓°±″≥×∝∂•÷≠≡≈…⏐⎯↵ℵℑℜ℘⊗⊕∅∩∪⊃⊇⊄⊂⊆∈∉∠∇®©™∏√⋅¬∧∨⇔⇐⇑⇒⇓◊⟨®©™∑⎛⎜⎝⎡⎢⎣⎧⎨⎩⎪\ufffd⟩∫⌠⎮⌡⎞⎟⎠⎤⎥⎦⎫⎬⎭"
 )
+"""The Symbol font's characters from position 0x20 on. Viewers copy them as U+F020 and up."""
 _SYMBOLS: Final = dict(enumerate(_SYMBOL_FONT, 0xF020))
 _SYMBOL_OPERATOR: Final = re.compile("[\uf02b\uf02d\uf03d]")
 """Matches the Symbol font's plus, minus and equals. Without them, the font could be Wingdings."""
 _UNAMBIGUOUS: Final = {
     **dict(enumerate("⎛⎜⎝⎡⎢⎣⎧⎨⎩⎪⎮⎞⎟⎠⎤⎥⎦⎫⎬⎭", 0xF8EB)),
     **dict(enumerate(("ff", "fi", "fl", "ffi", "ffl", "st", "st"), 0xFB00)),
+    0xFFFE: "-\n",  # PDFium's code for a hyphen at the end of a line
 }
 
 _BRACKETS: Final = ("\x00\x01()", "\x02\x03[]", "\x10\x11()", "\x12\x13()", "\x14\x15[]", "\x1a\x1b{}")
@@ -49,6 +51,7 @@ _NO_LIGATURE: Final = re.compile(
 )
 """Matches where a ligature would give no word. TeX's Greek letters have the same codes."""
 _LONG_WORD_WITH_FI: Final = re.compile("[a-z]{2}\x1c[a-z]{2}|\x1c[a-z]{4}")
+"""Matches a word that shows the font to be T1, since no formula looks like it."""
 _QUOTATION: Final = re.compile("\x10([a-zA-ZÀ-ÿ]{2}[^\x10\x11]*)\x11")
 
 _COMBINING: Final = dict(zip("´ˆ˜¨¸", "\u0301\u0302\u0303\u0308\u0327", strict=True))
@@ -60,6 +63,7 @@ _ACCENT_FIRST: Final = re.compile("([´ˆ¨](?=[aeıouAEIOU])|˜(?=[aonAON])|¸(
 _GRAVE: Final = re.compile(r"(`[^` \n](?:[^`\n]*[^` \n])?`)|`a(?=s?(?:[ \n]|\Z)|qu[ei]l)|[a-z]`[aeou]")
 """Matches inline code, or else a grave accent in a crasis or inside a word."""
 _LATE_TILDE: Final = re.compile("(a(?=o˜)|o(?=es˜))(o|es)˜")
+"""Matches a tilde that was copied after its syllable, as in ``nao˜``."""
 _DECOMPOSED: Final = re.compile("[a-zA-Zı][\u0300-\u0327]")
 
 

@@ -37,7 +37,7 @@ export const isInCodeBlock = (before) => [...before.matchAll(/(`{3,9})[^]*?(\1|$
  * Whether the end of a text is inside code, where everything is meant literally: after an open backtick or `a[`, or in an indented line.
  * @param {string} text
  */
-function endsInCode(text) {
+export function endsInCode(text) {
   const sections = text.split('```');
   const line = sections[sections.length - 1].split('\n').pop() ?? '';
   if (isInCodeBlock(text) || line.split('`').length % 2 === 0 || /[\w)\]]\[[^[\]]*$/.test(line)) return true;

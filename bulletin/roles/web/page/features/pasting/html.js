@@ -6,13 +6,18 @@ import { parts } from '../../model/formatting/markup.js';
 import { formula, script } from '../../model/pasting/math.js';
 import { fromSymbolFont } from '../../model/pasting/repair.js';
 
-const BLOCKS = 'p, div, h1, h2, h3, h4, h5, h6, ul, ol, dt, dd, hr, tr, td, th, section, article, figcaption';
+const BLOCKS = 'p, div, h1, h2, h3, h4, h5, h6, ul, ol, li, dt, dd, hr, tr, td, th, pre, blockquote, '
+  + 'section, article, figcaption';
 /** KaTeX and MathJax have a formula twice: drawn, and as MathML. Calc has cells' notes in `comment`. */
 const SKIPPED = 'script, noscript, noframes, title, iframe, svg, select, comment, [hidden], '
   + '.katex-mathml + .katex-html, mjx-math, .MathJax > nobr';
 /** Moodle and Wikipedia have the TeX in a picture's alternative text. */
 const FORMULAS = 'math, img.texrender, img.latex, img[class*=mwe-math]';
-const MONOSPACE = /mono\b|monospace|courier|consolas|menlo/;
+const MONOSPACE = /mono\b|monospace|courier|consol|menlo|monaco| code\b/;
+/** The labels of the links that sites add to their headings. */
+const PERMALINK = /^[¶#§\u200b]$/;
+/** Word processors raise these endings by themselves. */
+const ORDINAL = /1st|2nd|3rd|\dth/;
 const ROMAN_UNITS = ['', 'i', 'ii', 'iii', 'iv', 'v', 'vi', 'vii', 'viii', 'ix'];
 
 // Placeholders in the converted text. They are noncharacters, which no document contains.
@@ -57,12 +62,27 @@ function numeral(number, type) {
 
 /** @typedef {{font?: string, isCode?: boolean, keepsSpaces?: boolean, isStruck?: boolean}} Inherited */
 
+/** @type {(node: Element, outer: Inherited) => Inherited} Returns what applies to an element's children. */
+function inherit(node, outer) {
+  const decoration = styleOf(node, 'text-decoration(?:-line)?');
+  const spacing = styleOf(node, 'white-space(?:-collapse)?');
+  return {
+    font: styleOf(node, 'font-family') || node.getAttribute('face')?.toLowerCase() || outer.font,
+    isCode: outer.isCode || node.matches('pre, code'),
+    keepsSpaces: outer.keepsSpaces || node.matches('pre') || /pre|break-spaces/.test(spacing),
+    isStruck: outer.isStruck || node.matches('s, strike, del') || decoration.includes('line-through'),
+  };
+}
+
 class Converter {
   /** Whether the plain text lacks something that has a meaning. */
   losesMeaning = false;
+  /** Whether any of the text is not code. */
   hasProse = false;
-  /** @type {Map<Element, number>} The number of each list's next item. */
+  /** @type {Map<Element, number>} The number of each list's next item, if it is known. */
   #numbers = new Map();
+  /** Where the words that were converted so far end in the plain text. */
+  #position = 0;
 
   /**
    * @param {string} plain
@@ -71,6 +91,7 @@ class Converter {
   constructor(plain, hasMarkup) {
     this.plain = plain;
     this.hasMarkup = hasMarkup;
+    this.plainIsNumbered = /^[ \t]*\(?(?:\d+|[a-z]|[ivx]+)[.)]/im.test(plain);
   }
 
   /** @param {string} text Returns it, and notes if the plain text lacks it. */
@@ -81,7 +102,7 @@ class Converter {
 
   /** @type {(node: Node, outer: Inherited) => string} */
   convert(node, outer) {
-    if (node instanceof Text) return this.#text(node.data, outer);
+    if (node instanceof Text) return this.#breakBefore(node.data, outer) + this.#text(node.data, outer);
     if (!(node instanceof Element) || node.matches(SKIPPED) || styleOf(node, 'display') === 'none') return '';
     if (node.matches(FORMULAS)) {
       this.hasProse = true;
@@ -89,28 +110,50 @@ class Converter {
     }
     if (node.matches('br')) return '\n';
     if (node.matches('img')) return node.getAttribute('alt')?.match(/^\P{L}+$/u)?.[0] ?? ''; // an emoji
-    const decoration = styleOf(node, 'text-decoration(?:-line)?');
-    const spacing = styleOf(node, 'white-space(?:-collapse)?');
-    const inner = {
-      font: styleOf(node, 'font-family') || node.getAttribute('face')?.toLowerCase() || outer.font,
-      isCode: outer.isCode || node.matches('pre, code'),
-      keepsSpaces: outer.keepsSpaces || node.matches('pre') || /pre|break-spaces/.test(spacing),
-      isStruck: outer.isStruck || node.matches('s, strike, del') || decoration.includes('line-through'),
-    };
+    const inner = inherit(node, outer);
     const hasMarkup = this.hasMarkup && !outer.isCode;
     if (hasMarkup && node instanceof HTMLTableElement && isGrid(node)) return this.#table(node, inner);
-    let text = [...node.childNodes].map((child) => this.convert(child, inner)).join('');
-    const alignment = styleOf(node, 'vertical-align');
-    const isRaised = node.matches('sup') || alignment === 'super';
-    if (!inner.isCode && (isRaised || node.matches('sub') || alignment === 'sub')) {
-      this.hasProse = true; // an editor has no superscripts, whatever the font
-      text = eachLine(text, (line) => this.#needed(script(isRaised ? '^' : '_', line)));
+    // If a selection begins in a list's third item, Chromium copies a list that seems to start at 1.
+    if (node instanceof HTMLOListElement && (this.#position || node.start !== 1 || this.plainIsNumbered)) {
+      this.#numbers.set(node, node.start);
     }
+    let text = [...node.childNodes].map((child) => this.convert(child, inner)).join('');
+    if (!inner.isCode) text = this.#script(node, text);
     if (hasMarkup && inner.isStruck && !outer.isStruck) {
       text = eachLine(text, (line) => this.#needed(`~~${line}~~`));
     }
     if (hasMarkup) text = this.#markup(node, text);
-    return node.matches(`${BLOCKS}, li, pre, blockquote`) ? block(text) : text;
+    if (node.matches('td, th') && this.plain.includes('\t')) {
+      return laidOut(text) + (node.nextElementSibling ? '\t' : '');
+    }
+    return node.matches(BLOCKS) ? block(text) : text;
+  }
+
+  /**
+   * Follows a text node in the plain text, and returns a break if it begins a line there. A site's styles can
+   * make any element a block, and without the break, 10 and 20 would become 1020.
+   * @type {(data: string, inherited: Inherited) => string}
+   */
+  #breakBefore(data, { keepsSpaces }) {
+    const words = data.split(/\s+/);
+    const [gap = ''] = this.plain.slice(this.#position).match(/^\s+/) ?? [];
+    const isNext = words[0] && this.plain.startsWith(words[0], this.#position + gap.length);
+    for (const word of words) {
+      const index = this.plain.indexOf(word, this.#position);
+      if (index >= 0) this.#position = index + word.length;
+    }
+    return isNext && gap.includes('\n') && !keepsSpaces ? BLOCK_EDGE : '';
+  }
+
+  /** @type {(node: Element, text: string) => string} Raises or lowers the text, if the element does. */
+  #script(node, text) {
+    const alignment = styleOf(node, 'vertical-align');
+    const isRaised = node.matches('sup') || alignment === 'super';
+    if (!isRaised && !node.matches('sub') && alignment !== 'sub') return text;
+    this.hasProse = true; // an editor has no superscripts, whatever the font
+    const ending = this.plain.substring(this.#position - 3, this.#position);
+    if (text.trim().length === 2 && ORDINAL.test(ending)) return text;
+    return eachLine(text, (line) => this.#needed(script(isRaised ? '^' : '_', line)));
   }
 
   /** @type {(data: string, inherited: Inherited) => string} */
@@ -147,7 +190,9 @@ class Converter {
     const bare = (/** @type {string} */ text) => text.replace(/^https?:\/\/|\/$/gi, '');
     // In copied posts, channel names and times link to this page.
     const isOwn = href.startsWith(`${location.href.split('#')[0]}#`) && /^[#@\d]/.test(label);
-    if (!/^https?:\/\//i.test(href) || bare(label) === bare(href) || isOwn) return label;
+    // The target of a whole address differs only by its encoding, or by a mail service's redirect.
+    const isAddress = bare(label) === bare(href) || /^https?:\/\/(?!.*(?:…|\.\.\.))\S+$/i.test(label);
+    if (!/^https?:\/\//i.test(href) || isAddress || isOwn || PERMALINK.test(label)) return label;
     const address = this.#needed(href).replace(/[\s<>"`]/g, encodeURIComponent);
     const link = `[${label}](${address})`;
     // A label that looks like another address, such as "lista.pdf", would be shown with its brackets.
@@ -160,20 +205,21 @@ class Converter {
     const type = styleOf(node, 'list-style(?:-type)?') || styleOf(list, 'list-style(?:-type)?')
       || (list.getAttribute('type') ?? '');
     if (!text || type.includes('none')) return text;
-    const start = this.#numbers.get(list) ?? list.getAttribute('start') ?? 1;
-    const number = Number(node.getAttribute('value') ?? start) || 0;
-    this.#numbers.set(list, number + 1);
-    const mark = list.matches('ol') ? `${numeral(number, type)}.` : '-';
-    // Words from within one item are no list, although they are copied with it.
-    if (list.matches('ol') && list.children.length > 1) {
-      this.losesMeaning ||= !/^[ \t]*\(?(?:\d+|[a-z]|[ivx]+)[.)]/im.test(this.plain);
+    let mark = '-';
+    if (this.#numbers.has(list)) {
+      const number = Number(node.getAttribute('value') ?? this.#numbers.get(list)) || 0;
+      this.#numbers.set(list, number + 1);
+      mark = `${numeral(number, type)}.`;
+      // Words from within one item are no list, although they are copied with it.
+      this.losesMeaning ||= list.children.length > 1 && !this.plainIsNumbered;
     }
     return `${mark} ${text.replaceAll('\n', `\n${KEPT_SPACE.repeat(mark.length + 1)}`)}`;
   }
 
   /** @type {(table: HTMLTableElement, inherited: Inherited) => string} */
   #table(table, inherited) {
-    this.#needed(/\| ?:?--/.test(this.plain) ? '|' : '\t'); // Writer puts each cell on a line of its own
+    // A post shows tabs or Markdown as a table. But Writer puts each cell on a line of its own.
+    this.losesMeaning ||= !/\t|\| ?:?--/.test(this.plain);
     /** @type {number[]} For each column, the first row that no merged cell covers. */
     const freeFrom = [];
     const rows = [...table.rows].map(({ cells }, row) => {
@@ -199,10 +245,11 @@ class Converter {
 const escapePipes = (text) =>
   splitFormulas(text).map((piece, index) => (index % 2 ? piece : piece.replaceAll('|', '\\|'))).join('');
 
-/** @param {HTMLTableElement} table Whether it holds data. E-mails use nested tables for their layout. */
+/** @param {HTMLTableElement} table Whether it holds data. E-mails and listings use tables for layout. */
 const isGrid = (table) =>
   table.rows.length > 1 && [...table.rows].some(({ cells }) => cells.length > 1)
-  && !table.querySelector('table, pre');
+  && !table.querySelector('table, pre')
+  && ![...table.querySelectorAll('td')].some((cell) => MONOSPACE.test(styleOf(cell, 'font-family')));
 
 /**
  * Returns the text to paste, and whether it is code from an editor.

@@ -4,7 +4,7 @@
 import { replaceRange } from '../../basics/editing.js';
 import { markRefused, repair } from '../../model/pasting/repair.js';
 import { TITLE_LENGTH_MAX, splitTitle } from '../../model/questions.js';
-import { isInCodeBlock } from '../composer/suggestions.js';
+import { endsInCode } from '../composer/suggestions.js';
 import { fromHtml } from './html.js';
 
 /** @import { Field } from '../../basics/editing.js' */
@@ -33,7 +33,7 @@ const fitted = (field, text) =>
 /** @type {(field: Field, clip: Clip) => string} */
 function textFor(field, { raw, html }) {
   const before = field.value.slice(0, selectionOf(field)[0]);
-  if (!html || raw.length > CONVERTED_LENGTH_MAX || isInCodeBlock(before)) return repair(raw, before);
+  if (!html || raw.length > CONVERTED_LENGTH_MAX || endsInCode(before)) return repair(raw, before);
   const { text, isCode } = fromHtml(html, raw, field.matches('#text, #ask-title'));
   if (isCode) return markRefused(raw);
   const needsOwnLine = text !== raw && /^(?:\| |```)/.test(text) && /[^\n]$/.test(before);

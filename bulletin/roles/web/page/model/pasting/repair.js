@@ -77,6 +77,7 @@ function repairProse(text) {
   const mapped = text
     .replace(BREAK, (_, emptyLine, last, punctuation) => emptyLine ?? `${last ?? punctuation}\n`)
     .replace(BULLET, '$1•')
+    .replaceAll('\ufffe', '-\n')
     .replace(/[\uf8eb-\uf8fe]/g, (piece) => BRACKET_PIECES[piece.charCodeAt(0) - 0xf8eb])
     .replace(/[\ufb00-\ufb06]/g, (ligature) => ligature.normalize('NFKC'))
     .replace(/[\uf020-\uf0fe]/g, SYMBOL_OPERATOR.test(text) ? fromSymbolFont : () => MARK);
