@@ -28,11 +28,11 @@ _GUESSED: Final = N_(
 _REFUSALS: Final = {
     Status.UNKNOWN: N_(
         "Nothing was changed. In line {line}, {given} under {heading} is not a known status. If such people "
-        "have left for good, add --map {word}=left-school"
+        "have left the school, add --map {word}=left-school"
     ),
     Status.LEFT: N_(
         "Nothing was changed. In line {line}, {given} under {heading} may be temporary, or concern only one "
-        "class. Delete such rows. If these people have left for good, add --map {word}=left-school"
+        "class. Delete such rows. If these people have left the school, add --map {word}=left-school"
     ),
 }
 
