@@ -150,7 +150,7 @@ def with_end_time(actor: Actor, change: SettingChange) -> SettingChange:
 
 @attrs.frozen(kw_only=True)
 class ChangeRule:
-    """What ``set`` does for one setting. Its functions also get removals, whose ``value`` is None.
+    """The checks and effects of one setting. They also get removals, whose ``value`` is None.
 
     :param takes_webhooks: whether, in this revision, a `Key.USER` may also be a webhook's name.
     :param is_leaving: whether the user only leaves a channel. That needs no role, and no mute prevents it.

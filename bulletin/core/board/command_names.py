@@ -19,7 +19,7 @@ from bulletin.core.board.settings import RULES
 
 
 class CommandSummary(NamedTuple):
-    """What a command does, who sent it, and the channel, user or post that it concerns."""
+    """A command's kind, its sender, and the channel, user or post that it concerns."""
 
     kind: str
     user: str

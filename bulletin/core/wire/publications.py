@@ -61,7 +61,7 @@ UNREADABLE_TEXT: Final = "(mensagem ilegível / unreadable message)"
 """The text of the placeholder for a post that fails validation."""
 
 _PLACEHOLDER_VALUES: Final = {"user": "(?)", "src": "(?)", "id": "?", "timestamp": 0.0, "recebido": 0.0}
-"""What a placeholder has instead of a required field that is invalid."""
+"""A placeholder's defaults for required fields that are invalid."""
 
 _CUT_MARK: Final = "…"
 _CHARACTERS_THAT_ALWAYS_FIT: Final = MESSAGE_BYTES_MAX // 4

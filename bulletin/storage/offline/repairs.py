@@ -21,7 +21,7 @@ from bulletin.storage.sql.tables import read_last_applied, transaction, write_ro
 
 @attrs.frozen
 class Repairs:
-    """What the operator permits a recovery to leave out.
+    """The commands and rows that the operator permits a recovery to drop.
 
     :param cut: the commands to drop, if the first of them really fails.
     :param drop_rows: the names of unreadable rows, or of the settings that they belong to.

@@ -15,7 +15,7 @@ class PartnerPage(HistoryPage):
 
 @value
 class ClassListPage(HistoryPage):
-    """What a class list says, or None if it is too long or ``is_overdue``."""
+    """A parsed class list, or None if it is too long or ``is_overdue``."""
 
     reading: Reading | None = None
     is_overdue: bool = False

@@ -22,7 +22,7 @@ _OVERHEAD_BYTES: Final = 4 * KIB
 
 
 class Accused(NamedTuple):
-    """Who is behind a reported post.
+    """The accounts responsible for a reported post.
 
     :param account: its author, a bot's owner, or a webhook's creator. It is the pseudonym for an anonymous
         post, and empty if there are ``possible_creators``.

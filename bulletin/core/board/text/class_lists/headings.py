@@ -9,7 +9,7 @@ from bulletin.core.board.text.class_lists.rows import Row, keyword
 
 
 class Column(StrEnum):
-    """What a column holds."""
+    """The kind of a column in a list of people."""
 
     NAME = auto()
     SURNAME = auto()

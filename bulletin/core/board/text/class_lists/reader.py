@@ -53,7 +53,7 @@ class Entry(NamedTuple):
 
 
 class Reading(NamedTuple):
-    """What a class list says. ``left_out`` has the rows whose status gives no access."""
+    """A parsed class list. ``left_out`` has the rows whose status gives no access."""
 
     entries: list[Entry]
     columns: ColumnUse

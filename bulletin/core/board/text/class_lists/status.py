@@ -26,7 +26,7 @@ class Status(IntEnum):
 
 
 class Scope(Enum):
-    """What a status column is about. "Cancelado" ends a class or a degree, depending on this."""
+    """The scope of a status column. "Cancelado" ends a class or a degree, depending on this."""
 
     CLASS = auto()
     SCHOOL = auto()
