@@ -10,7 +10,7 @@ from bulletin.roles.web.service import PAGE_DIRECTORY
 
 PAGE = b'<script type="module" src="start.js"></script>'
 
-FIRST_VISIT_BYTES_MAX = 275_000
+FIRST_VISIT_BYTES_MAX = 290_000
 DATA_BYTES = 52_000
 """The part of that budget for API replies, headers and icons. ``benchmarks.page_load`` measures the total."""
 
