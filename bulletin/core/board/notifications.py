@@ -1,6 +1,7 @@
 """Applies the rule of :mod:`bulletin.core.board.attention` to users' settings, and selects whom to push."""
 
 from collections.abc import Iterable, Set as AbstractSet
+from typing import Final
 
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks, possible_blockers
 from bulletin.core.board.access.permissions import is_private, may_read
@@ -31,6 +32,9 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.value_class import value
+
+CANDIDATES_PER_TURN: Final = 250
+"""Applying the rule to this many users takes about 10 ms."""
 
 
 @value
@@ -131,12 +135,16 @@ def notification_level(board: StateMachine, user: str, conversation: str) -> str
 
 def custom_levels(board: StateMachine, channel: str, among: AbstractSet[str]) -> dict[str, str]:
     """Return the levels of those of some users whose level in a channel may differ from the default."""
-    settings = board.settings
+    users = sorted(_with_custom_level(board.settings, channel, among))
+    return {user: notification_level(board, user, channel) for user in users}
+
+
+def _with_custom_level(settings: BoardSettings, channel: str, among: AbstractSet[str]) -> list[str]:
     users = list(settings.attention.users_with_level[channel] & among)
     if settings.get(THREADED, channel):
         roles = settings.roles.roles_in(channel)
         users += [user for user in roles.keys() & among if roles[user] in (OWNER, MODERATOR)]
-    return {user: notification_level(board, user, channel) for user in sorted(users)}
+    return users
 
 
 def singled_out(board: StateMachine, post: Post, replied_to: str, among: AbstractSet[str]) -> set[str]:
@@ -156,14 +164,18 @@ def singled_out(board: StateMachine, post: Post, replied_to: str, among: Abstrac
     return users
 
 
-def attention_of(board: StateMachine, user: str, post: Post, replied_to: str, now: float) -> int:
-    """Return the attention flags of a post for a user who may read it."""
+def attention_of(board: StateMachine, user: str, post: Post, replied_to: str, now: float | None) -> int:
+    """Return the attention flags of a post for a user who may read it.
+
+    :param now: None ignores quiet hours and pauses.
+    """
     if user == post.user:
         return 0  # The feed asks this for every post, so skip the lookups.
     level = notification_level(board, user, _conversation(post))
     key = post_key(post.stream, post.thread)
     follows_after = thread_value(board.settings, FOLLOWING, user, key) if post.thread else None
-    viewer = viewer_of(board, user, post.time, now, channels=[post.stream])
+    times = () if now is None else (post.time, now)
+    viewer = viewer_of(board, user, *times, channels=[post.stream])
     is_announcement = bool(viewer.blocked) and board.settings.channels.is_for_announcements(post.stream)
     return viewer.attention(post, replied_to, level, follows_after, is_announcement=is_announcement)
 
@@ -178,33 +190,52 @@ def watches_new_threads(settings: BoardSettings, user: str, channel: str) -> boo
     return is_threaded and settings.roles.role_in(channel, user) in (OWNER, MODERATOR)
 
 
-def recipients(board: StateMachine, post: Post, replied_to: str, now: float) -> set[str]:
-    """Return the users with a push subscription who should be notified of a post now.
+def possible_recipients(
+    board: StateMachine, post: Post, replied_to: str, among: AbstractSet[str]
+) -> list[str]:
+    """Return a sorted superset of `recipients`. This is cheap enough for all users of a board at once."""
+    settings = board.settings
+    if post.kind is StreamKind.INBOX:
+        return [post.stream] if post.stream in among else []
+    if is_private(settings, post.stream):
+        among = among & settings.roles.roles_in(post.stream).keys()
+    if not ANYBODY.attention(post, replied_to, default_level(board, post.stream), None) & NOTIFIES:
+        among = singled_out(board, post, replied_to, among).union(
+            _with_custom_level(settings, post.stream, among),
+            thread_followers(settings, post_key(post.stream, post.thread), among),
+        )
+    return sorted(among)
+
+
+def recipients(
+    board: StateMachine, post: Post, replied_to: str, now: float | None, candidates: Iterable[str]
+) -> list[str]:
+    """Return the candidates who should be notified of a post, and have not read it.
+
+    Pass at most `CANDIDATES_PER_TURN` in one turn. `possible_recipients` narrows a larger set first.
 
     :param replied_to: the author of the post that this one replies to in a channel, or empty.
+    :param now: None ignores quiet hours and pauses.
     """
-    settings = board.settings
-    subscribers = settings.by_subject(PUSH)
     if (
         post.deleted
         or board.head(post.kind, post.stream) is None
-        or post.seq <= settings.posts.purged_seq(post.stream)
+        or post.seq <= board.settings.posts.purged_seq(post.stream)
     ):
-        return set()
-    users: AbstractSet[str] = subscribers.keys()
+        return []
+    return [user for user in candidates if _is_recipient(board, user, post, replied_to, now)]
+
+
+def _is_addressed(settings: BoardSettings, user: str, post: Post) -> bool:
+    """Return whether a post is in a user's conversations. Being an administrator does not count."""
     if post.kind is StreamKind.INBOX:
-        users = users & {post.stream}
-    elif is_private(settings, post.stream):
-        users = users & settings.roles.roles_in(post.stream).keys()
-    elif not ANYBODY.attention(post, replied_to, default_level(board, post.stream), None) & NOTIFIES:
-        users = singled_out(board, post, replied_to, users).union(
-            custom_levels(board, post.stream, users),
-            thread_followers(settings, post_key(post.stream, post.thread), users),
-        )
-    return {user for user in users if _needs_push(board, user, post, replied_to, now)}
+        return user == post.stream
+    return not is_private(settings, post.stream) or user in settings.roles.roles_in(post.stream)
 
 
-def _needs_push(board: StateMachine, user: str, post: Post, replied_to: str, now: float) -> bool:
+def _is_recipient(board: StateMachine, user: str, post: Post, replied_to: str, now: float | None) -> bool:
+    if not _is_addressed(board.settings, user, post):
+        return False
     settings, flags = board.settings, attention_of(board, user, post, replied_to, now)
     if not flags & NOTIFIES or (settings.get(READ_POSITION, user, _conversation(post)) or 0) >= post.seq:
         return False

@@ -1,6 +1,6 @@
 """The state of a request in progress, and the asynchronous operations (steps) that it can await."""
 
-from collections.abc import Callable, Coroutine, Generator
+from collections.abc import Callable, Coroutine, Generator, Iterator, Sequence
 from enum import Enum, auto
 from typing import Any, Final, Generic, TypeVar
 
@@ -84,6 +84,18 @@ class Suspend(Step[Any]):
 
     The feature must end it, also on a timeout, by adding the request and a result to ``ServerContext.finished``.
     """
+
+
+class NextTurn(Step[None]):
+    """A step that lets the server handle its other inputs first. It has no deadline.
+
+    Await it between the `slices` of work that grows with the board. The board may change meanwhile.
+    """
+
+
+def slices(items: Sequence[T], size: int) -> Iterator[Sequence[T]]:
+    """Yield consecutive parts of at most ``size`` items."""
+    return (items[first : first + size] for first in range(0, len(items), size))
 
 
 CATCH_UP: Final = Read(Query(ReadLevel.LINEARIZABLE), trusted=True)

@@ -23,7 +23,7 @@ from bulletin.core.server.cluster.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.request_steps import Derive, Propose, Read, Request, Suspend
+from bulletin.core.server.request_steps import Derive, NextTurn, Propose, Read, Request, Suspend
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire import broker as broker_wire
 from bulletin.core.wire.operations import Query, ReadLevel, Write
@@ -61,6 +61,7 @@ class RequestRouter:
         self._clock_sync: Final = clock_sync
         self._derive: Final = derive
         self._blobs: Final = blobs
+        self._later: Final = later
         self._brokers: Final = context.brokers
         self._proposals: Final = context.proposals
         self._finished: Final = context.finished
@@ -235,6 +236,8 @@ class RequestRouter:
                 self._blobs.run_step(request, step)
             case Derive():
                 self.derivations.enqueue(request, step)
+            case NextTurn():
+                self._later(0, partial(self._context.dispatch, self._finished.append, (request, None)))
             case Suspend():
                 pass  # its feature ends the step
             case _:

@@ -6,14 +6,15 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from bulletin.core.board.notifications import StoredSubscription, is_quiet, subscriptions
+from bulletin.core.board.access.reviewers import reports_for
+from bulletin.core.board.notifications import StoredSubscription, is_quiet, recipients, subscriptions
 from bulletin.core.board.settings import PAGE_URL, TOKEN, VAPID_KEY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.push.contact import vapid_contact
 from bulletin.core.server.push.gateway import PushGateway, PushRequest, PushResponse
-from bulletin.core.server.push.outbox import Audience, Outbox, Push
+from bulletin.core.server.push.outbox import Occasion, Outbox, Push
 from bulletin.core.server.push.payload import expiry_payload, post_payload, report_payload, trial_payload
 from bulletin.core.server.requests import Requests
 
@@ -59,13 +60,13 @@ class Dispatcher:
         self,
         user: str,
         subscription: StoredSubscription,
-        audience: Audience | None,
+        occasion: Occasion | None,
         *,
         is_expiry_notice: bool = False,
     ) -> bool:
         """Queue a push. Return False if its service is no longer allowed, or the outbox is full."""
         endpoint = self.services.resolve(subscription.endpoint)
-        if endpoint and self.outbox.add(Push(user, subscription, endpoint, audience, is_expiry_notice)):
+        if endpoint and self.outbox.add(Push(user, subscription, endpoint, occasion, is_expiry_notice)):
             return True
         self.counts["dropped"] += 1
         reason = "too many are waiting" if endpoint else "this server's --push-origins lacks its push service"
@@ -94,8 +95,14 @@ class Dispatcher:
             settings, time = self.board.settings, self._time.read(self._context.clock())
             is_stored = push.subscription.token in settings.get_all(TOKEN, push.user)
             return is_stored and not is_quiet(settings, push.user, time)
-        is_recipient = push.audience is None or push.user in push.audience.users
+        is_recipient = push.occasion is None or self._is_recipient(push.user, push.occasion)
         return is_recipient and push.subscription in self.devices_of(push.user)
+
+    def _is_recipient(self, user: str, occasion: Occasion) -> bool:
+        board, time = self.board, self._time.read(self._context.clock())
+        if occasion.post is None:
+            return not is_quiet(board.settings, user, time) and bool(reports_for(board.settings, user))
+        return bool(recipients(board, occasion.post, occasion.replied_to, time, [user]))
 
     def _request(self, push: Push) -> PushRequest:
         settings, subscription = self.board.settings, push.subscription
@@ -103,12 +110,12 @@ class Dispatcher:
         page = subscription.page or board_page
         if push.is_expiry_notice:
             payload = expiry_payload(page, subscription.language)
-        elif push.audience is None:
+        elif push.occasion is None:
             payload = trial_payload(page, subscription.language)
-        elif push.audience.post is None:
+        elif push.occasion.post is None:
             payload = report_payload(page, subscription.language)
         else:
-            payload = post_payload(settings, push.audience.post, push.user, page)
+            payload = post_payload(settings, push.occasion.post, push.user, page)
         private_key, contact = settings.get_all(VAPID_KEY)[""].private, vapid_contact(board_page, page)
         topic = push.conversation if push.endpoint.suits_topics else ""
         return PushRequest(

@@ -36,34 +36,38 @@ RETRY_DELAYS_SECONDS: Final = (2.0, 8.0, 30.0, 120.0)
 RETRY_AFTER_SECONDS_MAX: Final = 3600.0
 """A push is given up if its service asks for a longer pause than this."""
 
-AUDIENCE_VALID_SECONDS: Final = 1.0
-"""A push that has waited longer is held until its post and its recipients have been read again."""
+OCCASION_VALID_SECONDS: Final = 1.0
+"""A push that has waited longer is held until its post has been read again."""
+
+DISCARDS_PER_TICK: Final = 500
+"""Bounds the work when many waiting pushes become unwanted at once, as when their post is deleted."""
 
 Device = tuple[str, str]
 """A user, and the endpoint of a subscription."""
 
 
 @attrs.define(eq=False)
-class Audience:
-    """A post, and the users who should be notified of it.
+class Occasion:
+    """A post, shared by all pushes that tell of it.
 
     :param post: None for the notice that there are new reports.
+    :param replied_to: the author of the post that it replies to in a channel, or empty.
     :param checked_at: when both were read, in monotonic seconds.
     """
 
     post: Post | None
-    users: set[str]
+    replied_to: str
     checked_at: float
 
     def is_stale(self, now: float) -> bool:
-        return now - self.checked_at > AUDIENCE_VALID_SECONDS
+        return now - self.checked_at > OCCASION_VALID_SECONDS
 
 
 @attrs.define(eq=False)
 class Push:
     """A notification for one device.
 
-    :param audience: None for a test, which is never retried, and for the notice of an expired login.
+    :param occasion: None for a test, which is never retried, and for the notice of an expired login.
     :param retries: the number of attempts that have failed.
     :param retry_at: in monotonic seconds.
     """
@@ -71,7 +75,7 @@ class Push:
     user: str
     subscription: StoredSubscription
     endpoint: Endpoint
-    audience: Audience | None
+    occasion: Occasion | None
     is_expiry_notice: bool = False
     retries: int = 0
     retry_at: float = -inf
@@ -82,13 +86,13 @@ class Push:
 
     @property
     def is_test(self) -> bool:
-        return self.audience is None and not self.is_expiry_notice
+        return self.occasion is None and not self.is_expiry_notice
 
     @property
     def conversation(self) -> str:
-        if self.audience is None:
+        if self.occasion is None:
             return "" if self.is_test else EXPIRY_TAG
-        return conversation_of(self.audience.post) if self.audience.post else REPORTS_TAG
+        return conversation_of(self.occasion.post) if self.occasion.post else REPORTS_TAG
 
 
 class Outbox:
@@ -103,6 +107,7 @@ class Outbox:
         self._retries: dict[Device, dict[str, Push]] = {}
         self._in_flight: defaultdict[str, set[Device]] = defaultdict(set)
         self._waiting_count = 0
+        self._discards_left = DISCARDS_PER_TICK
 
     def __len__(self) -> int:
         """Return the number of waiting pushes."""
@@ -130,31 +135,37 @@ class Outbox:
         self._insert(self._ready.setdefault(push.endpoint.service, {}), push)
         return True
 
-    def release_retries(self, now: float) -> None:
-        """Queue the retries that are due."""
+    def tick(self, now: float) -> None:
+        """Queue the retries that are due, and renew the budget for discarding pushes."""
+        self._discards_left = DISCARDS_PER_TICK
         for push in [
             push for each in self._retries.values() for push in each.values() if push.retry_at <= now
         ]:
             self._remove(self._retries, push)
             self._insert(self._ready.setdefault(push.endpoint.service, {}), push)
 
-    def stale_audiences(self, now: float) -> list[Audience]:
-        """Return the audiences that must be checked before the next pushes can be sent."""
-        audiences = (push.audience for service in self._ready for push in self._next_pushes(service))
-        return [each for each in dict.fromkeys(audiences) if each is not None and each.is_stale(now)]
+    def stale_occasions(self, now: float) -> list[Occasion]:
+        """Return the occasions that must be checked before the next pushes can be sent."""
+        occasions = (push.occasion for service in self._ready for push in self._next_pushes(service))
+        return [each for each in dict.fromkeys(occasions) if each is not None and each.is_stale(now)]
 
     def take(self, now: float, is_wanted: Callable[[Push], bool]) -> Iterator[Push]:
         """Yield the pushes to send now, and drop those that are no longer wanted. Call :meth:`finish` for each."""
         for service, devices in list(self._ready.items()):
             while (push := next(self._next_pushes(service), None)) is not None:
-                if push.audience is not None and push.audience.is_stale(now):
+                if push.occasion is not None and push.occasion.is_stale(now):
                     break
-                self._remove(devices, push)
                 if is_wanted(push):
+                    self._remove(devices, push)
                     self._in_flight[service].add(push.device)
                     if push.device in devices:
                         devices[push.device] = devices.pop(push.device)  # to the end of the line
                     yield push
+                elif self._discards_left:
+                    self._remove(devices, push)
+                    self._discards_left -= 1
+                else:
+                    break
             if not devices:
                 del self._ready[service]
 

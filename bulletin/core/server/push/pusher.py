@@ -3,20 +3,23 @@
 Acknowledging a post only notes its number. A few seconds later, a *round* reads the post again, so that edits,
 deletions, read positions and lost permissions count. It queues one push per device and conversation, for the
 newest post that concerns the device's user.
+
+A post may concern everybody, so a round takes many turns. The dispatcher applies the rule once more to each
+user, just before it sends their push.
 """
 
-from collections import deque
+from collections import defaultdict, deque
 from math import inf
 from typing import Final
 
 import attrs
 
 from bulletin.core.board.access.blocking import is_reachable
-from bulletin.core.board.access.reviewers import Reviewers, reports_for
+from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.notifications import is_quiet, recipients
+from bulletin.core.board.notifications import CANDIDATES_PER_TURN, is_quiet, possible_recipients, recipients
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import PUSH
@@ -27,10 +30,10 @@ from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.push.expired_logins import ExpiredLogins
 from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.operations import PushOperations
-from bulletin.core.server.push.outbox import Audience
+from bulletin.core.server.push.outbox import Occasion
 from bulletin.core.server.push.payload import conversation_of
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.request_steps import Read, Request, internal_request
+from bulletin.core.server.request_steps import NextTurn, Read, Request, internal_request, slices
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.replies import Noted, Result
@@ -128,7 +131,7 @@ class Pusher:
         """Return a request that runs the next round, if there is work for one."""
         dispatcher = self.dispatcher
         self._operations.tick(now)
-        dispatcher.outbox.release_retries(now.monotonic)
+        dispatcher.outbox.tick(now.monotonic)
         dispatcher.send_ready()
         if self._round is not None:
             return None
@@ -136,14 +139,14 @@ class Pusher:
         if self._reports and self._reports_due_at <= horizon:
             self._push_reports(now)
         streams = [stream for stream, backlog in self._backlogs.items() if backlog.due_at <= horizon]
-        stale = dispatcher.outbox.stale_audiences(now.monotonic)
+        stale = dispatcher.outbox.stale_occasions(now.monotonic)
         if not (streams or stale or dispatcher.gone):
             return None
         self._round = request = internal_request()
         request.steps = self._run_round(streams, horizon, stale)
         return request
 
-    async def _run_round(self, streams: list[Stream], horizon: float, stale: list[Audience]) -> Result:
+    async def _run_round(self, streams: list[Stream], horizon: float, stale: list[Occasion]) -> Result:
         """Run one round. If a read fails, as during an election, the next round takes up the remaining work."""
         try:
             # One barrier for the round: one for each read would cost a round trip for each conversation.
@@ -152,8 +155,8 @@ class Pusher:
             for stream in streams:
                 await self._push_stream(stream, horizon)
                 self.dispatcher.send_ready()
-            for audience in stale:
-                await self._refresh(audience)
+            for occasion in stale:
+                await self._refresh(occasion)
                 self.dispatcher.send_ready()
             await self._remove_gone_subscriptions()
         finally:
@@ -171,23 +174,21 @@ class Pusher:
             and not is_quiet(settings, user, report.stored.time)
         }
         self._reports, self._reports_due_at = [], inf
-        audience = Audience(post=None, users=self._not_quiet(users), checked_at=now.monotonic)
-        for user in sorted(audience.users):
+        occasion = Occasion(post=None, replied_to="", checked_at=now.monotonic)
+        for user in sorted(users):
             for device in self.dispatcher.devices_of(user):
-                self.dispatcher.enqueue(user, device, audience)
+                self.dispatcher.enqueue(user, device, occasion)
         self.dispatcher.send_ready()
-
-    def _not_quiet(self, users: set[str]) -> set[str]:
-        settings, time = self.dispatcher.board.settings, self._time.read(self._requests.now())
-        return {user for user in users if not is_quiet(settings, user, time)}
 
     async def _push_stream(self, stream: Stream, horizon: float) -> None:
         backlog = self._backlogs[stream]
         # Posts between these may be another leader's, which has pushed them.
         due = {seq for due_at, seq in backlog.posts if due_at <= horizon}
-        for (user, _), audience in (await self._newest_audiences(stream, due)).items():
-            for device in self.dispatcher.devices_of(user):
-                self.dispatcher.enqueue(user, device, audience)
+        for occasion, users in await self._newest_occasions(stream, due):
+            await NextTurn()
+            for user in users:
+                for device in self.dispatcher.devices_of(user):
+                    self.dispatcher.enqueue(user, device, occasion)
         for _ in due:
             backlog.posts.popleft()
         if backlog.posts:
@@ -195,9 +196,10 @@ class Pusher:
         else:
             del self._backlogs[stream]
 
-    async def _newest_audiences(self, stream: Stream, seqs: set[int]) -> dict[tuple[str, str], Audience]:
-        """Return, for each user and conversation, the newest of these posts that concerns the user."""
-        newest: dict[tuple[str, str], Audience] = {}
+    async def _newest_occasions(self, stream: Stream, seqs: set[int]) -> list[tuple[Occasion, list[str]]]:
+        """Return posts with slices of their recipients. A user gets the newest post of each conversation."""
+        newest: list[tuple[Occasion, list[str]]] = []
+        served: defaultdict[str, set[str]] = defaultdict(set)
         plain_authors: set[str] = set()
         first = min(seqs)
         for last in range(max(seqs), first - 1, -POSTS_PER_READ):
@@ -208,30 +210,36 @@ class Pusher:
                     if post.user in plain_authors:
                         continue  # the author's newer post reaches everybody whom this one would
                     plain_authors.add(post.user)
-                audience = await self._audience_of(post)
-                for user in sorted(audience.users):
-                    newest.setdefault((user, conversation_of(post)), audience)
+                occasion = Occasion(post, await self._replied_to(post), self._requests.now().monotonic)
+                already_served = served[conversation_of(post)]
+                for users in await self._recipient_slices(post, occasion.replied_to, already_served):
+                    newest.append((occasion, users))
+                    already_served.update(users)
         return newest
 
-    async def _refresh(self, audience: Audience) -> None:
-        post = audience.post
-        if post is None:  # the notice of new reports
-            settings = self.dispatcher.board.settings
-            audience.users = {user for user in self._not_quiet(audience.users) if reports_for(settings, user)}
-        else:
-            found = await self._read((post.kind, post.stream), post.seq, post.seq)
-            if found and not found[0].deleted:
-                audience.post, audience.users = found[0], (await self._audience_of(found[0])).users
-            else:
-                audience.users = set()
-        audience.checked_at = self._requests.now().monotonic
+    async def _recipient_slices(self, post: Post, replied_to: str, excluded: set[str]) -> list[list[str]]:
+        subscribers = self.dispatcher.board.settings.by_subject(PUSH).keys()
+        possible = possible_recipients(self.dispatcher.board, post, replied_to, subscribers)
+        found = []
+        for part in slices(possible, CANDIDATES_PER_TURN):
+            await NextTurn()
+            candidates = [user for user in part if user not in excluded]
+            time = self._time.read(self._requests.now())
+            if users := recipients(self.dispatcher.board, post, replied_to, time, candidates):
+                found.append(users)
+        return found
 
-    async def _audience_of(self, post: Post) -> Audience:
+    async def _refresh(self, occasion: Occasion) -> None:
+        if (post := occasion.post) is not None:
+            found = await self._read((post.kind, post.stream), post.seq, post.seq)
+            occasion.post = found[0] if found else attrs.evolve(post, deleted=True)
+            occasion.replied_to = await self._replied_to(occasion.post)
+        occasion.checked_at = self._requests.now().monotonic
+
+    async def _replied_to(self, post: Post) -> str:
         is_reply = post.reply and post.kind is StreamKind.CHANNEL
         parents = await self._read((post.kind, post.stream), post.reply, post.reply) if is_reply else []
-        replied_to = parent_author(parents[0]) if parents else ""
-        users = recipients(self.dispatcher.board, post, replied_to, self._time.read(self._requests.now()))
-        return Audience(post, users, self._requests.now().monotonic)
+        return parent_author(parents[0]) if parents else ""
 
     async def _read(self, stream: Stream, first: int, last: int) -> list[Post]:
         """Return the posts from ``first`` to ``last`` that still exist, oldest first."""

@@ -1,7 +1,7 @@
 """Tests for the list of mentions, unread counts, notification levels, and the storage of push subscriptions."""
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.notifications import recipients, subscriptions
+from bulletin.core.board.notifications import possible_recipients, recipients, subscriptions
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.limits import MENTIONS_MAX
 from bulletin.core.server.reading import unread_queries
@@ -169,7 +169,10 @@ class SubscriptionTests(SetUpBoardTestCase):
         page = read_page(
             self.cluster.leader.disk.database, PageQuery(kind, stream, None, None, None, 1), numbers
         )
-        return recipients(self.board, page.posts[0], replied_to, page.posts[0].time)
+        post, subscribers = page.posts[0], self.board.settings.by_subject("push").keys()
+        users = set(recipients(self.board, post, replied_to, post.time, subscribers))
+        self.assertLessEqual(users, set(possible_recipients(self.board, post, replied_to, subscribers)))
+        return users
 
     def test_moderators_of_a_threaded_channel_are_notified_of_new_threads_by_default(self):
         self.change(self.ana, "fios", True, channel="geral")

@@ -4,7 +4,7 @@ import json
 from collections import defaultdict
 
 from bulletin.core.board.settings import BANNED
-from bulletin.core.server.push import outbox
+from bulletin.core.server.push import outbox, pusher
 from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
 from bulletin.core.server.push.outbox import IN_FLIGHT_RESERVED
 from bulletin.core.server.push.payload import PAYLOAD_BYTES_MAX
@@ -318,6 +318,38 @@ class AnswerTests(PushCase):
         self.assertEqual(sum(len(self.gateway.sent[device]) for device in devices), IN_FLIGHT_RESERVED + 2)
         self.cluster.run(15)
         self.assertTrue(all(self.gateway.sent[device] for device in devices))
+
+
+class SliceTests(PushCase):
+    def setUp(self):
+        super().setUp()
+        self.users = [f"u{number}" for number in range(7)]
+        for user in self.users:
+            self.subscribe(user, user)
+        self.done("set", setting="anuncios", channel="geral", value=True, **self.bia)
+        self.outbox = self.cluster.leader.core.pusher.dispatcher.outbox
+
+    def test_announcement_is_queued_over_several_turns_and_reaches_everybody_once(self):
+        self.patch(pusher, "CANDIDATES_PER_TURN", 3)
+        self.post("@u5, antes")
+        self.post("prova")
+        self.cluster.until(lambda: len(self.outbox))
+        self.assertEqual(len(self.outbox), 3)
+        self.cluster.run(2)
+        self.assertEqual([self.bodies(user, 0) for user in self.users], [["prova"]] * 7)
+
+    def test_pushes_of_a_deleted_post_are_discarded_over_several_ticks(self):
+        self.patch(outbox, "DISCARDS_PER_TICK", 3)
+        self.patch(outbox, "IN_FLIGHT_RESERVED", 1)
+        self.patch(outbox, "IN_FLIGHT_SHARED", 0)
+        self.gateway.latency = 2
+        seq = self.post("engano")
+        self.wait_for_first_attempt()
+        self.done("delete", channel="geral", seq=seq, **self.bia)
+        self.cluster.until(lambda: len(self.outbox) < 7)
+        self.assertEqual(len(self.outbox), 4)
+        self.cluster.until(lambda: not self.outbox.is_sending)
+        self.assertEqual(len(self.gateway.requests), 1)
 
 
 class FailoverTests(PushCase):
