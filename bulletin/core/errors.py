@@ -794,6 +794,52 @@ class Reason(Enum):
         "Não é possível entregar isto a quem você escolheu.",
         "This can't be delivered to a person you chose.",
     )
+    CONTACT_RESTRICTED = (
+        "contato_restrito",
+        (
+            "Este mural não permite mensagens privadas entre estas pessoas. "
+            "Escreva na sua turma ou para um professor."
+        ),
+        (
+            "This board doesn't allow private messages between these people. "
+            "Write in your class, or to a teacher."
+        ),
+    )
+    NEEDS_TEACHER = (
+        "falta_professor",
+        (
+            "Este canal é só para leitura até que um professor participe dele e o aprove. "
+            "Peça a um professor ou administrador."
+        ),
+        (
+            "This channel is read-only until a teacher is in it and has approved it. "
+            "Ask a teacher or an administrator."
+        ),
+    )
+    TEACHERS_ONLY = (
+        "so_professores",
+        (
+            "Neste mural, só professores criam canais e espaços e decidem quem entra neles. "
+            "Peça a um professor."
+        ),
+        "On this board, only teachers create channels and spaces, and decide who joins them. Ask a teacher.",
+    )
+    CONTACT_OPEN_POLICY = (
+        "contato_aberto",
+        (
+            "Não é possível restringir mensagens privadas em um mural aberto a quem não tem senha. "
+            "Exija contas ou deixe todos escreverem para todos."
+        ),
+        (
+            "Private messages can't be restricted on a board that is open to people without a password. "
+            "Require accounts, or let everybody write to everybody."
+        ),
+    )
+    NEEDS_NO_APPROVAL = (
+        "dispensa_aprovacao",
+        "Um canal público não precisa de aprovação. Escolha um espaço ou um canal privado.",
+        "A public channel needs no approval. Choose a space or a private channel.",
+    )
     BLOCKS_SELF = (
         "proprio_nome",
         "Você não pode bloquear a própria conta. Escolha outra pessoa.",

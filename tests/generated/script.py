@@ -252,6 +252,17 @@ def spaces(board):
 
 
 @scene
+def contact_rule(board):
+    board.set("root", "politica", "contas")
+    board.set("ana", "aprovado", channel="turma")
+    board.set("root", "contato", "colegas")
+    board.do("bia", "message", dst="caio", message="oi")
+    board.check()
+    board.set("root", "contato", "todos")
+    board.set("root", "politica", "aberto")
+
+
+@scene
 def imports(board):
     board.do(OPERATOR, "import_user", user="antiga", source="slack", verifier="01")
     board.do(OPERATOR, "import_channel", channel="acervo", source="slack", total=3, topic="2019")

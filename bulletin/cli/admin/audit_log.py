@@ -44,6 +44,18 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
         "{by} let members create only private channels"
     ),
     (settings.CHANNEL_POLICY, False): N_("{by} reset the channel policy to any"),
+    (settings.CONTACT_RULE, settings.CONTACT_EVERYBODY): N_(
+        "{by} let everybody write privately to everybody"
+    ),
+    (settings.CONTACT_RULE, settings.CONTACT_CLASSMATES): N_(
+        "{by} limited private messages to classmates and teachers"
+    ),
+    (settings.CONTACT_RULE, settings.CONTACT_TEACHERS): N_(
+        "{by} limited private messages to conversations with teachers"
+    ),
+    (settings.CONTACT_RULE, False): N_("{by} reset who may write privately: everybody"),
+    (settings.APPROVED, True): N_("{by} approved {channel}"),
+    (settings.APPROVED, False): N_("{by} withdrew the approval of {channel}"),
     (settings.INVITE, True): N_("{by} changed the invitation code"),
     (settings.INVITE, False): N_("{by} removed the invitation code"),
     (settings.ADMINISTRATOR, True): N_("{by} made {whom} an administrator"),

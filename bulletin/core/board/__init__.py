@@ -5,6 +5,7 @@
     commands, command_rules     the commands in the log; how a kind of command is declared
     state_machine, gates        applies commands; the changes of its rules, by revision
     command_checks              what every command must pass before its handler runs
+    contact_checks              applies the rule for who may write privately
     failures, command_names     a command that raises; how operators see commands
     repairs                     what a recovery may drop, and its audit entries
     state, streams, model       users, channels and posts

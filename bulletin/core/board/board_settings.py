@@ -6,7 +6,15 @@ from typing import Final
 from bulletin.core.board.compact.packed_table import PackedTable
 from bulletin.core.board.compact.thread_marks import ThreadMarkTable
 from bulletin.core.board.rows import Row, SettingRow
-from bulletin.core.board.settings import FOLLOWING, OPEN, POLICY, REACTION, THREAD_READ
+from bulletin.core.board.settings import (
+    CONTACT_EVERYBODY,
+    CONTACT_RULE,
+    FOLLOWING,
+    OPEN,
+    POLICY,
+    REACTION,
+    THREAD_READ,
+)
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.anonymous_posts import AnonymousPosts
 from bulletin.core.board.subjects.attention import AttentionIndex
@@ -54,6 +62,12 @@ class BoardSettings(SettingsStore):
         self.attention: Final = AttentionIndex(self)
         self.reports: Final = ReportIndex(self)
         self.audit: Final = AuditIndex(self, self.bots)
+        self.contact_restriction = ""
+        """The contact rule, or empty if everybody may write to everybody. Every command reads this."""
+        self.watch(CONTACT_RULE, self._follow_contact_rule)
+
+    def _follow_contact_rule(self, _subject: str, _which: str, _old: object, rule: str | None) -> None:
+        self.contact_restriction = rule if rule and rule != CONTACT_EVERYBODY else ""
 
     @property
     def policy(self) -> str:

@@ -7,6 +7,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, Live, anybody, stream_kind_of
 from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.contact_checks import check_contact
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers import accounts, posts, sso
 from bulletin.core.board.model import StreamKind
@@ -43,13 +44,11 @@ def check_command(board: BoardState, command: Command, payload: Any, actor: Acto
         code = _user_refusal(settings, command, actor)
     if code is not None and (not target.before_user or _is_stranger(settings, actor)):
         raise Refusal(code, "user")
-    if target is POST and _is_others_private_message(settings, command, payload, actor):
-        raise Refusal(Code.FORBIDDEN, target.field)  # whether or not it exists
     findings = actor.findings
-    if findings.refusal and (target is POST or target.before_user):
+    if target is POST:
+        _check_post_found(settings, command, payload, actor)
+    elif findings.refusal and target.before_user:
         raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
-    if target is POST and _is_overtaken_by_deletion(settings, command, payload, actor):
-        raise Refusal(Code.NO_SUCH_POST, target.field)
     target.check(board, actor, command, payload)
     if code is not None:
         raise Refusal(code, "user")
@@ -58,8 +57,20 @@ def check_command(board: BoardState, command: Command, payload: Any, actor: Acto
     # The finding may depend on the target's settings, which only now are known to be the user's business.
     if findings.refusal:
         raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
+    if settings.contact_restriction:
+        check_contact(board, actor, command, payload)
     if rule.precheck is not None:
         rule.precheck(board, actor, command, payload)
+
+
+def _check_post_found(settings: BoardSettings, command: Command, payload: Any, actor: Actor) -> None:
+    """Refuse a command about a post that is hidden from its user, missing or deleted."""
+    if _is_others_private_message(settings, command, payload, actor):
+        raise Refusal(Code.FORBIDDEN, POST.field)  # whether or not it exists
+    if actor.findings.refusal:
+        raise Refusal(CODE_BY_WIRE_NAME[actor.findings.refusal], actor.findings.field or None)
+    if _is_overtaken_by_deletion(settings, command, payload, actor):
+        raise Refusal(Code.NO_SUCH_POST, POST.field)
 
 
 def _is_overtaken_by_deletion(settings: BoardSettings, command: Command, payload: Any, actor: Actor) -> bool:

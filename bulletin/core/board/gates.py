@@ -116,3 +116,5 @@ class Gate:
     """Deletions are recorded in `LAST_DELETED`, and a command that one has overtaken is refused."""
     AUDIT_EVICTS_BULK_FIRST: Final = 11
     """A full section of the audit log evicts an entry of the busiest account's most frequent action."""
+    APPROVALS_STORED: Final = 11
+    """A space or private channel that a teacher creates is marked as `APPROVED`."""

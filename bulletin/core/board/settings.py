@@ -95,6 +95,10 @@ ANY_CHANNELS: Final = "todos"
 NO_ANNOUNCEMENT_CHANNELS: Final = "sem_anuncios"
 NO_PUBLIC_CHANNELS: Final = "nenhum"
 
+CONTACT_EVERYBODY: Final = "todos"
+CONTACT_CLASSMATES: Final = "colegas"
+CONTACT_TEACHERS: Final = "professores"
+
 OWNER: Final = "dono"
 MODERATOR: Final = "moderador"
 MEMBER: Final = "membro"
@@ -193,6 +197,11 @@ CHANNEL_POLICY: Final = declare("criar_canais", Scope.BOARD, Key.NONE,
     one_of(ANY_CHANNELS, NO_ANNOUNCEMENT_CHANNELS, NO_PUBLIC_CHANNELS, default=ANY_CHANNELS),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True)
 """The public channels that users other than administrators may create."""
+
+CONTACT_RULE: Final = declare("contato", Scope.BOARD, Key.NONE,
+    one_of(CONTACT_EVERYBODY, CONTACT_CLASSMATES, CONTACT_TEACHERS, default=CONTACT_EVERYBODY),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, first_level=22)
+"""Limits private conversations; see :mod:`bulletin.core.board.access.contact`."""
 
 RATE_LIMITED: Final = declare("limite_ritmo", Scope.BOARD, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
@@ -323,6 +332,10 @@ PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
 
 ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR, MEMBER),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True)
+
+APPROVED: Final = declare("aprovado", Scope.CHANNEL, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, first_level=22)
+"""A teacher has created or confirmed this space or private channel. Its teachers may change this too."""
 
 OWNER_ERASED: Final = declare("dono_eliminado", Scope.CHANNEL, Key.NONE, internal(bool),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
@@ -463,7 +476,7 @@ BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20)
 """Somebody else removed the user from the space, so its links don't admit them."""
 
-SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_TITLE})
+SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_TITLE, APPROVED})
 """The settings of a space's first channel that apply to all its channels."""
 
 # Users

@@ -41,6 +41,7 @@ FIELDS: Final = {
 
 SETTINGS: Final = {
     "politica": "policy", "criar_canais": "channel_policy", "robos_reservados": "bots_reserved",
+    "contato": "contact", "aprovado": "approved", "sem_contato": "contact_obstacle",
     "convite": "invite", "administrador": "administrator", "banido": "removed", "nome": "name",
     "pagina": "page_url", "arquivo_max": "file_size_limit", "espaco_conta": "user_quota",
     "limite_canais": "channel_limit", "limite_grupos": "group_limit", "limite_itens": "item_limit",
@@ -100,6 +101,7 @@ VALUES: Final[dict[str, dict[str, str]]] = {
     "leitura": {"linearizavel": "linearizable", "local": "local"},
     "politica": ENGLISH_POLICIES,
     "criar_canais": {"todos": "all", "sem_anuncios": "no_announcements", "nenhum": "none"},
+    "contato": {"todos": "everybody", "colegas": "classmates", "professores": "teachers"},
     "papel": {"dono": "owner", "moderador": "moderator", "membro": "member"},
     "avisos": {"tudo": "all", "mencoes": "mentions", "nada": "none"},
     "problema": {problem.value: problem.name.lower() for problem in FilterProblem},

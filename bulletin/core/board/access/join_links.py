@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+from bulletin.core.board.access.contact import acts_for_teacher
 from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
@@ -54,6 +55,8 @@ def find_join_link(settings: BoardSettings, id_: str, time: float) -> JoinLink |
     if id_ == settings.get(INVITE) or id_ in settings.get_all(LINK):
         return None  # Clients choose keys, and a space must not capture the board's invitation.
     link = JoinLink(space, id_, *stored)
+    if settings.contact_restriction and not acts_for_teacher(settings, link.creator):
+        return None  # Only teachers enrol people, also with a link from before the restriction.
     return link if link.expires_at > time else None
 
 

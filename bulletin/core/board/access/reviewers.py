@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any, Final
 
+from bulletin.core.board.access.contact import moderators_get_reports
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import ADMINISTRATOR, ASKER, MODERATOR, OWNER
 from bulletin.core.board.state import BoardState
@@ -74,6 +75,7 @@ def route_report(
         return "", Accused(creators.pop() if creators else author)
     accused = Accused(settings.bots.account_of(author))
     is_channel = board.has_channel(stream) and not settings.groups.is_group(stream)
+    to_administrators = to_administrators or not moderators_get_reports(settings, stream)
     # Administrators can't clear the moderators' queues, so they take the overflow.
     queue = stream if is_channel and not to_administrators and settings.reports.has_room(stream) else ""
     return Reviewers(settings).current_queue(queue, accused), accused

@@ -1,6 +1,7 @@
 """The rules of ``set`` for accounts: their access to the board, permissions, display names and blocks."""
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.contact import check_policy_fits
 from bulletin.core.board.access.identities import check_access_policy
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
@@ -39,6 +40,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 
 def _check_policy(board: BoardState, _actor: Actor, change: SettingChange) -> None:
     check_access_policy(board.settings.logins.provider, change.value)
+    check_policy_fits(board.settings.contact_restriction, change.value)
 
 
 on_change(POLICY, ChangeRule(check=_check_policy))

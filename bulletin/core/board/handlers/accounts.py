@@ -11,6 +11,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.contact import approve_if_teacher, check_policy_fits
 from bulletin.core.board.access.identities import (
     check_access_policy,
     check_password_login,
@@ -104,6 +105,8 @@ def _create_channel(
     wanted = [setting for setting, is_wanted in choices.items() if is_wanted]
     for setting in wanted:
         settings.set(setting, channel, "", True)
+    if kind.private:
+        approve_if_teacher(settings, actor, channel)
     if wanted:  # The audit log holds one entry for each command.
         audit(settings, actor, next(iter(wanted)), channel, "", True)
     return Registered(existed=False)
@@ -309,6 +312,7 @@ def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Registere
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.check_channel_name(channel, founder.revision)
     check_access_policy(settings.logins.provider, policy)
+    check_policy_fits(settings.contact_restriction, policy)
     _issue_token(settings, founder, new_token)
     existed = board.create_stream(StreamKind.INBOX, founder.user, founder.position)
     board.create_stream(StreamKind.CHANNEL, channel, founder.position)

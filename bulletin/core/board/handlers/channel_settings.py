@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from bulletin.core.board.access.contact import approve_if_teacher
 from bulletin.core.board.access.permissions import check_channel_kind, is_claimed, is_moderator, is_private
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -98,7 +99,12 @@ def _check_privacy(board: BoardState, actor: Actor, change: SettingChange) -> No
     _check_new_kind(board, actor, change)
 
 
-on_change(PRIVATE, ChangeRule(check=_check_privacy))
+def _approve_private(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
+    if change.value and not previous:
+        approve_if_teacher(board.settings, actor, change.subject)
+
+
+on_change(PRIVATE, ChangeRule(check=_check_privacy, effect=_approve_private))
 
 
 def _check_archiving(board: BoardState, actor: Actor, change: SettingChange) -> None:

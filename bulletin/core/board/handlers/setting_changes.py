@@ -15,6 +15,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module re
     bots,
     channel_deletion,
     channel_settings,
+    contact_settings,
     mutes,
     notification_settings,
     read_positions,

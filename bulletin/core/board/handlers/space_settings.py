@@ -8,6 +8,7 @@ import attrs
 from bulletin.core.board.access.anonymity import hide_mutes
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import may_enrol
+from bulletin.core.board.access.contact import approve_if_teacher
 from bulletin.core.board.access.permissions import has_admin_rights, is_private, role_of
 from bulletin.core.board.access.shares import check_item_share
 from bulletin.core.board.actor import Actor
@@ -17,6 +18,7 @@ from bulletin.core.board.change_rules import ChangeRule, SettingChange, apply_ch
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.roles import record_access
 from bulletin.core.board.settings import (
+    APPROVED,
     BARRED,
     JOIN_LINK,
     KEEP_DAYS,
@@ -168,7 +170,9 @@ def _move_channel(board: BoardState, actor: Actor, change: SettingChange) -> Non
         record_access(board, actor, channel, _newcomers(settings, channel, space))
         for name, until in carried_mutes(settings, channel, space, actor.time).items():
             settings.set(MUTED, space, name, until)
-        _clear(settings, channel, *_ROSTER_SETTINGS)
+        _clear(settings, channel, *_ROSTER_SETTINGS, APPROVED)
+    if space in ("", channel):
+        approve_if_teacher(settings, actor, channel)
     hid_mutes = settings.roles.hides_mutes(channel)
     settings.set(SPACE, channel, "", space or None)
     if hid_mutes:

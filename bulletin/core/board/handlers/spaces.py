@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_promotion, may_enrol
+from bulletin.core.board.access.contact import approve_if_teacher
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, role_of
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -128,6 +129,7 @@ def _create_space(board: BoardState, actor: Actor, command: Command, new: NewSpa
     for channel in channels:
         _create_channel(board, actor, space, channel)
     settings.set(SPACE_CREATOR, space, "", actor.user)
+    approve_if_teacher(settings, actor, space)
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
     audit(settings, actor, SPACE_CREATED, space, "", True, section=ENROLMENT)
@@ -262,6 +264,7 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
         demote_bots(settings, actor, space, user, old_role)
     if change.adopts:
         settings.set(SPACE_CREATOR, space, "", actor.user)
+        approve_if_teacher(settings, actor, space)
     if change.resets:
         reset_space(settings, actor, space)
     _audit_roles(settings, actor, space, previous, roles)

@@ -4,7 +4,15 @@ from functools import partial
 from typing import Final
 
 from bulletin.core.board.commands import secret_hash
-from bulletin.core.board.settings import ADMINISTRATOR, BANNED, DISPLAY_NAME, ERASED, PASSWORD
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    BANNED,
+    BOT,
+    DISPLAY_NAME,
+    ERASED,
+    MAY_INVITE,
+    PASSWORD,
+)
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.names import NameIndex
 
@@ -25,6 +33,11 @@ class Users:
 
     def is_administrator(self, user: str) -> bool:
         return user in self._store.get_all(ADMINISTRATOR)
+
+    def is_teacher(self, user: str) -> bool:
+        """Return whether a user is an administrator or may invite. A bot is never a teacher."""
+        has_role = user in self._store.by_subject(MAY_INVITE) or self.is_administrator(user)
+        return has_role and user not in self._store.by_subject(BOT)
 
     def is_banned(self, user: str) -> bool:
         """Return whether an administrator has removed a user from the board."""

@@ -317,6 +317,7 @@ TABLE = (
     setting("arquivado", True, OWN, **HERE),
     setting("removido", True, OWN, **HERE),
     setting("criar_canais", "todos", ADMINISTER),
+    setting("contato", "todos", ADMINISTER),
     setting("politica", "contas", ADMINISTER),
 )
 
@@ -335,6 +336,7 @@ SPACE_TABLE = (
     setting("espaco", SPACE, in_space(OWNERS, NOBODY), channel="anexo"),
     setting("espaco", None, in_space(OWNERS, NOBODY), channel="turma-canal"),
     setting("titulo_espaco", "Turma 7", in_space(OWNERS), **ROSTER),
+    setting("aprovado", True, in_space(ADMINISTRATOR), **ROSTER),
     setting("convida", True, in_space(ADMINISTRATOR), which="owner"),
     Row("create_space", {"space": "nova"}, in_space(ACCOUNTS - {"muted_everywhere"})),
     Row("create_space", {"space": "alheia", "without_me": True}, in_space(ADMINISTRATOR)),
