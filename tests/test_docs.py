@@ -88,7 +88,7 @@ def twistd_commands():
 def option_names(options):
     """Return the long options of a command and its subcommands."""
     commands = getattr(options, "load_commands", list)()
-    own = (option for command in commands for option in command.options)
+    own = (option for command in commands for option in command.all_options)
     return {"help", "version", *(option.name for option in (*options.table, *own))}
 
 

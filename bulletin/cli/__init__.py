@@ -14,7 +14,7 @@
     channels, moderation              list and create channels; change their settings
     members, profile                  lists of people and group conversations; names and notifications
     bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``
-    spaces/, space_names              the command ``space``; naming its channels as ``SPACE/TITLE``
+    spaces/, signs_of_use             the command ``space``; the doubtful rows of a bulk preview
     lists/, archive                   read files of people; read a folder or a ZIP within limits
     output, progress                  print results, and show progress
     post_warnings                     warns of unreachable mentions, archives and unprotected inboxes

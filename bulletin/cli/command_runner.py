@@ -18,7 +18,6 @@ from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser, load_command
 from bulletin.cli.progress import Progress
-from bulletin.cli.space_names import fetch_space_names
 from bulletin.cli.start_advice import board_advice, explain_no_answer
 from bulletin.client.api import Board
 from bulletin.client.connection import (
@@ -27,6 +26,7 @@ from bulletin.client.connection import (
     Refused,
     connection_settings,
 )
+from bulletin.client.space_names import fetch_space_names
 from bulletin.core.errors import N_, Code, Reason
 from bulletin.core.wire.replies import Posted
 from bulletin.runtime.escape import escape_controls
@@ -80,7 +80,8 @@ class CommandRunner(Job):
         )
         self.link.reader.skips_bulk_deleted = not show.json  # programs get every number
         self.link.on_warning = show.notice
-        self.board = Board(self.link, options["user"] or "", careful=not options["exact"])
+        # `_resolve_paths` is stricter than the library: it refuses a channel that imitates a path.
+        self.board = Board(self.link, options["user"] or "", careful=not options["exact"], paths=False)
         self.board.secret = options.secret
         self._posting = False
         """Whether a post has been sent and may have taken effect."""
@@ -93,8 +94,7 @@ class CommandRunner(Job):
         try:
             if self.options.acts_as_token_holder:
                 await self._identify()
-            await self._resolve_paths()
-            return await self.options.run(self)
+            return await self._run_command()
         except Refused as refused:
             await self._report_refusal(refused)
             return EXIT_REFUSED
@@ -106,6 +106,26 @@ class CommandRunner(Job):
             self._report_unknown_outcome(self._posting)
             raise
 
+    async def _run_command(self) -> int:
+        command, parameters = self.options.command, self.options.parameters
+        assert command is not None, "the command line has been parsed"
+        # Programs use permanent names, so a first channel's name is no mistake there.
+        covers_channel = command.covers_channel and not (self.show.json or parameters.get("seq"))
+        covered = self._typed_channels() if covers_channel else []
+        await self._resolve_paths(needs_spaces=command.lists_channels or bool(covered))
+        if command.needs_proxy:  # It runs until it is interrupted.
+            self._say_coverage(covered)
+        status = await self.options.run(self)
+        if status == EXIT_OK and not command.needs_proxy:
+            self._say_coverage(covered)
+        return status
+
+    def _say_coverage(self, typed: Sequence[str]) -> None:
+        """Say that a space's name has meant only its first channel."""
+        message = N_("This covers only {path}, not the whole space. Name another channel as {space}/TITLE.")
+        for first in filter(None, map(self.show.spaces.first_channel, typed)):
+            self.show.notice(message, path=first.path, space=first.space_label)
+
     async def _identify(self) -> None:
         """Act as the token's user. An invalid token must not keep anybody from logging in again."""
         options = self.options
@@ -116,16 +136,20 @@ class CommandRunner(Job):
             if needs_user or refused.refusal.code is not Code.NOT_AUTHORIZED:
                 raise
 
-    async def _resolve_paths(self) -> None:
-        """Replace ``SPACE/TITLE`` in the arguments by the channel's name. Other commands cost no request."""
-        command, parameters = self.options.command, self.options.parameters
+    def _typed_channels(self) -> list[str]:
+        values = filter(None, map(self.options.parameters.get, _CHANNEL_PARAMETERS))
+        return [each for value in values for each in (value if isinstance(value, tuple) else [value])]
+
+    async def _resolve_paths(self, *, needs_spaces: bool) -> None:
+        """Replace ``SPACE/TITLE`` in the arguments by the channel's name.
+
+        :param needs_spaces: whether to load the user's spaces even without a path, which costs a request.
+        """
+        parameters, paths = self.options.parameters, self._typed_channels()
         typed = {key: parameters[key] for key in _CHANNEL_PARAMETERS if parameters.get(key)}
-        has_path = not self.options["exact"] and any("/" in "".join(each) for each in typed.values())
-        if self.link.caller.token is None or not (has_path or (command and command.lists_channels)):
+        has_path = not self.options["exact"] and any("/" in each for each in paths)
+        if self.link.caller.token is None or not (has_path or needs_spaces):
             return
-        paths = [
-            each for value in typed.values() for each in (value if isinstance(value, tuple) else [value])
-        ]
         names = self.show.spaces = await fetch_space_names(
             self.board, *(paths if has_path else ()), local=bool(parameters.get("local"))
         )

@@ -48,6 +48,7 @@ _FILTER_PROBLEMS: Final[dict[str, str]] = {
     CHANNEL,
     attrs.evolve(NUMBER, optional=True),
     options=(Option("remove", FLAG, N_("unpin the post")),),
+    covers_channel=True,
 )
 async def pin_command(client: CommandRunner, channel: str, seq: int | None, *, remove: bool) -> None:
     if seq is not None:
@@ -128,6 +129,7 @@ async def left_posts(host: CommandContext, **options: Any) -> None:
     options=(Option("channel", TEXT, N_("search only this channel")), OLDER, limit_option(20), LOCAL),
     portuguese="buscar",
     lists_channels=True,
+    covers_channel=True,
 )
 async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -> None:
     """Print the posts that contain all the words, newest last."""

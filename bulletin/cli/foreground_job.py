@@ -119,6 +119,17 @@ class Job(Role):
         if not yes:
             await self.confirm(N_("Continue? [y/N]"))
 
+    async def approve_plan(self, *, yes: bool, dry_run: bool) -> bool:
+        """Return whether to carry out a printed plan, which a dry run doesn't. Without ``--yes``, ask first.
+
+        :raises UserError: as `confirm` does.
+        """
+        if dry_run:
+            self.show.say(N_("Nothing was changed."))
+        elif not yes:
+            await self.confirm(N_("Continue? [y/N]"))
+        return not dry_run
+
     async def _run(self) -> None:
         show = self.show
         try:

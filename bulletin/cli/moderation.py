@@ -8,11 +8,11 @@ from typing import Any, Final, cast, get_args
 from bulletin.cli.members import reporting_demoted_bots, resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import CommandParser
-from bulletin.cli.space_names import title_with_space
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ChannelKind
 from bulletin.client.directory import if_supported
+from bulletin.client.space_names import title_with_space
 from bulletin.core.board.commands import Value
 from bulletin.core.board.settings import (
     ADMINISTRATOR,

@@ -11,10 +11,10 @@ from typing import IO, Any, Final, Protocol
 import attrs
 
 from bulletin import invocation
-from bulletin.cli.space_names import SpaceNames
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.client.space_names import SpaceNames
 from bulletin.core.board.model import Poll
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.clocks import Instant

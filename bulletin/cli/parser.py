@@ -36,6 +36,8 @@ JSON: Final = Option("json", FLAG, N_("print one JSON object per line"))
 
 YES: Final = Option("yes", FLAG, N_("do not ask for confirmation"))
 
+DRY_RUN: Final = Option("dry-run", FLAG, N_("only show what would change"))
+
 
 @attrs.frozen
 class Argument:
@@ -44,7 +46,7 @@ class Argument:
     :param name: the placeholder in usage lines.
     :param key: the name of the coroutine's parameter that receives the value.
     :param optional: whether it may be omitted, in which case its value is None.
-    :param many: whether it takes all remaining words, as a tuple.
+    :param many: whether it takes all words that later arguments don't need, as a tuple.
     :param is_text: whether it is the text of a post. Options must then precede the arguments, and ``-`` reads
         the text from standard input.
     """
@@ -79,7 +81,10 @@ class Command:
     :param needs_user: whether it requires ``--user``.
     :param needs_proxy: whether it subscribes to new posts at the proxy.
     :param lists_channels: whether its output names channels that were not typed, and so needs their spaces.
-    :param subcommands: returns the names and descriptions of its subcommands, for its help.
+    :param covers_channel: whether its result covers a whole channel, and so could pass for a whole space's.
+    :param children: the subcommands that its first argument chooses from. The first is the default. ``run``
+        receives the chosen one's parameters, and finds it in `CommandParser.subcommand`.
+    :param subcommands: returns the names and descriptions of the subcommands that ``run`` parses itself.
     :param too_many_arguments: a custom error message for too many arguments.
     """
 
@@ -98,6 +103,8 @@ class Command:
     needs_user: bool = False
     needs_proxy: bool = False
     lists_channels: bool = False
+    covers_channel: bool = False
+    children: tuple["Command", ...] = ()
     subcommands: Callable[[Language], Sequence[tuple[str, str]]] = lambda _: ()
     too_many_arguments: str | None = None
 
@@ -106,7 +113,22 @@ class Command:
         """Whether the command takes the text of a post."""
         return any(argument.is_text for argument in self.arguments)
 
+    @property
+    def all_options(self) -> tuple[Option, ...]:
+        """The options of the command and its children. Those that share a name must have the same type."""
+        by_name = {option.name: option for each in (self, *self.children) for option in each.options}
+        return tuple(by_name.values())
+
+    def describe_subcommands(self, language: Language) -> Sequence[tuple[str, str]]:
+        """Return each subcommand's name, and its arguments with its summary."""
+        return self.subcommands(language) or [
+            (each.name, ": ".join(filter(None, (each.usage(language), language.translate(each.summary)))))
+            for each in self.children
+        ]
+
     def usage(self, language: Language) -> str:
+        if self.children:
+            return f"[{language.translate(N_('COMMAND'))}…]"
         return " ".join(argument.placeholder(language) for argument in self.arguments)
 
     def defaults(self) -> dict[str, Any]:
@@ -141,9 +163,10 @@ class Command:
             raise UsageError(message, missing=missing, usage=f"{line} {usage}".lstrip())
         values: dict[str, Any] = dict.fromkeys(argument.key for argument in arguments)
         rest = list(words)
-        for argument in arguments:
+        for position, argument in enumerate(arguments, 1):
             if argument.many:
-                values[argument.key], rest = tuple(map(decode_argument, rest)), []
+                count = len(rest) - len(arguments[position:])
+                values[argument.key], rest = tuple(map(decode_argument, rest[:count])), rest[count:]
             elif rest:
                 text = decode_argument(rest.pop(0))
                 values[argument.key] = argument.kind.parse(
@@ -186,6 +209,13 @@ def command(
     return declare
 
 
+def subcommand(
+    name: str, run: Callable[..., Awaitable[int | None]], summary: str, *arguments: Argument, **fields: Any
+) -> Command:
+    """Declare one of a command's ``children``. `Command` has the parameters."""
+    return Command(run, name, summary, arguments=arguments, **fields)
+
+
 def load_command(entry: Entry) -> Command:
     """Import a command's module, and return its declaration."""
     import_module(f"bulletin.cli.{entry.module}")
@@ -204,6 +234,8 @@ class CommandParser(ProgramOptions):
     epilog: ClassVar[str]
     """The text that the program's help shows below the options."""
     command: Command | None = None
+    subcommand: Command | None = None
+    """The chosen one of the command's children, if it has any."""
     command_name = ""
     """The chosen command's name in this program."""
     acts_as_token_holder = False
@@ -229,16 +261,41 @@ class CommandParser(ProgramOptions):
         entry = self.find(rest[0])
         self.command = command = load_command(entry)
         self.command_name = self.name_of(entry)
-        table, self.words = (*self.table, *command.options), rest[1:]
+        # An option may precede its subcommand, so the words are split with the options of all of them.
+        table, self.words = (*self.table, *command.all_options), rest[1:]
         after, self.arguments = self.split(self.words, table, anywhere=not command.takes_text)
+        if command.children:
+            self._read_subcommand(command, {**before, **after})
+            return
         # The text is optional if a file is attached.
         arguments = [*self.arguments, ""] if "file" in after and len(self.arguments) == 1 else self.arguments
         self.parameters = command.parse_arguments(arguments, self.language, self.runnable_command)
         self.store_values({**before, **after}, table)
 
+    def _find_child(self, command: Command, name: str) -> Command:
+        children = {each.name: each for each in command.children}
+        if name.lower() not in children:
+            raise self.unknown_command_error(name, children)
+        return children[name.lower()]
+
+    def _read_subcommand(self, command: Command, values: Mapping[str, str]) -> None:
+        name, *arguments = self.arguments or [command.children[0].name]
+        self.subcommand = child = self._find_child(command, name)
+        table, given = (*self.table, *child.options), set(values)
+        if self._parse_value(DRY_RUN, None):  # Ignoring its variable would make a real change.
+            given.add(DRY_RUN.name)
+        # Scripts pass --yes to every subcommand.
+        if foreign := given - {option.name for option in (*table, YES)}:
+            raise UsageError(
+                N_("{command} does not take --{option}"), command=child.name, option=min(foreign)
+            )
+        line = f"{self.runnable_command} {child.name}"
+        self.parameters = child.parse_arguments(arguments, self.language, line)
+        self.store_values(values, table)
+
     def _explain_getopt_error(self, name: str, words: Sequence[str], table: Sequence[Option]) -> UsageError:
         commands = self.load_commands() if self.command is None else []
-        if any(option.name == name for command in commands for option in command.options):
+        if any(option.name == name for command in commands for option in command.all_options):
             return UsageError(N_("type --{option} after the command, not before it"), option=name)
         return super()._explain_getopt_error(name, words, table)
 
@@ -310,7 +367,8 @@ class CommandParser(ProgramOptions):
         self["lang"] = self["lang"] or self.language.code
         self.language = Language(self["lang"])
         self.parameters |= {
-            option.name.replace("-", "_"): self[option.name] for option in self.command.options
+            option.name.replace("-", "_"): self[option.name]
+            for option in (self.subcommand or self.command).options
         }
         if self.parent is not None:
             stay_in_foreground(self.parent)
@@ -331,11 +389,26 @@ class CommandParser(ProgramOptions):
         else:
             words = " ".join((say(N_("[options]")), command.usage(self.language)))
             about = command.help(self.language)
-            rows = list(command.subcommands(self.language))
+            rows = command.describe_subcommands(self.language)
             commands = ["", say(N_("Commands:")), *format_columns(rows)] if rows else []
+            if command.children:
+                hint = N_("For a command's own options, run: {command} COMMAND --help")
+                commands += ["", *wrap_paragraph(say(hint, command=self.command_line))]
         usage = say(N_("Usage: {words}"), words=f"{self.command_line} {words}".strip())
         options = format_options((*(command.options if command else ()), *self.table), self.language)
         return "\n".join((usage, *options, "", *wrap_paragraph(about), *commands))
+
+    def help_about(self, arguments: Sequence[str]) -> str:
+        if not (self.command and self.command.children and arguments):
+            return self.help()
+        language, child = self.language, self._find_child(self.command, arguments[0])
+        say = language.translate
+        words = " ".join((self.command_line, child.name, say(N_("[options]")), child.usage(language)))
+        hint = N_("For the general options, such as --json, run: {command} --help")
+        lines = [say(N_("Usage: {words}"), words=words.strip()), *format_options(child.options, language)]
+        for paragraph in child.help(language), say(hint, command=self.command_line):
+            lines += ["", *wrap_paragraph(paragraph)]
+        return "\n".join(lines)
 
 
 def stay_in_foreground(twistd: Any) -> None:

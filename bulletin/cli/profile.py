@@ -75,6 +75,7 @@ def with_display_name(user: str, display_name: str) -> str:
     CHANNEL,
     LEVEL,
     needs_user=True,
+    covers_channel=True,
 )
 async def notify(host: CommandContext, channel: str, level: str | None) -> None:
     """Set the user's notification level for a channel if one is given, and print the current one."""

@@ -37,6 +37,7 @@ TAIL_CHANNELS_MAX: Final = 900
     N_("Shows the posts in a channel. Without --since or --before, shows the latest ones."),
     CHANNEL,
     options=(SINCE, BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
+    covers_channel=True,
 )
 async def history(client: CommandRunner, channel: str, **page: Any) -> None:
     await _show_page(client, partial(client.board.history, channel), **page)
@@ -103,6 +104,7 @@ async def _show_page(
     ),
     needs_proxy=True,
     lists_channels=True,
+    covers_channel=True,
 )
 async def tail(
     client: CommandRunner, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None

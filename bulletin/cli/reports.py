@@ -10,9 +10,9 @@ from bulletin.cli.arguments import CHANNEL, NUMBER
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import Argument, command
-from bulletin.cli.space_names import fetch_space_names
 from bulletin.client.connection import Refused
 from bulletin.client.downloads import save
+from bulletin.client.space_names import fetch_space_names
 from bulletin.core.board.settings import MUTED
 from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.errors import N_, Code, Reason, Refusal

@@ -33,6 +33,7 @@ from bulletin.runtime.option_types import FLAG, Option
         Option("follow", FLAG, N_("be notified of later replies in the thread")),
         Option("unfollow", FLAG, N_("stop being notified of replies in the thread")),
     ),
+    covers_channel=True,
 )
 async def thread(host: CommandRunner, channel: str, seq: int | None, **options: Any) -> None:
     """Print, follow or unfollow the thread of a post. Without a number, list the channel's threads."""

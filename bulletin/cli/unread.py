@@ -27,6 +27,7 @@ from bulletin.runtime.option_types import FLAG, Option
     ),
     needs_user=True,
     lists_channels=True,
+    covers_channel=True,
 )
 async def unread(host: CommandContext, channel: str | None, seq: int | None, *, clear: bool) -> None:
     """Mark a post as unread, or with ``clear`` everything as read. Otherwise print the unread counts."""

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
         Option("invite", TEXT, N_("ignored: a webhook needs no invitation code")),
         YES,
     ),
+    covers_channel=True,
 )
 async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, **options: Any) -> None:
     """Create a webhook, or list or revoke webhooks if an option says so."""

@@ -27,6 +27,8 @@ their fields. Its modules are internal:
     conversations, polls      its methods for threads, votes, group conversations and read positions;
                               refused poll options
     directory                 its methods that find people and read class lists
+    spaces, space_names       its methods for spaces; resolving a space's name, and ``SPACE/TITLE``
+    channel_paths             replaces ``SPACE/TITLE`` in its requests
     reports                   its methods that report posts and review reports
     connection, reactor       sockets and timers; Twisted on asyncio
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses

@@ -20,6 +20,7 @@ from urllib.parse import quote
 import attrs
 from twisted.internet.defer import DeferredQueue
 
+from bulletin.client import space_names
 from bulletin.client.arguments import (
     NUMBER_AFTER_POST,
     OMITTED,
@@ -36,6 +37,7 @@ from bulletin.client.attachments import (
     download,
 )
 from bulletin.client.bots import BotOperations
+from bulletin.client.channel_paths import ChannelPaths
 from bulletin.client.connection import (
     SESSION_BYTES,
     AnyResult,
@@ -77,9 +79,6 @@ from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 from bulletin.system.time_zone import local_zone
-
-LISTED_CHANNELS_MAX: Final = 1_000_000
-"""Ends a listing that never would. With archived channels, a board can have far more than its limit."""
 
 LOGIN_ATTEMPTS_MAX: Final = 20
 """Maximum login attempts while the board is overloaded, as it is when a whole class logs in at once."""
@@ -145,10 +144,18 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
     :param default_secret: replaces an empty `secret`, the string that authorizes editing a post without a
         password. It is not used for a post whose id the caller supplies: another machine may retry such a
         post, and a retry must carry the same secret.
+    :param paths: whether a careful client takes ``SPACE/TITLE`` for a channel. An existing channel's exact
+        name always wins.
     """
 
     def __init__(
-        self, link: BoardConnection, user: str = "", *, careful: bool = True, default_secret: str = ""
+        self,
+        link: BoardConnection,
+        user: str = "",
+        *,
+        careful: bool = True,
+        default_secret: str = "",
+        paths: bool = True,
     ) -> None:
         self.link = link
         link.user = lambda: self.user
@@ -157,6 +164,7 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         self._has_invalid_token = False
         self._careful = careful
         self._spellings: dict[str, str] = {}
+        self._paths = ChannelPaths(self) if careful and paths else None
         self._followers: dict[Stream, DeferredQueue[Event | None]] = {}
         """The queue of the loop that follows each stream. None says that another loop has taken one over."""
         self._default_secret = default_secret
@@ -174,7 +182,7 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
     @property
     def user(self) -> str:
         """The user's name, in the board's spelling."""
-        return self.spelled(self._user)
+        return self._corrected(self._user)
 
     @user.setter
     def user(self, name: str) -> None:
@@ -185,6 +193,9 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
 
         The name is returned unchanged if no earlier reply has revealed another spelling.
         """
+        return (self._paths.latest.get(name) if self._paths else None) or self._corrected(name)
+
+    def _corrected(self, name: str) -> str:
         return self._spellings.get(name, name)
 
     async def near(self, refused: Refused) -> str | None:
@@ -282,7 +293,7 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         :param mine: lets the board omit the channels that the user can't read.
         """
         channels: dict[str, int | None] = {}
-        while len(channels) < (LISTED_CHANNELS_MAX if most is None else most):
+        while len(channels) < (space_names.LISTED_CHANNELS_MAX if most is None else most):
             page = await self.ask(
                 requests.ListChannels(_read_level(local=local), after, mine), replies.ChannelNames
             )
@@ -296,6 +307,8 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         self, channel: str, *, private: bool = False, announcements: bool = False, threads: bool = False
     ) -> bool:
         """Create a channel, unless it exists. An existing channel keeps its kind.
+
+        The name is never read as ``SPACE/TITLE``. For a channel in a space, use `add_space_channel`.
 
         :param private: whether only its members can read it. This needs a login with a password.
         :param announcements: whether only its owners, moderators and webhooks can post. So does this.
@@ -769,20 +782,28 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
                         return
                     continue
                 if isinstance(event, Failed) and isinstance(event.why, Refusal):
-                    kind, name = event.stream.kind, event.stream.name
-                    if self._recover_from(Refused(event.why, "", name)):
+                    retried = await self._name_to_retry(event.stream, event.why)
+                    if retried is not None:
                         self._unfollow(event.stream)
-                        subscribe(kind, name)
+                        subscribe(event.stream.kind, retried)
                         continue
                 yield event
         finally:
             for stream in [each for each, queue in self._followers.items() if queue is events]:
                 self._unfollow(stream)
 
+    async def _name_to_retry(self, stream: Stream, refusal: Refusal) -> str | None:
+        """Return the name under which to follow a refused stream again, or None if that would not help."""
+        if self._paths and stream.kind is StreamKind.CHANNEL and refusal.retry_after is None:
+            self._paths.exact_names.discard(stream.name)
+            if (channel := await self._paths.resolve(stream.name)) != stream.name:
+                return channel
+        return stream.name if self._recover_from(Refused(refusal, "", stream.name)) else None
+
     def _subscribe(
         self, events: DeferredQueue[Event | None], since: int | None, last: int, kind: StreamKind, name: str
     ) -> None:
-        stream = Stream(kind, self.spelled(name))
+        stream = Stream(kind, self._corrected(name))
         if (previous := self._followers.get(stream)) is not events:
             self._unfollow(
                 stream
@@ -811,6 +832,8 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         id: str | None = None,  # noqa: A002 - the wire's own word
     ) -> AnyResult:
         """Send a request and return its result, correcting names where possible; see `BoardConnection.ask`."""
+        if self._paths:
+            request = await self._paths.resolve_in(request)
         while True:
             corrected = self._correct_names(request)
             if isinstance(corrected, Write):
@@ -845,6 +868,8 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
             self.link.caller.token = None  # if an administrator has freed the name, it needs no token
             self._has_invalid_token = True
             return True
+        if self._paths and refused.name and refused.refusal.code is Code.NO_SUCH_CHANNEL:
+            self._paths.exact_names.discard(refused.name)
         return self.learn(refused)
 
     def learn(self, refused: Refused) -> bool:
@@ -866,7 +891,9 @@ class Board(ReportOperations, SpaceOperations, BotOperations):
         if isinstance(request, requests.History):
             return attrs.evolve(request, query=self._correct_names(request.query))
         names = {field: getattr(request, field, None) for field in _NAME_ATTRIBUTES}
-        return attrs.evolve(request, **{field: self.spelled(name) for field, name in names.items() if name})
+        return attrs.evolve(
+            request, **{field: self._corrected(name) for field, name in names.items() if name}
+        )
 
 
 def default_device_name(suffix: str = "") -> str:

@@ -127,6 +127,11 @@ class ProgramOptions(dict[str, Any]):
         )
         return "\n".join((usage_, *format_options(self.table, self.language)))
 
+    def help_about(self, arguments: Sequence[str]) -> str:
+        """Return the help for a command line with these positional arguments."""
+        del arguments
+        return self.help()
+
     # Helpers for subclasses
 
     @property
@@ -180,7 +185,7 @@ class ProgramOptions(dict[str, Any]):
             if option.kind.repeatable and option.name in values:
                 values[option.name] = "\0".join(text for name, text in options if name == f"--{option.name}")
         if "help" in values:
-            print_and_exit(self.help())
+            print_and_exit(self.help_about(rest))
         if "version" in values:
             print_and_exit(describe_versions())
         return {name: "yes" if name in flags else text for name, text in values.items()}, rest

@@ -47,7 +47,7 @@ class SpaceTests(SpaceCase):
         self.run_as("bia", "space join", link, status=1)
         self.run_as("ana", "space revoke 7A", *self.values("id", "ana", "space links 7A"))
         self.assertEqual(self.records("ana", "space links 7A"), [])
-        self.run_as("ana", "space archive 7A --dry-run", status=2)
+        self.run_as("ana", "space archive 7A --dry-run")
         self.run_as("ana", "channel 7A/Avisos archive", status=1)
         for action, status in (("archive", 1), ("unarchive", 0)):
             self.run_as("ana", f"space {action} 7A")
@@ -300,6 +300,25 @@ class SyncTests(SpaceCase):
         self.run_as("bia", "history Física/Chat", status=1)
         self.board.configure("administrador", None, "ana")
         self.sync("Física,caio,owner", user="bia", status=1)
+
+    def test_only_the_option_makes_teachers_and_only_of_the_files_human_owners(self):
+        self.run_as("bia", "bot add robo")
+        self.sync("7A,caio,owner")
+        rows = "7A,bia,owner 7A,robo,owner 7A,eva,owner 7A,caio, geral,caio,owner"
+        for options, planned, teachers in (
+            ("--yes", [], []),
+            ("--teachers --dry-run", ["bia"], []),
+            ("--teachers --yes", ["bia"], ["bia"]),
+            ("--teachers --yes", None, ["bia"]),
+        ):
+            self.assertEqual(self.sync(rows, options, status=1)[0].get("teachers"), planned)
+            self.assertEqual(list(self.board.settings.by_subject("convida")), teachers)
+
+    def test_a_deleted_name_does_not_update_a_similar_space(self):
+        for command in "create Física", "create Fisica", "delete --yes Física":
+            self.run_as("ana", f"space {command}")
+        self.sync("Física,bia,", status=1)
+        self.assertEqual(list(self.roster("Fisica")), ["ana"])
 
     def test_a_title_does_not_capture_another_class(self):
         self.sync("7A,caio,owner")

@@ -98,6 +98,24 @@ class SpaceTests(SynchronousTestCase):
         self.patch(space_queries, "SPACES_PER_PAGE", 1)
         self.successResultOf(self.run_term(CoreBoard().with_page()))
 
+    def test_path_names_a_channel_unless_another_has_that_exact_name(self):
+        self.successResultOf(self.use_paths(Board(DirectLink(CoreBoard()), "ana")))
+
+    async def use_paths(self, ana):
+        await ana.login("segredo")
+        for space in "c" * 64, "calc":
+            lab = (await ana.create_space(space, {"Mural": "chat", "Lab": "chat"})).channels[1]
+            path = f"{space}/lab"
+            for _ in range(2):
+                self.assertEqual((await ana.publish(path, "oi", id=space[:4])).stream, lab)
+            await ana.edit(path, 1, "olá")
+            await ana.set_notifications(path, "none")
+            self.assertEqual([post.text for post in (await ana.history(path)).posts], ["olá"])
+        self.assertTrue(await ana.create(path))
+        self.assertEqual((await ana.publish(path, "oi")).stream, path)
+        for ambiguous_or_unknown in "calc/Lab", "calc/nada":
+            self.failureResultOf(ana.publish(ambiguous_or_unknown, "oi"), Refused)
+
     def test_mistakes_are_corrected_or_named(self):
         self.successResultOf(self.make_mistakes(CoreBoard()))
 

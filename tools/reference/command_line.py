@@ -39,14 +39,19 @@ def command_sections(parser: type[CommandParser], plugin: str) -> Iterator[str]:
     yield option_table(parser.table)
     for command in commands:
         yield f"### bulletin {command.short}"
-        if command.arguments:
+        if command.usage(ENGLISH):
             yield code(f"bulletin {command.short} {command.usage(ENGLISH)}")
         yield escape(command.help(ENGLISH))
         if command.name != command.short:
             yield f"Its `twistd` form is `twistd {plugin} {command.name}`."
-        subcommands = ((code(name), escape(text)) for name, text in command.subcommands(ENGLISH))
+        subcommands = ((code(name), escape(text)) for name, text in command.describe_subcommands(ENGLISH))
         yield table(("subcommand", "purpose"), subcommands)
         yield option_table(command.options)
+        for child in command.children:
+            if child.options or child.description:
+                yield f"#### bulletin {command.short} {child.name}"
+                yield escape(child.help(ENGLISH))
+                yield option_table(child.options)
 
 
 def service_sections() -> Iterator[str]:

@@ -13,13 +13,14 @@ from bulletin.cli.admin.control_client import (
 )
 from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.old_copies import say_old_copies
-from bulletin.cli.admin.personal_data import erase_accounts, fetch_posts
+from bulletin.cli.admin.personal_data import erase_accounts, fetch_last_post_times, fetch_posts
 from bulletin.cli.lists.files import read_list_file
 from bulletin.cli.lists.leavers import read_leavers
 from bulletin.cli.lists.options import Words
 from bulletin.cli.lists.preview import describe_columns
 from bulletin.cli.output import name_list
 from bulletin.cli.progress import with_progress
+from bulletin.cli.signs_of_use import SignsOfUse, format_date, name_with_title, say_doubtful
 from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import BANNED
 from bulletin.core.board.text.class_lists.headings import Column
@@ -95,10 +96,13 @@ async def remove_or_erase_listed(
     words: Words,
     *,
     erases: bool,
-    yes: bool,
     keep_webhooks: bool,
+    **flags: bool,
 ) -> None:
-    """Remove or erase the people in a file, after showing who they are."""
+    """Remove or erase the people in a file, after showing who they are.
+
+    :param flags: ``yes`` and ``dry_run``.
+    """
     show, text = admin.show, read_list_file(file)
     accounts = (await fetch_accounts(admin)).accounts
     spellings = {name for each in accounts for name in _spellings(each)}
@@ -123,14 +127,16 @@ async def remove_or_erase_listed(
         raise UserError(
             N_("Nothing was changed. The file needs one user name in each line, or a column 'user'.")
         )
-    _preview(admin, chosen.values())
-    show.record(type="plan", users=list(chosen), columns=columns._asdict())
+    people = [{"user": name, **signs._asdict()} for name, signs in (await _preview(admin, chosen)).items()]
+    show.record(type="plan", users=list(chosen), columns=columns._asdict(), people=people)
     if earlier := [name for name, each in chosen.items() if each.is_erased]:
         show.say(N_("The erasure of these accounts was begun earlier: {users}"), users=name_list(earlier))
     await warn_of_lost_roles(admin, chosen)
     if not erases:
         warning = N_("This ends the logins, roles and bots of these people ({number}). Their posts stay.")
-        await admin.warn_and_confirm(warning, yes=yes, number=len(chosen))
+        show.notice(warning, number=len(chosen))
+        if not await admin.approve_plan(**flags):
+            return
         for name in with_progress(
             show, N_("Removing"), [name for name in chosen if not chosen[name].person.is_removed]
         ):
@@ -145,7 +151,9 @@ async def remove_or_erase_listed(
         "This permanently deletes these accounts ({number}) with all their posts, sent messages, attachments, "
         "reactions, votes, bots and settings."
     )
-    await admin.warn_and_confirm(warning, yes=yes, number=len(chosen))
+    show.notice(warning, number=len(chosen))
+    if not await admin.approve_plan(**flags):
+        return
     count = await erase_accounts(admin, list(chosen), {name for name in chosen if chosen[name].is_erased})
     message = N_("Erased accounts: {accounts}. Deleted posts: {number}. Earlier backups still contain them.")
     show.say(message, accounts=len(chosen), number=count)
@@ -182,16 +190,42 @@ def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> di
     return {each.name: each for row in rows for each in meanings[row]}
 
 
-def _preview(admin: Admin, accounts: Collection[Account]) -> None:
+async def _preview(admin: Admin, accounts: Mapping[str, Account]) -> dict[str, SignsOfUse]:
+    """Print the people, first those who don't look like graduates. Return their signs in that order."""
+    show, times = admin.show, await fetch_last_post_times(admin, list(accounts))
+    signs = {
+        name: SignsOfUse.of(
+            times.get(name),
+            admin.now().wall,
+            administrator=each.person.is_administrator,
+            teacher=each.person.may_invite,
+            staff=bool(each.owned_spaces) or each.is_moderator,
+            bot=bool(each.person.owner),
+            enrolled=each.is_enrolled,
+        )
+        for name, each in accounts.items()
+    }
+    signs = dict(sorted(signs.items(), key=lambda item: item[1].sort_key))
     admin.print_table(
-        (N_("user"), N_("display name"), N_("latest space"), N_("attachments")),
+        (
+            N_("user"),
+            N_("display name"),
+            N_("latest space"),
+            N_("attachments"),
+            N_("last post"),
+            N_("warning"),
+        ),
         (
             (
                 each.name,
                 each.person.display_name or "-",
-                each.latest_space or "-",
+                name_with_title(show, each.latest_space, each.latest_title) if each.latest_space else "-",
                 format_size(each.file_bytes),
+                format_date(signs[each.name].last_post_at),
+                f"! {signs[each.name].describe_doubts(show)}" if signs[each.name].doubts else "",
             )
-            for each in accounts
+            for each in map(accounts.__getitem__, signs)
         ),
     )
+    say_doubtful(show, [name for name in signs if signs[name].doubts])
+    return signs

@@ -2,7 +2,7 @@
 
 import json
 from base64 import b64decode
-from collections.abc import AsyncIterator, Container, Sequence
+from collections.abc import AsyncIterator, Container, Iterator, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Any
 
@@ -58,6 +58,23 @@ async def _batches(
         progress.update(admin.show.language.count("{number} post", "{number} posts", count))
 
 
+def _scans_of(names: Sequence[str]) -> Iterator[ListUserPosts]:
+    for start in range(0, len(names), AUTHORS_PER_SCAN_MAX):
+        first, *others = names[start : start + AUTHORS_PER_SCAN_MAX]
+        yield ListUserPosts(ReadLevel.LINEARIZABLE, first, others=tuple(others))
+
+
+async def fetch_last_post_times(admin: Admin, names: Sequence[str]) -> dict[str, float]:
+    """Return the time of each user's last post or private message. Those without any are left out."""
+    times: dict[str, float] = {}
+    with Progress(admin.show.console) as progress:
+        for query in _scans_of(names):
+            async for posts in _batches(admin, query, progress):
+                for post in posts:
+                    times[post.user] = max(post.written, times.get(post.user, post.written))
+    return times
+
+
 async def erase_accounts(admin: Admin, names: Sequence[str], locked_out: Container[str] = ()) -> int:
     """Erase users with their bots, and return the number of deleted posts.
 
@@ -77,12 +94,10 @@ async def erase_accounts(admin: Admin, names: Sequence[str], locked_out: Contain
             admin.show, N_("Removing"), [each for each in names if each not in locked_out]
         ):
             await step(name)
-        for start in range(0, len(names), AUTHORS_PER_SCAN_MAX):
-            first, *others = names[start : start + AUTHORS_PER_SCAN_MAX]
-            scan = ListUserPosts(ReadLevel.LINEARIZABLE, first, others=tuple(others))
+        for scan in _scans_of(names):
             with Progress(admin.show.console) as progress:
                 async for posts in _batches(admin, scan, progress):
-                    count += (await step(first, *posts)).count
+                    count += (await step(scan.author, *posts)).count
         for name in with_progress(admin.show, N_("Erasing the account's data…"), names):
             while (await step(name)).more:
                 pass

@@ -104,6 +104,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         Option("names-from", TEXT, N_("remove or erase the people in this file, instead of NAME")),
         Option("columns", COLUMNS, N_("with --names-from: the headings, as in user=Login,status=Phase")),
         Option("map", WORDS, N_("with --names-from: what other statuses mean, as in G=left-school")),
+        Option("dry-run", FLAG, N_("with --names-from: only show the people")),
         Option("latest-space", FLAG, N_("list everybody with their latest space, to help write that file")),
         DELETE_RECENT,
         Option("everything", FLAG, N_("with --delete-recent: also their private messages and new channels")),
@@ -116,6 +117,7 @@ async def users(
     *,
     names_from: str | None,
     latest_space: bool,
+    dry_run: bool,
     **options: Any,
 ) -> None:
     columns, words = options.pop("columns") or {}, options.pop("map") or Words()
@@ -134,8 +136,11 @@ async def users(
             words,
             erases=name == "erase",
             yes=options["yes"],
+            dry_run=dry_run,
             keep_webhooks=options["keep_webhooks"],
         )
+    elif dry_run and action:
+        raise UsageError(N_("--dry-run works only with --names-from"))
     else:
         await _manage_user(admin, name, action, **options)
 

@@ -10,10 +10,10 @@ from twisted.logger import Logger
 from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.outage_notice import OutageMonitor, is_transient
 from bulletin.cli.output import crash_message
-from bulletin.cli.space_names import fetch_space_names
 from bulletin.client.api import Board
 from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused, as_definite
 from bulletin.client.directory import if_supported
+from bulletin.client.space_names import fetch_space_names
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.text import validation
 from bulletin.core.client.caller import Unreachable
@@ -53,7 +53,7 @@ class RetryingClient(Board):
     def __init__(
         self, link: BoardConnection, renderer: Renderer, outage_monitor: OutageMonitor | None, *, exact: bool
     ) -> None:
-        super().__init__(link, renderer.user, careful=not exact)
+        super().__init__(link, renderer.user, careful=not exact, paths=False)
         self.renderer = renderer
         self.outage_monitor = outage_monitor
         self.is_interactive = outage_monitor is not None

@@ -8,14 +8,17 @@ from itertools import count, takewhile
 from pathlib import Path, PurePosixPath
 from typing import Final
 
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.pages import ConversationPage, describe_totals, render_index
 from bulletin.cli.output import CommandContext
 from bulletin.cli.parser import Argument, command
 from bulletin.cli.progress import Progress
-from bulletin.cli.space_names import title_with_space
+from bulletin.cli.spaces.selection import resolve_space
 from bulletin.client.connection import Refused
 from bulletin.client.directory import if_supported
+from bulletin.client.options import decode_argument
+from bulletin.client.space_names import title_with_space
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
 from bulletin.core.board.settings import TOPIC
@@ -29,11 +32,14 @@ from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.option_types import DIRECTORY, Option
+from bulletin.runtime.option_types import DIRECTORY, Option, OptionType
+from bulletin.system import SYSTEM
 from bulletin.system.paths import exists
 
 _GONE_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN)
 """The refusals for a channel that was deleted or made private after it was listed."""
+
+_REPEATED: Final = OptionType(lambda text: tuple(map(decode_argument, text.split("\0"))), repeatable=True)
 
 
 @command(
@@ -44,10 +50,15 @@ _GONE_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN)
         "the same directory again updates it."
     ),
     Argument(N_("CHANNEL"), "names", optional=True, many=True),
-    options=(Option("to", DIRECTORY, N_("the directory to write to"), "bulletin-export"),),
+    options=(
+        Option("to", DIRECTORY, N_("the directory to write to"), "bulletin-export"),
+        Option("space", _REPEATED, N_("export all channels of this space; may be repeated")),
+    ),
 )
-async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
-    """Export the named channels and private conversations, or all that the user may read."""
+async def export(host: CommandRunner, names: Sequence[str], to: Path, space: Sequence[str] | None) -> None:
+    """Export the named channels, spaces and private conversations, or all that the user may read."""
+    for typed in space or ():
+        names = [*names, *(await resolve_space(host, typed)).channels]
     progress = Progress(host.show.console)
     try:
         conversations = await (_find_named(host, names) if names else _find_all(host))
@@ -67,6 +78,21 @@ async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
     finally:
         host.show.console.clear_status()
     host.show.say(N_("Done. Open {file} in a browser."), file=str(to / INDEX))
+    if names and host.link.caller.token:
+        await _say_partial_spaces(host, conversations)
+
+
+async def _say_partial_spaces(host: CommandContext, conversations: Sequence[Conversation]) -> None:
+    """Warn of an export that has a space's name, which is also its first channel's, but not all channels."""
+    exported = {host.board.spelled(each.name) for each in conversations if not each.private}
+    message = N_(
+        "This saved only {number} of the {total} channels of {space}. To save all, add: --space {name}"
+    )
+    for each in await if_supported(host.board.spaces(exported)) or ():
+        number, total = len(exported.intersection(each.channels)), len(each.channels)
+        if number < total:
+            label = each.title or each.name
+            host.show.notice(message, number=number, total=total, space=label, name=SYSTEM.quote(each.name))
 
 
 async def _find_all(host: CommandContext) -> list[Conversation]:

@@ -1,8 +1,7 @@
 """The subcommands of ``space`` that list spaces, and create and manage one."""
 
-from collections.abc import Awaitable, Callable, Sequence
-from functools import partial
-from typing import Any, Final
+from collections.abc import Sequence
+from typing import Any
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.members import (
@@ -13,14 +12,11 @@ from bulletin.cli.members import (
 )
 from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import format_time, name_list, shown_name
-from bulletin.cli.space_names import fetch_space_names, folded
-from bulletin.cli.spaces import clearing
 from bulletin.cli.spaces.sync import Sync
 from bulletin.cli.spaces.sync_plan import Removal
 from bulletin.client.conversations import check_members
-from bulletin.client.suggestions import closest_match
-from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
-from bulletin.core.client.naming import normalize_name
+from bulletin.client.space_names import fetch_space_names
+from bulletin.core.board.settings import MEMBER, ROLE
 from bulletin.core.errors import N_
 from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.people_replies import Person
@@ -35,31 +31,7 @@ def command(client: CommandRunner, *words: str) -> str:
     return " ".join((client.options.runnable_command, *map(SYSTEM.quote, words)))
 
 
-async def resolve_argument(client: CommandRunner, placeholder: str, typed: str) -> str:
-    """Return the board's name for a typed space or channel. Files and lists of users stay as they are."""
-    if client.options["exact"] or placeholder not in {"SPACE", "CHANNEL", "NAME", "TITLE"}:
-        return typed
-    typed = normalize_name(typed)
-    if placeholder == "CHANNEL":
-        return (await fetch_space_names(client.board, typed)).resolve(typed) or typed
-    return await _resolve_space(client, typed) if placeholder == "SPACE" else typed
-
-
-async def _resolve_space(client: CommandRunner, typed: str) -> str:
-    board = client.board
-    if "*" in typed or await board.spaces([typed]):
-        return typed
-    spaces = await board.spaces(everything=(await board.settings(mine=True))[ADMINISTRATOR])
-    found = [each.name for each in spaces if folded(typed) in (folded(each.name), folded(each.title))]
-    if len(found) == 1:
-        return found[0]
-    if near := closest_match(typed, (each.title or each.name for each in spaces)):
-        raise UserError(N_("You have no space {space}. Did you mean {near}?"), space=typed, near=near)
-    message = N_("You have no space {space}. To list yours, run: {command}")
-    raise UserError(message, space=typed, command=command(client, "list"))
-
-
-async def _list(client: CommandRunner, **options: bool) -> None:
+async def list_spaces(client: CommandRunner, **options: bool) -> None:
     show, spaces = client.show, await client.board.spaces(everything=options["all"])
     for each in spaces:
         details = [show.language.count("{number} member", "{number} members", each.member_count)]
@@ -83,7 +55,7 @@ def _show_people(client: CommandRunner, template: str, users: Sequence[str]) -> 
         client.show.say(template, users=name_list(users, len(users)))
 
 
-async def _show(client: CommandRunner, space: str) -> None:
+async def show_space(client: CommandRunner, space: str) -> None:
     board, show = client.board, client.show
     roster, names = await board.space_members(space), await fetch_space_names(board)
     for found in await board.spaces([space]):
@@ -105,9 +77,9 @@ async def _show(client: CommandRunner, space: str) -> None:
         )
 
 
-async def _create(client: CommandRunner, name: str) -> None:
+async def create(client: CommandRunner, name: str) -> None:
     await client.board.create_space(name, language=client.show.language.code)
-    await _show(client, name)
+    await show_space(client, name)
     message = N_("To get a link that joins it, run: {command}")
     client.show.notice(message, command=command(client, "link", name))
 
@@ -120,13 +92,27 @@ async def _people(client: CommandRunner, words: Sequence[str], *, removes: bool)
     return people
 
 
-async def _set_roles(role: str | None, client: CommandRunner, space: str, *words: str) -> None:
+def _show_dry_run(client: CommandRunner, users: Sequence[str], **fields: object) -> None:
+    message = N_("People whom this would affect ({number}): {users}")
+    client.show.say(message, number=len(users), users=name_list(users, len(users)) or "-")
+    client.show.record(type="plan", users=users, **fields)
+    client.show.say(N_("Nothing was changed."))
+
+
+async def set_roles(
+    role: str | None, client: CommandRunner, space: str, words: Sequence[str], *, dry_run: bool
+) -> None:
     board, show, people = client.board, client.show, await _people(client, words, removes=role is None)
     if role is not None:
         check_members(people)
     # A class list includes the teacher, whom adding it must not demote.
     kept = (await board.space_members(space)).roles if role == MEMBER and len(people) > 1 else ()
     users = [each.name for each in people if each.name not in kept]
+    if dry_run:
+        current = (await board.space_members(space)).roles
+        changing = [user for user in users if current.get(user) != role]
+        _show_dry_run(client, changing, space=space, role=role and VALUES[ROLE][role])
+        return
     async with reporting_demoted_bots(client, space, role):
         result = await board.set_roles(space, dict.fromkeys(users, role))
     show.say(N_("Changes to the roster: {number}"), number=result.changed)
@@ -137,7 +123,7 @@ async def _set_roles(role: str | None, client: CommandRunner, space: str, *words
         show.notice(message, command=command(client, "link", "--replace", space))
 
 
-async def _link(client: CommandRunner, space: str, *, days: int | None, replace: bool) -> None:
+async def create_link(client: CommandRunner, space: str, *, days: int | None, replace: bool) -> None:
     show, link = client.show, await client.board.create_join_link(space, days=days, replace=replace)
     show.result([escape_controls(link.address)], id=link.id, link=link.address)
     if link.address.startswith("/"):
@@ -164,7 +150,7 @@ async def _link(client: CommandRunner, space: str, *, days: int | None, replace:
         show.notice(message, time=time)
 
 
-async def _links(client: CommandRunner, space: str) -> None:
+async def list_links(client: CommandRunner, space: str) -> None:
     show, links = client.show, await client.board.links(space)
     for link in links:
         message = N_("{id}, by {user}, until {time}. Uses: {number}")
@@ -176,13 +162,13 @@ async def _links(client: CommandRunner, space: str) -> None:
         show.notice(N_("There are no links."))
 
 
-async def _revoke(client: CommandRunner, space: str, link: str) -> None:
+async def revoke(client: CommandRunner, space: str, link: str) -> None:
     link = link.strip().lower()
     await client.board.revoke_link(link, space)
     client.show.result([client.show.translate(N_("The link was revoked."))], revoked=link)
 
 
-async def _join(client: CommandRunner, link: str) -> None:
+async def join(client: CommandRunner, link: str) -> None:
     joined = await client.board.join_space(link)
     names = await fetch_space_names(client.board)
     channels = name_list([*map(names.label, joined.channels)], len(joined.channels))
@@ -191,7 +177,7 @@ async def _join(client: CommandRunner, link: str) -> None:
     await disclose_receipts(client, joined.channels)
 
 
-async def _add_channel(
+async def add_channel(
     client: CommandRunner, space: str, title: str, *, announcements: bool, threads: bool
 ) -> None:
     if announcements and threads:
@@ -204,32 +190,40 @@ async def _add_channel(
     client.show.record(space=space, channel=channel)
 
 
-async def _move_in(client: CommandRunner, space: str, channel: str, *, yes: bool) -> None:
+async def move_in(client: CommandRunner, space: str, channel: str, *, yes: bool, dry_run: bool) -> None:
     effect = await client.board.check_move(channel, space)
     _show_people(client, N_("These will gain access, also to the earlier posts: {users}"), effect.gain)
     _show_people(client, N_("These will lose access: {users}"), effect.lose)
     _show_people(client, N_("These will be muted in the whole space: {users}"), effect.muted)
     client.show.record(type="plan", gain=effect.gain, lose=effect.lose, muted=effect.muted)
+    if dry_run:
+        client.show.say(N_("Nothing was changed."))
+        return
     if not yes:
         await client.confirm(N_("Move {channel} into {space}? [y/N]"), channel=channel, space=space)
     await client.board.move_channel(channel, space)
-    await _show(client, space)
+    await show_space(client, space)
 
 
-async def _move_out(client: CommandRunner, channel: str) -> None:
+async def move_out(client: CommandRunner, channel: str) -> None:
     await client.board.move_channel(channel, None)
     name = client.board.spelled(channel)
     client.show.say(N_("{name} is in no space now, and has its own roster."), name=name)
     client.show.record(channel=name, space=None)
 
 
-async def _rename(client: CommandRunner, space: str, title: str) -> None:
+async def rename(client: CommandRunner, space: str, title: str) -> None:
     await client.board.rename_space(space, title)
-    await _show(client, space)
+    await show_space(client, space)
 
 
-async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> None:
-    for person in await _people(client, words, removes=not allowed):
+async def allow_invites(client: CommandRunner, words: Sequence[str], *, allowed: bool, dry_run: bool) -> None:
+    people = await _people(client, words, removes=not allowed)
+    if dry_run:
+        changing = [each.name for each in people if each.may_invite != allowed]
+        _show_dry_run(client, changing, may_invite=allowed)
+        return
+    for person in people:
         await client.board.allow_inviting(person.name, allowed=allowed)
         message = (
             N_("{user} may invite new people.") if allowed else N_("{user} may no longer invite new people.")
@@ -238,7 +232,7 @@ async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> N
         client.show.record(user=person.name, may_invite=allowed)
 
 
-async def _sync(
+async def sync(
     client: CommandRunner,
     file: str,
     *,
@@ -252,31 +246,5 @@ async def _sync(
     if remove_missing and remove_left:
         raise UsageError(N_("choose either --remove-missing or --remove-left"))
     words = flags.pop("map")
-    return await Sync(client, adopts=adopt, resets=reset, removal=removal).run(file, words=words, **flags)
-
-
-ACTIONS: Final[dict[str, Callable[..., Awaitable[int | None]]]] = {
-    "list": _list,
-    "show": _show,
-    "create": _create,
-    "member": partial(_set_roles, MEMBER),
-    "moderator": partial(_set_roles, MODERATOR),
-    "owner": partial(_set_roles, OWNER),
-    "remove": partial(_set_roles, None),
-    "link": _link,
-    "links": _links,
-    "revoke": _revoke,
-    "join": _join,
-    "add-channel": _add_channel,
-    "move-in": _move_in,
-    "move-out": _move_out,
-    "rename": _rename,
-    "archive": partial(clearing.archive, archived=True),
-    "unarchive": partial(clearing.archive, archived=False),
-    "keep-days": partial(clearing.set_retention, "keep-days"),
-    "keep-posts": partial(clearing.set_retention, "keep-posts"),
-    "delete": clearing.delete,
-    "allow-invites": partial(_allow_invites, allowed=True),
-    "deny-invites": partial(_allow_invites, allowed=False),
-    "sync": _sync,
-}
+    job = Sync(client, adopts=adopt, resets=reset, removal=removal, appoints_teachers=flags.pop("teachers"))
+    return await job.run(file, words=words, **flags)

@@ -1,128 +1,189 @@
 """The subcommands of ``space``: their arguments, options and help."""
 
-from typing import Any, Final, NamedTuple
+from functools import partial
+from typing import Any, Final
 
+from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.lists.options import COLUMNS, WORDS
-from bulletin.cli.moderation import USERS
-from bulletin.cli.parser import YES, Argument, command
-from bulletin.cli.spaces.actions import ACTIONS, resolve_argument
+from bulletin.cli.parser import DRY_RUN, YES, Argument, command, subcommand
+from bulletin.cli.spaces import actions, clearing
+from bulletin.cli.spaces.selection import resolve_space
+from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
+from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
 from bulletin.core.wire.people_requests import LINK_DAYS_MAX
-from bulletin.i18n import Language, UserError
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option, integer
 
+_SPACE: Final = Argument(N_("SPACE"), "space")
+_SPACES: Final = Argument(N_("SPACE"), "spaces", many=True)
+_USERS: Final = Argument(N_("USER"), "words", many=True)
+_TITLE: Final = Argument(N_("TITLE"), "title")
+_NUMBER: Final = Argument(N_("NUMBER"), "number")
 
-class Subcommand(NamedTuple):
-    """The declaration of a subcommand. `bulletin.cli.spaces.actions.ACTIONS` has its coroutine."""
-
-    arguments: tuple[str, ...]
-    summary: str
-    options: tuple[str, ...] = ()
-
-
-SPACE: Final = N_("SPACE")
-
-SUBCOMMANDS: Final = {
-    "list": Subcommand((), N_("list your spaces"), ("all",)),
-    "show": Subcommand((SPACE,), N_("show its channels and its roster")),
-    "create": Subcommand((N_("NAME"),), N_("create a space with announcements, questions and chat")),
-    "member": Subcommand((SPACE, *USERS), N_("add users as members")),
-    "moderator": Subcommand((SPACE, *USERS), N_("appoint moderators, who can also add and remove members")),
-    "owner": Subcommand((SPACE, *USERS), N_("appoint owners")),
-    "remove": Subcommand((SPACE, *USERS), N_("remove users; give your own name to leave")),
-    "link": Subcommand((SPACE,), N_("print a new link that joins it"), ("days", "replace")),
-    "links": Subcommand((SPACE,), N_("list its links")),
-    "revoke": Subcommand((SPACE, "ID"), N_("revoke a link")),
-    "join": Subcommand(("LINK",), N_("join a space")),
-    "add-channel": Subcommand((SPACE, N_("TITLE")), N_("add a channel"), ("announcements", "threads")),
-    "move-in": Subcommand((SPACE, N_("CHANNEL")), N_("give a private channel the space's roster"), ("yes",)),
-    "move-out": Subcommand((N_("CHANNEL"),), N_("take a channel out; it keeps the roster")),
-    "rename": Subcommand((SPACE, N_("TITLE")), N_("change the space's title")),
-    "archive": Subcommand(
-        (N_("SPACE…"),), N_("end the term: all channels become read-only, and the links stop"), ("yes",)
-    ),
-    "unarchive": Subcommand((N_("SPACE…"),), N_("undo that"), ("yes",)),
-    "keep-days": Subcommand(
-        (N_("SPACE…"), N_("NUMBER")),
-        N_("permanently delete posts after this many days; 0 keeps all posts"),
-        ("yes",),
-    ),
-    "keep-posts": Subcommand(
-        (N_("SPACE…"), N_("NUMBER")),
-        N_("keep only this many posts in each channel; 0 keeps all posts"),
-        ("yes",),
-    ),
-    "delete": Subcommand((N_("SPACE…"),), N_("delete all channels, posts and attachments"), ("yes",)),
-    "allow-invites": Subcommand(USERS, N_("let these users' links create accounts (administrators)")),
-    "deny-invites": Subcommand(USERS, N_("undo that")),
-    "sync": Subcommand(
-        (N_("FILE"),),
-        N_("update rosters from a table of space, user and role, or an export's folder (administrators)"),
-        ("yes", "dry-run", "adopt", "reset", "remove-missing", "remove-left", "columns", "map"),
-    ),
-}
-
-OPTIONS: Final = (
-    Option("all", FLAG, N_("list: every space of the board (administrators)")),
-    Option("days", integer(1, LINK_DAYS_MAX), N_("link: for how many days it works; by default 7")),
-    Option("replace", FLAG, N_("link: revoke the space's other links")),
-    Option("announcements", FLAG, N_("add-channel: only owners, moderators and webhooks can post")),
-    Option("threads", FLAG, N_("add-channel: each post begins a thread")),
-    Option("dry-run", FLAG, N_("sync: only show what would change")),
-    Option("columns", COLUMNS, N_("sync: the headings, as in space=Class,user=Login")),
-    Option("map", WORDS, N_("sync: what other roles and statuses mean, as in P=owner,W=left")),
-    Option("adopt", FLAG, N_("sync: take over the spaces whose creator is no administrator")),
-    Option("reset", FLAG, N_("sync: remove the spaces' mutes, retention limits and non-owners' webhooks")),
-    Option("remove-missing", FLAG, N_("sync: remove the ordinary members whom the file omits, except bots")),
-    Option("remove-left", FLAG, N_("sync: remove only the ordinary members who the file says have left")),
-    YES,
+_ROSTER_CHANGES: Final = (
+    ("member", MEMBER, N_("add users as members")),
+    ("moderator", MODERATOR, N_("appoint moderators, who can also add and remove members")),
+    ("owner", OWNER, N_("appoint owners")),
+    ("remove", None, N_("remove users; give your own name to leave")),
 )
 
-
-def subcommand_help(language: Language) -> list[tuple[str, str]]:
-    say = language.translate
-    return [
-        (name, ": ".join(filter(None, (" ".join(map(say, each.arguments)), say(each.summary)))))
-        for name, each in SUBCOMMANDS.items()
-    ]
+_SUBCOMMANDS: Final = (
+    subcommand(
+        "list",
+        actions.list_spaces,
+        N_("list your spaces"),
+        options=(Option("all", FLAG, N_("every space of the board (administrators)")),),
+    ),
+    subcommand("show", actions.show_space, N_("show a space's channels and its roster"), _SPACE),
+    subcommand(
+        "create",
+        actions.create,
+        N_("create a space with announcements, questions and chat"),
+        Argument(N_("NAME"), "name"),
+    ),
+    *(
+        subcommand(name, partial(actions.set_roles, role), summary, _SPACE, _USERS, options=(DRY_RUN,))
+        for name, role, summary in _ROSTER_CHANGES
+    ),
+    subcommand(
+        "link",
+        actions.create_link,
+        N_("print a new link that joins a space"),
+        _SPACE,
+        options=(
+            Option("days", integer(1, LINK_DAYS_MAX), N_("for how many days the link works; by default 7")),
+            Option("replace", FLAG, N_("revoke the space's other links")),
+        ),
+    ),
+    subcommand("links", actions.list_links, N_("list a space's links"), _SPACE),
+    subcommand("revoke", actions.revoke, N_("revoke a link"), _SPACE, Argument("ID", "link")),
+    subcommand("join", actions.join, N_("join a space"), Argument("LINK", "link")),
+    subcommand(
+        "add-channel",
+        actions.add_channel,
+        N_("add a channel"),
+        _SPACE,
+        _TITLE,
+        options=(
+            Option("announcements", FLAG, N_("only owners, moderators and webhooks can post")),
+            Option("threads", FLAG, N_("each post begins a thread")),
+        ),
+    ),
+    subcommand(
+        "move-in",
+        actions.move_in,
+        N_("give a private channel the space's roster"),
+        _SPACE,
+        CHANNEL,
+        options=(DRY_RUN, YES),
+    ),
+    subcommand("move-out", actions.move_out, N_("take a channel out; it keeps the roster"), CHANNEL),
+    subcommand("rename", actions.rename, N_("change the space's title"), _SPACE, _TITLE),
+    subcommand(
+        "archive",
+        partial(clearing.archive, archived=True),
+        N_("end the term: all channels become read-only, and the links stop"),
+        _SPACES,
+        description=N_(
+            "Makes all channels of these spaces read-only, and suspends their links. "
+            "A pattern such as '*2026-1' matches the names of active spaces."
+        ),
+        options=(DRY_RUN, YES),
+    ),
+    subcommand(
+        "unarchive",
+        partial(clearing.archive, archived=False),
+        N_("make archived spaces active again"),
+        _SPACES,
+        description=N_(
+            "Makes these spaces active again. "
+            "A pattern such as '*2026-1' matches the names of archived spaces."
+        ),
+        options=(DRY_RUN, YES),
+    ),
+    subcommand(
+        "keep-days",
+        partial(clearing.set_retention, "keep-days"),
+        N_("permanently delete posts after this many days; 0 keeps all posts"),
+        _SPACES,
+        _NUMBER,
+        description=N_(
+            "Permanently deletes the posts of these spaces after NUMBER days. 0 keeps all posts. "
+            "A pattern such as '*2026-1' matches the names of archived spaces."
+        ),
+        options=(DRY_RUN, YES),
+    ),
+    subcommand(
+        "keep-posts",
+        partial(clearing.set_retention, "keep-posts"),
+        N_("keep only this many posts in each channel; 0 keeps all posts"),
+        _SPACES,
+        _NUMBER,
+        description=N_(
+            "Keeps the newest NUMBER posts of each channel, and permanently deletes the rest. "
+            "0 keeps all posts. A pattern such as '*2026-1' matches the names of archived spaces."
+        ),
+        options=(DRY_RUN, YES),
+    ),
+    subcommand(
+        "delete",
+        clearing.delete,
+        N_("permanently delete all channels, posts and attachments"),
+        _SPACES,
+        description=N_(
+            "Permanently deletes these spaces, with all their channels, posts and attachments. "
+            "A pattern such as '*2026-1' matches the names of archived spaces."
+        ),
+        options=(DRY_RUN, YES),
+    ),
+    subcommand(
+        "allow-invites",
+        partial(actions.allow_invites, allowed=True),
+        N_("let these users' links create accounts (administrators)"),
+        _USERS,
+        options=(DRY_RUN,),
+    ),
+    subcommand(
+        "deny-invites",
+        partial(actions.allow_invites, allowed=False),
+        N_("stop these users' links from creating accounts (administrators)"),
+        _USERS,
+        options=(DRY_RUN,),
+    ),
+    subcommand(
+        "sync",
+        actions.sync,
+        N_("update rosters from a table of space, user and role, or an export's folder (administrators)"),
+        Argument(N_("FILE"), "file"),
+        options=(
+            Option("columns", COLUMNS, N_("the headings, as in space=Class,user=Login")),
+            Option("map", WORDS, N_("what other roles and statuses mean, as in P=owner,W=left")),
+            Option("adopt", FLAG, N_("take over the spaces whose creator is no administrator")),
+            Option("reset", FLAG, N_("remove the spaces' mutes, retention limits and non-owners' webhooks")),
+            Option(
+                "remove-missing", FLAG, N_("remove the ordinary members whom the file omits, except bots")
+            ),
+            Option("remove-left", FLAG, N_("remove only the ordinary members who the file says have left")),
+            Option("teachers", FLAG, N_("make the file's owners teachers, who may also invite new people")),
+            DRY_RUN,
+            YES,
+        ),
+    ),
+)
 
 
 @command(
     "space",
-    N_(
-        "A space is a set of private channels with one roster. Other commands name them as SPACE/TITLE. "
-        "SPACE… may be a pattern such as '*2026-1'. Except with archive, it matches only archived spaces."
-    ),
-    Argument(N_("COMMAND"), "words", optional=True, many=True),
-    options=OPTIONS,
-    subcommands=subcommand_help,
+    N_("A space is a set of private channels with one roster. Other commands name them as SPACE/TITLE."),
+    children=_SUBCOMMANDS,
     needs_user=True,
 )
-async def space(client: CommandRunner, words: tuple[str, ...], **values: Any) -> int | None:
-    program, name, given = client.options, (words[0].lower() if words else "list"), words[1:]
-    if name not in SUBCOMMANDS:
-        raise program.unknown_command_error(name, SUBCOMMANDS)
-    placeholders, _, accepted = SUBCOMMANDS[name]
-    kinds = [each.removesuffix("…") for each in placeholders]
-    for index, placeholder in enumerate(placeholders):
-        if placeholder.endswith("…"):
-            kinds[index:index] = [kinds[index]] * (len(given) - len(kinds))
-    if len(given) != len(kinds):
-        usage = " ".join((program.runnable_command, name, *map(program.language.translate, placeholders)))
-        raise UsageError(N_("type it like this, with quotes around a name with blanks: {usage}"), usage=usage)
-    options = {key: value for key, value in values.items() if key.replace("_", "-") in accepted}
-    if unused := [key for key, value in values.items() if value and key not in (*options, "yes")]:
-        raise UsageError(
-            N_("{command} does not take --{option}"), command=name, option=unused[0].replace("_", "-")
-        )
-    arguments = []
-    for kind, typed in zip(kinds, given, strict=True):
-        try:
-            arguments.append(await resolve_argument(client, kind, typed))
-        except UserError as error:
-            if name != "delete":
-                raise
-            client.show.notice(error.template, **error.values)  # An interrupted run may have deleted it.
-    return await ACTIONS[name](client, *arguments, **options)
+async def space(client: CommandRunner, **parameters: Any) -> int | None:
+    assert client.options.subcommand is not None, "the command line has been parsed"
+    if not client.options["exact"]:
+        for key in parameters.keys() & {"name", "title"}:
+            parameters[key] = normalize_name(parameters[key])
+        if "space" in parameters:
+            parameters["space"] = (await resolve_space(client, parameters["space"])).name
+    return await client.options.subcommand.run(client, **parameters)

@@ -28,6 +28,7 @@ from bulletin.cli.spaces.sync_plan import (
 from bulletin.cli.spaces.sync_preview import show_preview, show_totals
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
+from bulletin.client.space_names import unavailable_names
 from bulletin.core.board.settings import ADMINISTRATOR
 from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.board.text.class_lists.status import Status
@@ -58,7 +59,9 @@ class Sync:
     adopts: bool
     resets: bool
     removal: Removal
+    appoints_teachers: bool
     refused: int = 0
+    _appointed: set[str] = attrs.Factory(set)
 
     async def run(
         self,
@@ -103,9 +106,10 @@ class Sync:
         spaces = {space.name: space for space in await board.spaces(everything=True)}
         limits = await board.ask(ListSpaces(ReadLevel.LINEARIZABLE, board.user, ()), SpaceList)
         new = NewSpaces(await board.channels(), accounts, spaces.values(), limits.channel_room or 0)
+        unavailable = await unavailable_names(board, {row.space for row in enrolments.rows} - spaces.keys())
         accepted, refusals = [], []
         for plan in with_progress(
-            self.client.show, N_("Comparing"), group_by_space(enrolments.rows, accounts, spaces)
+            self.client.show, N_("Comparing"), group_by_space(enrolments.rows, accounts, spaces, unavailable)
         ):
             if plan.creates:
                 plan.compare(accounts, {}, (), Removal.NOBODY)
@@ -123,6 +127,8 @@ class Sync:
                 accepted.append(plan)
         titles = new.unique_titles({plan.name: enrolments.titles.get(plan.name, "") for plan in accepted})
         for plan in accepted:
+            if self.appoints_teachers:
+                plan.teachers = list(filter(accounts.can_become_teacher, plan.listed_owners))
             # An interrupted run leaves a new space without a title and without members.
             if plan.creates or not (spaces[plan.name].title or plan.current):
                 plan.title = titles.get(plan.name, "")
@@ -130,6 +136,7 @@ class Sync:
 
     async def _compare(self, plan: SpacePlan, space: Space, accounts: Accounts) -> str:
         """Complete the plan of an existing space, or return why it is refused."""
+        plan.existing = space
         plan.adopts = not accounts.is_administrator(space.creator)
         if space.archived:
             return "archived"
@@ -177,6 +184,9 @@ class Sync:
             await board.set_roles(plan.name, plan.changes, adopt=plan.adopts)
         if plan.resets:
             await board.reset_space(plan.name)
+        for user in sorted(set(plan.teachers) - self._appointed):
+            await board.allow_inviting(user)
+            self._appointed.add(user)
 
     async def _set_title(self, space: str, title: str) -> None:
         """Give a new space its title. Only the board knows all the titles that it could imitate."""

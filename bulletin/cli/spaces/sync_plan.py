@@ -8,7 +8,7 @@ from typing import Final
 import attrs
 
 from bulletin.cli.lists.enrolments import Cause, Enrolment
-from bulletin.cli.space_names import folded
+from bulletin.client.space_names import folded
 from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.board.text.class_lists.status import Status
@@ -82,6 +82,9 @@ class Accounts:
 
     def is_administrator(self, name: str) -> bool:
         return name in self._people and self._people[name].is_administrator
+
+    def can_become_teacher(self, name: str) -> bool:
+        return self.is_active_person(name) and not self._people[name].may_invite
 
     def owner_of(self, name: str) -> str:
         return self._people[name].owner if name in self._people else ""
@@ -164,6 +167,8 @@ class SpacePlan:
     :param left: the users who have a row that says they have left.
     :param has_unreadable_row: whether a row could be anybody's, so that nobody's absence is certain.
     :param title: the title of a new space, or empty.
+    :param existing: the space as the board lists it, or None if it is new.
+    :param teachers: the owners who get the permission to invite, which makes them teachers.
     :param current: the roster on the board.
     :param changes: the new roles. None removes a member.
     :param absent: the ordinary members whom the file omits. Bots don't count.
@@ -181,6 +186,8 @@ class SpacePlan:
     left: set[str] = attrs.Factory(set)
     has_unreadable_row: bool = False
     title: str = ""
+    existing: Space | None = None
+    teachers: list[str] = attrs.Factory(list)
     current: Mapping[str, str] = attrs.Factory(dict)
     changes: dict[str, str | None] = attrs.Factory(dict)
     absent: list[str] = attrs.Factory(list)
@@ -256,7 +263,12 @@ class SpacePlan:
 
     @property
     def has_work(self) -> bool:
-        return bool(self.creates or self.title or self.adopts or self.resets or self.changes)
+        return bool(self.creates or self.title or self.adopts or self.resets or self.changes or self.teachers)
+
+    @property
+    def listed_owners(self) -> list[str]:
+        """The owners whose role comes from the file."""
+        return [user for user, role in self.listed.items() if role == OWNER and user not in self.skipped]
 
     @property
     def leavers(self) -> list[str]:
@@ -293,16 +305,22 @@ class SpacePlan:
 
 
 def group_by_space(
-    enrolments: Sequence[Enrolment], accounts: Accounts, existing: Collection[str]
+    enrolments: Sequence[Enrolment],
+    accounts: Accounts,
+    existing: Collection[str],
+    unavailable: Container[str] = (),
 ) -> list[SpacePlan]:
     """Return an empty plan for each space of the file. Somebody who is listed twice gets the higher role.
 
     :param existing: the spaces' permanent names. Titles don't match, since an owner can choose any.
+    :param unavailable: the names of deleted spaces, which never mean a similar one.
     """
     names = {folded(name): name for name in existing}
     plans: dict[str, SpacePlan] = {}
     for row in (each for each in enrolments if each.space):
         name = row.space if row.space in existing else names.setdefault(folded(row.space), row.space)
+        if row.space in unavailable and name in existing:
+            name = row.space
         if name not in plans and (name in existing or row.status is Status.ACTIVE):
             plans[name] = SpacePlan(name, creates=name not in existing)
         if name in plans:

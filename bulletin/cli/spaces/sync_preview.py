@@ -8,6 +8,13 @@ from bulletin.cli.lists.enrolments import Cause, Doubt, Enrolment, Enrolments
 from bulletin.cli.lists.options import as_argument
 from bulletin.cli.lists.preview import describe_columns
 from bulletin.cli.output import Printer, name_list, shown_name
+from bulletin.cli.signs_of_use import (
+    SignsOfUse,
+    format_date,
+    name_with_title,
+    names_another_term,
+    say_doubtful,
+)
 from bulletin.cli.spaces.sync_plan import Removal, SpacePlan
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER, ROLE
 from bulletin.core.board.text.class_lists.status import Status
@@ -56,13 +63,21 @@ _NEW_ROLES: Final = {
 def show_preview(show: Printer, enrolments: Enrolments, plans: Sequence[SpacePlan], removal: Removal) -> None:
     for file, columns in enrolments.columns.items():
         show.line((f"{shown_name(file)}: " if file else "") + describe_columns(show, columns))
-    for plan in plans:
-        if plan.has_work:
-            _show_plan(show, plan)
+    pending = [(plan, _signs_of_use(plan)) for plan in plans if plan.has_work]
+    for plan, signs in sorted(pending, key=lambda each: not each[1].doubts):
+        _show_plan(show, plan, signs)
+    say_doubtful(show, [plan.name for plan, signs in pending if signs.doubts])
     _show_skipped_users(show, plans)
     _show_inactive_rows(show, enrolments.rows)
     if removal is not Removal.NOBODY:
         _show_omitted_staff(show, plans, removal)
+
+
+def _signs_of_use(plan: SpacePlan) -> SignsOfUse:
+    """Only a title raises a doubt here, because a class that is synced should be in use."""
+    if (space := plan.existing) is None:
+        return SignsOfUse((), None)
+    return SignsOfUse(("renamed",) if names_another_term(space.name, space.title) else (), space.last_post_at)
 
 
 def _all_names(users: Sequence[str]) -> str:
@@ -92,6 +107,9 @@ def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
         changes = plan.changed if role == MEMBER else plan.changes
         if users := [plan.label(user) for user in changes if changes[user] == role]:
             yield show.translate(template, users=_all_names(users))
+    if plan.teachers:
+        teachers = _all_names([*map(plan.label, plan.teachers)])
+        yield show.translate(N_("make teachers, who may also invite new people: {users}"), users=teachers)
     if added:
         yield show.translate(N_("add {number}: {users}"), number=len(added), users=name_list(added))
     if plan.readmitted:
@@ -106,9 +124,12 @@ def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
         yield show.translate(N_("it will have no owner"))
 
 
-def _show_plan(show: Printer, plan: SpacePlan) -> None:
+def _show_plan(show: Printer, plan: SpacePlan, signs: SignsOfUse) -> None:
+    title, parts = plan.existing.title if plan.existing else "", list(_describe_changes(show, plan))
+    if signs.last_post_at is not None:
+        parts.append(show.translate(N_("last post {date}"), date=format_date(signs.last_post_at)))
     show.result(
-        [f"{shown_name(plan.name)}: {'; '.join(_describe_changes(show, plan))}"],
+        [signs.mark(show, f"{name_with_title(show, plan.name, title)}: {'; '.join(parts)}")],
         type="plan",
         space=plan.name,
         create=plan.creates,
@@ -119,6 +140,9 @@ def _show_plan(show: Printer, plan: SpacePlan) -> None:
         change=_in_english(plan.changed),
         remove=plan.removed,
         readmit=plan.readmitted,
+        teachers=plan.teachers,
+        current_title=title or None,
+        **signs._asdict(),
     )
 
 
@@ -203,5 +227,7 @@ def show_totals(show: Printer, enrolments: Enrolments, plans: Sequence[SpacePlan
     show.say(
         N_("New spaces: {create}. Enrolments: {add}. Role changes: {change}. Removals: {remove}."), **totals
     )
+    if teachers := sorted({user for plan in plans for user in plan.teachers}):
+        show.say(N_("New teachers ({number}): {users}"), number=len(teachers), users=_all_names(teachers))
     columns = [{"file": file or None, **each._asdict()} for file, each in enrolments.columns.items()]
     show.record(type="totals", **totals, missing=absent, left=left, columns=columns)

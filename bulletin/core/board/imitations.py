@@ -236,11 +236,18 @@ def with_suggestion(board: BoardState, names: Iterable[NameUse], refusal: Refusa
     """Add to a refusal the existing name that resembles the one at fault."""
     for use in names:
         if use.field == refusal.field and not use.may_create:
-            return attrs.evolve(refusal, similar=board.similar_name(use.kind, use.name))
+            return attrs.evolve(refusal, similar=_correction(board, use.kind, use.name))
     return refusal
 
 
 def unknown_name_refusal(board: BoardState, kind: StreamKind, name: str, field: str) -> Refusal:
     """Return the refusal for an unknown channel or user, with a similar name if there is one."""
     code = Code.NO_SUCH_CHANNEL if kind is StreamKind.CHANNEL else Code.NO_SUCH_USER
-    return Refusal(code, field, similar=board.similar_name(kind, name))
+    return Refusal(code, field, similar=_correction(board, kind, name))
+
+
+def _correction(board: BoardState, kind: StreamKind, name: str) -> str | None:
+    """Return the existing name that an unknown one may mean. Clients retry with it, without asking."""
+    if kind is StreamKind.CHANNEL and board.settings.channels.is_deleted(name):
+        return None  # Repeating a deletion would delete the similar channel too.
+    return board.similar_name(kind, name)

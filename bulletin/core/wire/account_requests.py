@@ -26,6 +26,9 @@ class Account:
     :param claim: the value of their name claim at the identity provider, or empty.
     :param latest_space: the newest space in which they have a role, or empty.
     :param file_bytes: the size of their attachments, with those of their bots.
+    :param latest_title: the title of ``latest_space``, or empty.
+    :param is_enrolled: whether they have a role in a space that is not archived.
+    :param is_moderator: whether they are a moderator of a space.
     """
 
     person: Annotated[Person, Field("person", object_of(Person), pack=partial(to_fields, aliases=True))]
@@ -34,6 +37,9 @@ class Account:
     latest_space: Annotated[str, _name("latest_space")] = ""
     owned_spaces: Annotated[tuple[str, ...], Field("owned_spaces", _NAMES, ())] = ()
     file_bytes: Annotated[int, Field("file_bytes", Integer(0, CLOCK_MAX), 0)] = 0
+    latest_title: Annotated[str, _name("latest_title")] = ""
+    is_enrolled: Annotated[bool, Field("enrolled", FLAG, default=False)] = False
+    is_moderator: Annotated[bool, Field("moderator", FLAG, default=False)] = False
 
     @property
     def name(self) -> str:

@@ -6,7 +6,7 @@ from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
-from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, of_type
+from bulletin.core.wire.fields import FLAG, Field, Integer, Real, list_of, of_type
 from bulletin.core.wire.people_replies import objects_field
 from bulletin.core.wire.replies import Reply
 
@@ -59,6 +59,7 @@ class Space:
     :param titles: the title of each of the ``channels``. Servers before 1.1 omit this and the sizes.
     :param posts: how many posts its channels store, including deleted ones.
     :param file_bytes: the size of their attachments.
+    :param last_post_at: the Unix time of the newest of those posts, or None. Servers before 1.2 omit it.
     """
 
     name: Annotated[str, Field("name", validation.name)]
@@ -71,6 +72,7 @@ class Space:
     titles: Annotated[tuple[str, ...], Field("titles", _NAMES, ())] = ()
     posts: Annotated[int, Field("posts", _COUNT, 0)] = 0
     file_bytes: Annotated[int, Field("file_bytes", _COUNT, 0)] = 0
+    last_post_at: Annotated[float | None, Field("last_post_at", Real(-1e18, 1e18), None)] = None
 
 
 @value
@@ -78,11 +80,14 @@ class SpaceList(Reply):
     """One page of spaces, in order of name.
 
     :param channel_room: for administrators, how many more active channels the board can have.
+    :param unavailable: the requested names that were deleted, or are those of spaces that the user can't
+        list. A client must not take them for a similar name.
     """
 
     spaces: Annotated[tuple[Space, ...], objects_field("spaces", Space)]
     more: Annotated[bool, Field("more", FLAG)] = False
     channel_room: Annotated[int | None, Field("channel_room", _COUNT, None)] = None
+    unavailable: Annotated[tuple[str, ...], Field("unavailable", _NAMES, ())] = ()
 
 
 @value

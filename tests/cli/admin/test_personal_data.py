@@ -82,6 +82,21 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assert_nothing_is_left()
         self.done("login", **self.bia)
 
+    def test_dry_run_lists_first_those_who_do_not_look_like_graduates(self):
+        for name in "vera", "rui":
+            self.token(name)
+        self.done("create_space", space="9Z", members=["rui"], **self.ana)
+        file = self.write("left.txt", f"vera\n{NAME}\nrui\nana")
+        for action in "remove", "erase":
+            self.assertEqual(self.run_command("users", "--names-from", file, action, "--dry-run", "--yes"), 0)
+            marks = [(each["user"], *each["doubts"][:1]) for each in self.shown("plan")[0]["people"]]
+            self.assertEqual(
+                marks, [("ana", "administrator"), (NAME, "administrator"), ("rui", "enrolled"), ("vera",)]
+            )
+            self.assertIn("recent", self.shown("plan")[0]["people"][1]["doubts"])
+            self.assertEqual(self.run_command("users", NAME, action, "--dry-run", "--yes"), 2)
+        self.done("login", **self.she)
+
     def test_lines_of_the_list_of_people_name_exactly_those_people(self):
         leaving = ['"vera"', "-zed", 'vera"']
         for name in "vera", *leaving:

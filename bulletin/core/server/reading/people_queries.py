@@ -18,9 +18,11 @@ from bulletin.core.board.settings import (
     ERASED,
     LINK,
     MAY_INVITE,
+    MODERATOR,
     MUTED,
     OWNER,
     PAGE_URL,
+    SPACE_TITLE,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
@@ -136,13 +138,17 @@ def _list_accounts(board: StateMachine, request: Request, query: ListAccounts) -
 def _describe_account(board: StateMachine, name: str, time: float) -> Account:
     settings = board.settings
     spaces = sorted(filter(settings.spaces.is_space, settings.roles.rosters[name]))
+    latest = max(spaces, key=lambda space: board.streams.by_name[space].number, default="")
     return Account(
         describe_person(board, name, time),
         settings.users.is_erased(name),
         board.names.claimed.name_of(name),
-        max(spaces, key=lambda space: board.streams.by_name[space].number, default=""),
+        latest,
         tuple(space for space in spaces if settings.roles.role_in(space, name) == OWNER),
         0 if settings.bots.owner_of(name) else quota_usage(settings, name)[0],
+        settings.get_or_default(SPACE_TITLE, latest),
+        not all(map(settings.spaces.is_archived, spaces)),
+        any(settings.roles.role_in(space, name) == MODERATOR for space in spaces),
     )
 
 

@@ -61,12 +61,22 @@ def _list_spaces(board: StateMachine, request: Request, query: ListSpaces) -> Sp
     page = tuple(_describe(board, name, user) for name in names[:SPACES_PER_PAGE])
     usage = channel_usage(board.streams, settings, REVISION_OF_LEVEL[board.level])
     room = max(0, usage.limit - usage.used) if has_admin_rights(settings, user, request.auth_method) else None
-    return SpaceList(page, len(names) > len(page), room)
+    unlisted = sorted(set(query.names or ()).difference(names))
+    unavailable = tuple(name for name in unlisted if name > after and _is_space_or_deleted(settings, name))
+    return SpaceList(page, len(names) > len(page), room, unavailable)
+
+
+def _is_space_or_deleted(settings: BoardSettings, name: str) -> bool:
+    # A group's name would reveal that its members had a conversation.
+    is_deleted = settings.channels.is_deleted(name) and not settings.groups.is_group(name)
+    return is_deleted or settings.spaces.is_space(name)
 
 
 def _describe(board: StateMachine, space: str, user: str) -> Space:
     settings, creator = board.settings, board.settings.get(SPACE_CREATOR, space)
     channels = channels_in(board, space)
+    heads = (board.streams.by_name[each] for each in channels)
+    times = (head.received for head in heads if head.seq > settings.posts.purged_seq(head.name))
     return Space(
         space,
         settings.get_or_default(SPACE_TITLE, space),
@@ -78,6 +88,7 @@ def _describe(board: StateMachine, space: str, user: str) -> Space:
         tuple(settings.get(TITLE, each) or each for each in channels),
         sum(board.last_seq(each) - settings.posts.purged_seq(each) for each in channels),
         sum(settings.files.bytes_in[each] for each in channels),
+        max(times, default=None),
     )
 
 

@@ -1,30 +1,75 @@
-"""Names a space's channels as ``SPACE/TITLE``, and resolves such paths to the channels' own names."""
+"""Resolves a space's typed name or title, and the paths ``SPACE/TITLE`` that name its channels."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final, NamedTuple
 from unicodedata import normalize
 
 import attrs
 
-from bulletin.client import api
-from bulletin.client.api import Board
 from bulletin.client.directory import if_supported
+from bulletin.client.spaces import SpaceOperations
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.settings import ADMINISTRATOR, SPACE, SPACE_TITLE, TITLE
-from bulletin.core.errors import N_
+from bulletin.core.board.text import validation
+from bulletin.core.client.naming import normalize_name
+from bulletin.core.errors import N_, Refusal
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import ListChannels
-from bulletin.core.wire.space_replies import Space
+from bulletin.core.wire.space_replies import Space, SpaceList
+from bulletin.core.wire.space_requests import SPACES_PER_PAGE, ListSpaces
 from bulletin.i18n import UserError
 
 SUGGESTIONS_MAX: Final = 5
+
+LISTED_CHANNELS_MAX: Final = 1_000_000
+"""Ends a listing that never would. With archived channels, a board can have far more than its limit."""
 
 
 def folded(name: str) -> str:
     """Return a name without case, accents and extra blanks. Punctuation stays: 1.12 is not 11.2."""
     return re.sub("[\u0300-\u036f]| (?=/)|(?<=/) ", "", normalize("NFD", " ".join(name.casefold().split())))
+
+
+def is_valid_name(text: str) -> bool:
+    """Return whether the board accepts a text as a name. A path, for example, can be too long."""
+    try:
+        validation.name(text, "canal")
+    except Refusal:
+        return False
+    return True
+
+
+async def visible_spaces(board: SpaceOperations) -> list[Space]:
+    """Return the user's spaces, or all spaces for an administrator."""
+    return await board.spaces(everything=(await board.settings(mine=True))[ADMINISTRATOR])
+
+
+async def unavailable_names(
+    board: SpaceOperations, names: Iterable[str], level: ReadLevel = ReadLevel.LINEARIZABLE
+) -> set[str]:
+    """Return those names whose space is deleted, in the trash, or closed to the user.
+
+    Such a name never means a similar space. Otherwise, repeating a deletion would delete that one too.
+    """
+    wanted, found = tuple(filter(is_valid_name, sorted(set(names)))), set[str]()
+    for start in range(0, len(wanted), SPACES_PER_PAGE):
+        request = ListSpaces(level, board.user, wanted[start : start + SPACES_PER_PAGE])
+        found.update((await board.ask(request, SpaceList)).unavailable)
+    return found
+
+
+async def find_space(board: SpaceOperations, typed: str, *, exact: bool = False) -> Space | None:
+    """Return the space with this name. Failing that, return the only one with a similar name or title.
+
+    :param exact: whether to skip the second step, which ignores case, accents and extra blanks.
+    """
+    found = await board.spaces([typed])
+    if not (found or exact or await unavailable_names(board, [typed])):
+        spaces = await visible_spaces(board)
+        found = [each for each in spaces if folded(typed) in (folded(each.name), folded(each.title))]
+    return found[0] if len(found) == 1 else None
 
 
 class SpaceChannel(NamedTuple):
@@ -37,6 +82,10 @@ class SpaceChannel(NamedTuple):
     @property
     def path(self) -> str:
         return f"{self.space_label}/{self.title}"
+
+    def typed_space(self, path: str) -> str:
+        """Return the part of a typed path to this channel that names the space. Both may have slashes."""
+        return normalize_name(path.removeprefix("#").rsplit("/", self.title.count("/") + 1)[0])
 
 
 def title_with_space(channel: str, settings: Mapping[str, Any]) -> str:
@@ -51,6 +100,8 @@ class SpaceNames:
 
     channels: dict[str, SpaceChannel] = attrs.Factory(dict)
     readable: list[str] = attrs.Factory(list)
+    unavailable: set[str] = attrs.Factory(set)
+    """The typed names of spaces that must not be corrected; see `unavailable_names`."""
 
     def add(self, space: Space) -> None:
         for channel, title in zip(space.channels, space.titles, strict=False):
@@ -75,7 +126,11 @@ class SpaceNames:
                 if self.channels[name].space == here.space:
                     return name
         wanted = folded(typed.removeprefix("#"))
-        found = list(self._with_path(wanted))
+        found = [
+            name
+            for name in self._with_path(wanted)
+            if self.channels[name].typed_space(typed) not in self.unavailable
+        ]
         others = [name for name in self.readable if found and name not in found and folded(name) == wanted]
         if len(found + others) > 1:
             message = N_(
@@ -83,6 +138,21 @@ class SpaceNames:
             )
             raise UserError(message, channel=typed, names=", ".join(found + others))
         return next(iter(found), None)
+
+    def first_channel(self, typed: str) -> SpaceChannel | None:
+        """Return the channel that a space's bare name or title means, if the space has other channels too."""
+        for name, each in self.channels.items():
+            is_similar = typed.casefold() in (each.space.casefold(), each.space_label.casefold())
+            if name != each.space and is_similar and (typed == each.space or typed not in self.readable):
+                return self.channels.get(each.space)
+        return None
+
+    def corrected_spaces(self, paths: Iterable[str]) -> Iterator[str]:
+        """Yield the spaces' names, as typed, that these paths match only by ignoring case or accents."""
+        for path in paths:
+            for each in map(self.channels.__getitem__, self._with_path(folded(path.removeprefix("#")))):
+                if (typed := each.typed_space(path)) not in (each.space, each.space_label):
+                    yield typed
 
     def suggest(self, typed: str) -> str | None:
         """Return the path that resembles a mistyped one, or the latest paths that end in a typed title."""
@@ -96,10 +166,10 @@ class SpaceNames:
                 yield name
 
 
-async def fetch_space_names(board: Board, *paths: str, local: bool = False) -> SpaceNames:
+async def fetch_space_names(board: SpaceOperations, *paths: str, local: bool = False) -> SpaceNames:
     """Load the user's own spaces. An administrator also gets any other that one of ``paths`` begins with."""
     names, level = SpaceNames(), ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE
-    while len(names.readable) < api.LISTED_CHANNELS_MAX:  # A broker might always report more.
+    while len(names.readable) < LISTED_CHANNELS_MAX:  # A broker might always report more.
         after = names.readable[-1] if names.readable else None
         page = await board.ask(ListChannels(level, after, mine=True), ChannelNames)
         names.readable += page.names
@@ -114,4 +184,5 @@ async def fetch_space_names(board: Board, *paths: str, local: bool = False) -> S
             prefixes = f"{folded(each.name)}/", f"{folded(each.title or each.name)}/"
             if any(path.startswith(prefixes) for path in unresolved):
                 names.add(each)
+    names.unavailable = await unavailable_names(board, names.corrected_spaces(paths), level)
     return names

@@ -1,0 +1,55 @@
+"""Shows the spaces that a bulk command would change."""
+
+from collections.abc import Container, Sequence
+
+from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.signs_of_use import (
+    SignsOfUse,
+    format_date,
+    name_with_title,
+    names_another_term,
+    say_doubtful,
+)
+from bulletin.client.attachments import format_size
+from bulletin.core.errors import N_
+from bulletin.core.wire.space_replies import Space
+
+
+def show_spaces(
+    client: CommandRunner, spaces: Sequence[Space], *, active: Container[str] = (), warns: bool = True
+) -> None:
+    """Print a row for each space, the doubtful ones first, and the totals.
+
+    :param active: the spaces to mark because they are not archived.
+    :param warns: whether to mark any. A change that brings spaces back needs no warning.
+    """
+    show, now, signs = client.show, client.now().wall, {}
+    for each in spaces:
+        is_renamed = names_another_term(each.name, each.title)
+        found = SignsOfUse.of(each.last_post_at, now, renamed=is_renamed, active=each.name in active)
+        signs[each.name] = found if warns else found._replace(doubts=())
+    spaces = sorted(spaces, key=lambda each: signs[each.name].sort_key)
+    for each in spaces:
+        figures = {"channels": len(each.channels), "members": each.member_count, "posts": each.posts}
+        line = show.translate(
+            N_("last post {date}, channels {channels}, members {members}, posts {posts}, attachments {size}"),
+            date=format_date(each.last_post_at),
+            size=format_size(each.file_bytes),
+            **figures,
+        )
+        show.result(
+            [signs[each.name].mark(show, f"{name_with_title(show, each.name, each.title)}: {line}")],
+            type="plan",
+            space=each.name,
+            title=each.title or each.name,
+            file_bytes=each.file_bytes,
+            **figures,
+            **signs[each.name]._asdict(),
+        )
+    show.say(
+        N_("Selected: {number}. Posts: {posts}. Attachments: {size}."),
+        number=len(spaces),
+        posts=sum(each.posts for each in spaces),
+        size=format_size(sum(each.file_bytes for each in spaces)),
+    )
+    say_doubtful(show, [each.name for each in spaces if signs[each.name].doubts])

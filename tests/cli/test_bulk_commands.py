@@ -1,0 +1,104 @@
+"""The previews, dry runs and names that keep a command from changing the wrong space."""
+
+import io
+from contextlib import redirect_stdout
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.client_options import Options
+from bulletin.cli.signs_of_use import names_another_term
+from bulletin.core.wire.operations import Write
+from bulletin.runtime.errors import CommandLineError
+from tests.cli.test_conversations import ConversationTestCase
+
+
+def parse(line, **variables):
+    options = Options({"BULLETIN_USER": "ana", **variables})
+    options.parseOptions(line.split())
+    return options.parameters
+
+
+class SubcommandTests(SynchronousTestCase):
+    def test_options_stand_anywhere_and_may_be_abbreviated(self):
+        for line in "--days 3 link 7A", "LINK --da=3 7A --yes", "--json link 7A --days 3":
+            self.assertEqual(parse(f"space {line}"), {"space": "7A", "days": 3, "replace": False})
+        self.assertEqual(parse("space --all", BULLETIN_DAYS="3"), {"all": True})
+
+    def test_a_dry_run_is_never_ignored(self):
+        self.assertRaises(CommandLineError, parse, "space rename 7A 8A --dry-run")
+        self.assertRaises(CommandLineError, parse, "space rename 7A 8A", BULLETIN_DRY_RUN="1")
+
+    def test_help_lists_only_the_subcommands_own_options(self):
+        with redirect_stdout(io.StringIO()) as shown:
+            self.assertRaises(SystemExit, parse, "space delete --help")
+        options = [line.split()[0] for line in shown.getvalue().splitlines() if line.startswith("  --")]
+        self.assertEqual(options, ["--dry-run", "--yes", "--help", "--version"])
+
+    def test_only_another_term_makes_a_title_doubtful(self):
+        for title in "Física 2027-1", "Física 2026.2", "Física 2027":
+            self.assertTrue(names_another_term("fis-2026-1", title), title)
+        for title in "", "Física 2", "Física 2026/1", "Física 2026", "Física (120271)":
+            self.assertFalse(names_another_term("fis-2026-1", title), title)
+
+
+class BulkCase(ConversationTestCase):
+    def do(self, *lines, status=0):
+        for line in lines:
+            self.run_as("ana", line, status=status)
+
+    def spaces(self):
+        return self.values("space", "ana", "space list")
+
+
+class BulkTests(BulkCase):
+    def test_preview_begins_with_the_spaces_in_use(self):
+        self.do(*(f"space create {each}2026-1" for each in "ABC"))
+        self.do("space rename C2026-1 C2027-1", "publish B2026-1/chat oi")
+        plans = self.records("ana", "space archive *2026-1 --dry-run")
+        self.assertEqual(
+            [(each["title"], each["doubts"], each["last_post_at"] is not None) for each in plans],
+            [("C2027-1", ["renamed"], False), ("B2026-1", ["recent"], True), ("A2026-1", [], False)],
+        )
+        self.do("space archive *2026-1 --yes")
+        self.assertIn("C2027-1", self.run_as("ana", "space delete *2026-1 --dry-run")[0])
+
+    def test_dry_run_shows_a_plan_and_sends_no_write(self):
+        self.do("space create 7A", "create --private lab")
+        requests = []
+        self.board.refuses = requests.append
+        for line in (
+            *(f"{each} 7A" for each in ("archive", "unarchive", "delete")),
+            *(f"{each} 7A bia" for each in ("member", "moderator", "owner", "remove")),
+            *("keep-days 7A 1", "keep-posts 7A 1", "move-in 7A lab", "allow-invites bia", "deny-invites bia"),
+        ):
+            self.assertEqual(self.values("type", "ana", f"space {line} --dry-run --yes"), ["plan"], line)
+        self.assertEqual({isinstance(each, Write) for each in requests}, {False})
+
+    def test_deleted_name_never_means_a_similar_one(self):
+        self.do("space create Física", "space create Fisica", "space delete --yes Física")
+        self.do(
+            "space delete --yes Física", "space archive Física", "channel Física/Chat delete --yes", status=1
+        )
+        self.do("publish FISICA/chat oi", "space show fisica")
+        self.do("create --exact Geral", "channel Geral delete --yes")
+        self.do("channel Geral delete --yes", status=1)
+        self.do("publish GERAL oi")
+
+    def test_a_result_for_only_the_first_channel_says_so(self):
+        self.do("space create 7A", "publish 7A oi")
+        for line in (
+            "history {}",
+            "search oi --channel {}",
+            "unread {}",
+            "notify {} none",
+            "tail --count 1 {}",
+        ):
+            for channel, warns in ("7a", True), ("7A/Announcements", False):
+                self.do(line.format(channel))
+                self.assertEqual("7A/TITLE" in " ".join(self.screen.stderr_lines), warns, line)
+
+    def test_only_the_option_exports_a_whole_space(self):
+        self.do("space create 7A", "publish 7A/chat oi")
+        for words, posts in ("7A", [0]), ("--space 7a", [0, 0, 1]):
+            self.assertEqual(self.values("posts", "ana", f"export {words} --to {self.mktemp()}"), posts)
+            self.assertEqual("--space 7A" in " ".join(self.screen.stderr_lines), len(posts) == 1)
