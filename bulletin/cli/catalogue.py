@@ -91,6 +91,8 @@ GROUPS: Final = {
     ),
     N_("Administration"): (
         Entry("user", "admin.users", N_("list or manage users"), "users"),
+        Entry("teachers", "admin.institution", N_("list the teachers and the owners of spaces")),
+        Entry("purpose", "admin.institution", N_("show or set the purpose: school, university or team")),
         Entry("policy", "admin.policy", N_("show or set the access policy: open, accounts or invite")),
         Entry(
             "channel-policy",
@@ -99,6 +101,7 @@ GROUPS: Final = {
         ),
         Entry("sso", "admin.sso", N_("show or set up single sign-on with OpenID Connect")),
         Entry("rename", "admin.settings", N_("change the board's name")),
+        Entry("privacy-notice", "admin.institution", N_("show or set the URL of the privacy notice")),
         Entry("page", "admin.settings", N_("show or set the URL of the web UI")),
         Entry(
             "limits", "admin.settings", N_("show or set the limits of attachments, accounts and the board")

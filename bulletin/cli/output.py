@@ -242,7 +242,7 @@ class Printer:
         where = f"{shown_name(self.spaces.label(post.stream))} " if stream else ""
         reply_mark = f" ↩ {post.reply}" if post.reply else ""
         when = format_time(post.written, self.zone)
-        badge = f" {BADGE}" if post.by_administrator else " [bot]" if post.owner else ""
+        badge = f" {label}" if (label := self.badge(post)) else " [bot]" if post.owner else ""
         lines = [
             f"{where}#{post.seq}{badge} {when} {shown_name(post.user)}{reply_mark}: {first}",
             *(CONTINUATION_PREFIX + line for line in rest),
@@ -251,6 +251,12 @@ class Printer:
         self.result(
             lines, **({"type": "revised", "post": to_flat_fields(post)} if revised else to_flat_fields(post))
         )
+
+    def badge(self, post: Published) -> str:
+        """Return the badge of a post's author, or an empty string."""
+        if post.by_administrator:
+            return BADGE
+        return self.translate(N_("[teacher]")) if post.by_teacher else ""
 
     def detail_lines(self, post: Published) -> list[str]:
         """Return the lines below a post's text: a poll's result, the reactions, and whether the thread is resolved."""

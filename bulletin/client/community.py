@@ -31,6 +31,7 @@ from bulletin.core.wire.english import english_settings, wire_value
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
 from bulletin.core.wire.setting_requests import ShowSettings
+from bulletin.core.wire.teacher_requests import AcceptInvitation
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 
@@ -100,6 +101,14 @@ class CommunityOperations(ABC):
     async def create_invitation(self, days: int | None = None) -> NewLink:
         """Create a link with which any number of people can join, by default for seven days."""
         return await self._create_link(LinkKind.INVITE, "", days)
+
+    async def create_teacher_invitation(self, days: int | None = None) -> NewLink:
+        """Create an invitation that makes one person a teacher, by default within seven days."""
+        return await self._create_link(LinkKind.INVITE, "", days, for_teacher=True)
+
+    async def accept_invitation(self, key: str) -> None:
+        """Become a teacher with the key of a teacher's invitation. This needs a login, and uses the link up."""
+        await self.ask(AcceptInvitation(self.user, key), Noted)
 
     async def create_reset_link(self, user: str, days: int | None = None) -> NewLink:
         """Create a link that sets a user's password once, by default within a day."""

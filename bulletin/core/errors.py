@@ -855,6 +855,11 @@ class Reason(Enum):
         "O dono de um bot pode ler tudo o que ele lê. Adicione o dono a este canal privado primeiro.",
         "A bot's owner can read whatever it reads. Add the owner to this private channel first.",
     )
+    NOT_A_URL = (
+        "nao_e_url",
+        "Isso não é o endereço de uma página. Digite-o sem espaços, começando com https://.",
+        "That is not the address of a web page. Type it without spaces, beginning with https://.",
+    )
     BOTS_RESERVED = (
         "robos_reservados",
         "Neste mural, só administradores podem criar bots. Peça a um deles.",

@@ -86,6 +86,8 @@ ENTRY_POINTS = {
     "links": ("links", "space", None),
     "revoke_link": ("revoke_link", "space", None),
     "check_link": ("check_link", "space", None),
+    "accept_invitation": ("accept_invitation", None, None),
+    "teachers": (None, None, None),  # for the administration command and the page
     "setup": ("set_up", None, None),
     "reset_password": ("reset_password", None, None),
     # Only `bulletin import` sends these, through the control socket.

@@ -190,6 +190,16 @@ def links(board):
 
 
 @scene
+def teachers(board):
+    board.set("root", "finalidade", "escola")
+    board.set("root", "privacidade", "https://school.test/privacy")
+    board.do("root", "create_link", kind="invite", key=key("teacher"), teacher=True)
+    board.check()
+    board.do("ana", "accept_invitation", key=key("teacher"))
+    board.do("root", "teachers")
+
+
+@scene
 def logins(board):
     board.do("bia", "push_key")
     board.do("bia", "subscribe_push", subscription={"endpoint": f"{SERVICE}/a", "keys": KEYS}, page=PAGE)

@@ -202,6 +202,8 @@ class AccessControlTests(BoardTestCase):
             **dict.fromkeys(("lockouts", "grants", "extend_login", "end_logins"), ({"user": ana},)),
             "check_webhook": ({"channel": public, "key": key},),
             "links": ({},),
+            "teachers": ({},),
+            "accept_invitation": ({"user": caio, "key": key},),
             "revoke_link": ({"link": "0" * 32},),
             "check_link": ({"key": key},),
             "reset_password": ({"user": ana, "key": key, "password": "x"},),

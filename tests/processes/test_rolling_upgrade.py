@@ -34,7 +34,10 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {}
+LOG_ADDITIONS = {
+    "11.for_teacher": "`create_link` sets it only at level 22",
+    "75": "`accept_invitation` needs level 22",
+}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 

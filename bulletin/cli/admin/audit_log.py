@@ -11,7 +11,7 @@ from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import command
 from bulletin.core.board import settings
-from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.access.links import TEACHER_INVITATION, LinkKind
 from bulletin.core.board.handlers.logins import GRANTS_REVOKED
 from bulletin.core.board.repairs import LOG_CUT, ROWS_DROPPED
 from bulletin.core.errors import N_
@@ -124,6 +124,14 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.ROSTER_CHANGED, True): N_("{by} changed the roles of {value} people in {channel}"),
     (settings.MAY_INVITE, True): N_("{by} allowed {whom} to invite people"),
     (settings.MAY_INVITE, False): N_("{by} no longer allows {whom} to invite people"),
+    (settings.LINK, TEACHER_INVITATION): N_("{by} created an invitation for a teacher"),
+    (settings.INVITATION_ACCEPTED, True): N_("{whom} became a teacher with an invitation from {by}"),
+    (settings.PURPOSE, settings.SCHOOL): N_("{by} set the purpose of the board: a school"),
+    (settings.PURPOSE, settings.UNIVERSITY): N_("{by} set the purpose of the board: a university"),
+    (settings.PURPOSE, settings.TEAM): N_("{by} set the purpose of the board: a team"),
+    (settings.PURPOSE, False): N_("{by} removed the purpose of the board"),
+    (settings.PRIVACY_URL, True): N_("{by} linked to the privacy notice at {value}"),
+    (settings.PRIVACY_URL, False): N_("{by} removed the link to the privacy notice"),
     (settings.LINK, LinkKind.JOIN): N_("{by} created a link to join {channel}"),
     (settings.ARCHIVED, True): N_("{by} archived {channel}"),
     (settings.ARCHIVED, False): N_("{by} unarchived {channel}"),

@@ -28,14 +28,16 @@ _KIND_NAMES: Final = {
 }
 
 
-async def issue_link(admin: Admin, kind: LinkKind, *, user: str = "", days: int | None = None) -> str:
+async def issue_link(
+    admin: Admin, kind: LinkKind, *, user: str = "", days: int | None = None, for_teacher: bool = False
+) -> str:
     """Issue a link and return it. Only the link goes to standard output, so that a script can capture it.
 
     :param user: whose password a reset link resets.
     :param days: for how long the link works; None for the default of its kind.
     """
     page, key = (await fetch_settings(admin))[PAGE_URL], new_link_key()
-    created = await send_request(admin, CreateLink("", kind, key, user, days))
+    created = await send_request(admin, CreateLink("", kind, key, user, days, for_teacher=for_teacher))
     assert isinstance(created, LinkCreated)
     link = link_url(page or DEFAULT_PAGE_URL, kind, key)
     admin.show.result([link], id=created.id, link=link)
@@ -84,6 +86,7 @@ async def setup(admin: Admin) -> None:
             N_("for how many days the link works"),
             str(DEFAULT_DAYS[LinkKind.INVITE]),
         ),
+        Option("teacher", FLAG, N_("invite one person, who becomes a teacher")),
         Option("list", FLAG, N_("show the setup, invitation and reset links that still work")),
         Option("revoke", TEXT, N_("revoke the link with this id (see --list)")),
     ),
@@ -97,6 +100,11 @@ async def invite(admin: Admin, days: int, revoke: str | None, **flags: bool) -> 
         admin.show.result([admin.show.translate(N_("The link was revoked."))], revoked=id_)
     elif flags["list"]:
         await _list_links(admin)
+    elif flags["teacher"]:
+        await issue_link(admin, LinkKind.INVITE, days=days, for_teacher=True)
+        admin.show.notice(
+            N_("The first person to accept this invitation becomes a teacher. Send it privately.")
+        )
     else:
         link = await issue_link(admin, LinkKind.INVITE, days=days)
         if code := qr_code(link):
@@ -116,8 +124,11 @@ async def _list_links(admin: Admin) -> None:
     rows = []
     for link in reply.links:
         user, creator = link.which or None, link.creator or None
-        admin.show.record(id=link.id, kind=link.kind, user=user, creator=creator, expires=link.expires)
-        kind = admin.show.translate(_KIND_NAMES[link.kind])
+        mark = {"teacher": True} if link.for_teacher else {}
+        admin.show.record(
+            id=link.id, kind=link.kind, user=user, creator=creator, expires=link.expires, **mark
+        )
+        kind = admin.show.translate(N_("teacher") if link.for_teacher else _KIND_NAMES[link.kind])
         rows.append((link.id, kind, user or "-", creator or "-", format_time(link.expires)))
     if rows:
         admin.print_table(("ID", N_("kind"), N_("user"), N_("created by"), N_("expires")), rows)

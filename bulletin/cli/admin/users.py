@@ -42,6 +42,7 @@ UserRow = dict[str, Any]
 _SETTING_BY_ACTION: Final[dict[str, str]] = {
     "free": settings.PASSWORD,
     "admin": settings.ADMINISTRATOR,
+    "teacher": settings.MAY_INVITE,
     "mute": settings.MUTED,
     "remove": settings.BANNED,
     "restore": settings.BANNED,
@@ -68,7 +69,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         if not argument:
             raise UsageError(N_("export needs the directory to write to"))
         return argument
-    if action == "admin" and argument in {None, "no"}:
+    if action in {"admin", "teacher"} and argument in {None, "no"}:
         return True if argument is None else None
     if argument is not None:
         raise UsageError(
@@ -84,6 +85,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         "reset (print a link with which the user chooses a new password), password (set a random "
         "password), token (print a new token, for a bot's BULLETIN_TOKEN), free (remove the password, so "
         "that anybody can take the name), admin (grant administrator rights), admin no (revoke them), "
+        "teacher (make the user a teacher, whose links create accounts), teacher no (undo that), "
         "mute 2h (mute the user for that long; also 30min or 7d), mute no (unmute the user), remove (end "
         "the user's logins and roles, revoke the webhooks that they created, and reserve the name), restore "
         "(let them back in, without those), name "
@@ -225,12 +227,16 @@ async def _apply_action(
             await admin.warn_and_confirm(warning, yes=yes, name=name)
         case "remove":
             await departures.warn_of_lost_roles(admin, [name])
-        case "admin" if value and not user["password"]:
+        case "admin" | "teacher" if value and not user["password"]:
             template = N_("{name} has no password, so anybody can use the name. First run: {command}")
             raise UserError(template, name=name, command=admin.command("users", name, "password"))
     if action is not None:
         await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value, keep_webhooks))
         user = await _fetch_user(admin, name)
+    if action == "teacher":
+        admin.show.say(N_("{name} is a teacher now.") if value else N_("{name} is not a teacher now."), name=name)
+        admin.show.record(user=name, teacher=bool(value))
+        return
     _print_users(admin, [user])
 
 

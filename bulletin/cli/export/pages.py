@@ -163,11 +163,8 @@ class ConversationPage:
         if post.edited is not None and not post.deleted:
             details.append(self._show.translate(N_("(edited)")))
         link = element("a", _SEPARATOR.join(details), href=f"#{self._conversation.cursor(post)}")
-        badge = (
-            element("span", self._show.translate(N_("Administrator")), class_="badge")
-            if post.by_administrator
-            else ""
-        )
+        role = N_("Administrator") if post.by_administrator else N_("Teacher") if post.by_teacher else ""
+        badge = element("span", self._show.translate(role), class_="badge") if role else ""
         resolved = (
             element("span", "✓ ", self._show.translate(N_("resolved")), class_="resolved")
             if post.resolved

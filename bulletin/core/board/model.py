@@ -109,6 +109,7 @@ class Post:
         neither stored nor sent.
     :param reply_mention: a reply's leading mention of the author whom it answers, which clients hide.
     :param accepted: the ``seq`` of the accepted answer in the thread that the post begins, or 0.
+    :param by_teacher: whether it has the teacher's badge, which follows its author's current role.
     """
 
     kind: StreamKind
@@ -145,6 +146,7 @@ class Post:
     parent_author: str = ""
     reply_mention: str = ""
     accepted: int = 0
+    by_teacher: bool = False
 
     @property
     def time(self) -> float:

@@ -5,12 +5,34 @@ from itertools import filterfalse
 import attrs
 
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.polls import read_poll
 from bulletin.core.board.model import Post, post_key
 from bulletin.core.board.reading.seq_ranges import range_of
-from bulletin.core.board.settings import BOT, POLL, REACTION, VOTE
+from bulletin.core.board.settings import (
+    BOT,
+    MAY_INVITE,
+    POLL,
+    PURPOSE,
+    PURPOSES_WITH_TEACHERS,
+    REACTION,
+    VOTE,
+)
 from bulletin.core.board.text.reply_mention import reply_mention
 from bulletin.core.board.text.validation import ERASED_NAME
+
+
+def has_teacher_badge(settings: BoardSettings, post: Post) -> bool:
+    """Return whether a teacher posted this with a login, on the board of a school or a university.
+
+    An administrator's badge takes precedence. The page's ``model/names/teachers.js`` follows role changes.
+    """
+    return (
+        post.auth is AuthMethod.TOKEN
+        and post.user in settings.by_subject(MAY_INVITE)
+        and settings.get(PURPOSE) in PURPOSES_WITH_TEACHERS
+        and not (post.by_administrator or settings.bots.owner_of(post.user))
+    )
 
 
 def complete_post(settings: BoardSettings, post: Post, voter: str = "", summary_for: str = "") -> Post:
@@ -30,6 +52,8 @@ def complete_post(settings: BoardSettings, post: Post, voter: str = "", summary_
         post = attrs.evolve(post, mentions=tuple(filterfalse(settings.users.is_erased, post.mentions)))
     if settings.by_subject(BOT) and not post.by_webhook and (owner := settings.bots.owner_of(post.user)):
         post = attrs.evolve(post, owner=owner)
+    if has_teacher_badge(settings, post):
+        post = attrs.evolve(post, by_teacher=True)
     if post.deleted and range_of(settings.posts.bulk_deleted(post.stream), post.seq):
         return attrs.evolve(post, bulk_deleted=True)
     key = post_key(post.stream, post.seq)

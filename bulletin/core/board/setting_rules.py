@@ -182,6 +182,7 @@ class Values(Generic[T]):
     :param subject: what a refusal calls a text that is too long.
     :param fields: the field names of a compound value.
     :param decode: converts the stored form, if that differs from the value.
+    :param reason: why a value is not accepted.
     """
 
     accepts: Callable[[Any], bool]
@@ -190,6 +191,7 @@ class Values(Generic[T]):
     subject: Subject | None = None
     fields: tuple[str, ...] = ()
     decode: Callable[[Any], T] | None = None
+    reason: Reason = Reason.UNKNOWN_VALUE
 
     def check(self, value: object, field: str) -> object:
         """Validate a request's value, and return it.
@@ -199,7 +201,7 @@ class Values(Generic[T]):
         if self.bytes_max is not None and isinstance(value, str):
             check_length(value, self.bytes_max, field, self.subject)
         if not self.accepts(value):
-            raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
+            raise Refusal(Code.INVALID_FIELD, field, self.reason)
         return value
 
 
@@ -236,6 +238,19 @@ def visible_name(subject: Subject | None = None) -> Values[str]:
     return attrs.evolve(
         text,
         accepts=lambda value: text.accepts(value) and not (is_blank(value) or _BIDI_CONTROL.search(value)),
+    )
+
+
+_WEB_URL: Final = re.compile(r"(?ai:https?)://[^\s/\\?#@]+(?:[/?#]\S*)?")
+
+
+def web_url(bytes_max: int) -> Values[str]:
+    """Accept a URL to which a page can safely link: HTTP or HTTPS, without credentials."""
+    text = line(bytes_max, Subject.PAGE)
+    return attrs.evolve(
+        text,
+        accepts=lambda value: text.accepts(value) and _WEB_URL.fullmatch(value) is not None,
+        reason=Reason.NOT_A_URL,
     )
 
 

@@ -33,6 +33,7 @@ from bulletin.core.board.setting_rules import (
     record,
     records,
     visible_name,
+    web_url,
 )
 from bulletin.core.board.setting_values import (
     Arrival,
@@ -85,11 +86,17 @@ SPACE_CREATED: Final = "criar_espaco"
 SPACE_RESET: Final = "espaco_redefinido"
 ROSTER_CHANGED: Final = "papeis"
 SET_UP: Final = "configurar"
+INVITATION_ACCEPTED: Final = "aceitar_convite"
 PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password
 
 OPEN: Final = "aberto"
 ACCOUNTS: Final = "contas"
 INVITE_ONLY: Final = "convite"
+
+SCHOOL: Final = "escola"
+UNIVERSITY: Final = "universidade"
+TEAM: Final = "equipe"
+PURPOSES_WITH_TEACHERS: Final = frozenset({SCHOOL, UNIVERSITY})
 
 ANY_CHANNELS: Final = "todos"
 NO_ANNOUNCEMENT_CHANNELS: Final = "sem_anuncios"
@@ -124,6 +131,7 @@ memory; ``docs/reference/limits.md`` has the cost.
 """
 
 TOPIC_BYTES_MAX: Final = 512
+PRIVACY_URL_BYTES_MAX: Final = 512
 
 RULES: Final[dict[str, SettingRule]] = {}
 """The declaration of each setting, by its name."""
@@ -242,6 +250,14 @@ PAGE_URL: Final = declare("pagina", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """The base of the board's links. Like the board's name, ``about`` shows it to strangers too."""
 
+PURPOSE: Final = declare("finalidade", Scope.BOARD, Key.NONE, one_of(SCHOOL, UNIVERSITY, TEAM),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)
+"""Decides whether teachers have a badge, and which settings the page proposes. It changes no permission."""
+
+PRIVACY_URL: Final = declare("privacidade", Scope.BOARD, Key.NONE, web_url(PRIVACY_URL_BYTES_MAX),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)
+"""The URL of the institution's privacy notice, which ``about`` shows to strangers too."""
+
 FILE_SIZE_LIMIT: Final = declare("arquivo_max", Scope.BOARD, Key.NONE, count(FILE_BYTES_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 
@@ -287,6 +303,10 @@ LINK: Final = declare("link", Scope.BOARD, Key.OTHER, record(StoredLink),
     personal=[Personal("user", export={"kind": "kind", "expires_at": "expires"}),
         Personal("creator", export={"kind": "kind", "expires_at": "expires"})])
 """A `StoredLink` for the :func:`token_id` of each link's key."""
+
+TEACHER_LINK: Final = declare("link_professor", Scope.BOARD, Key.OTHER, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+"""Marks a :data:`LINK` as a teacher's invitation. Released clients would reject a new kind of link."""
 
 AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, record(AuditEntry),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
@@ -483,7 +503,7 @@ SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_T
 
 MAY_INVITE: Final = declare("convida", Scope.USER, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, first_level=20)
-"""The user's join links create accounts on an invite-only board."""
+"""The user is a teacher, whose join links create accounts on an invite-only board."""
 
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, internal(bytes),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True,

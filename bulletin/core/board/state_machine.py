@@ -48,6 +48,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     reports,
     setting_changes,
     sso,
+    teachers,
     threads,
     uploads,
     webhooks,

@@ -58,6 +58,7 @@ _UNSTORED_FIELDS: Final = frozenset(
         "resolved",
         "accepted",
         "owner",
+        "by_teacher",
         "bulk_deleted",
         "parent_author",
         "reply_mention",

@@ -56,6 +56,7 @@ from bulletin.core.wire import (  # noqa: F401
     setting_requests,
     space_requests,
     sso_requests,
+    teacher_requests,
     thread_requests,
     traffic_requests,
     webhook_requests,

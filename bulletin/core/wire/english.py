@@ -55,6 +55,7 @@ SETTINGS: Final = {
     "bloqueado": "blocked", "conversa_silenciada": "muted_conversation", "sossego": "quiet_hours",
     "pausa": "pause", "anonimas": "anonymous_questions",
     "espaco": "space", "titulo_espaco": "space_title", "convida": "may_invite",
+    "finalidade": "purpose", "privacidade": "privacy_url",
     # read-only
     "autores_bloqueados": "blocked_authors", "ganchos_bloqueados": "blocked_webhooks",
     "em_sossego": "is_quiet",
@@ -77,7 +78,7 @@ SETTINGS: Final = {
     "criador_espaco": "created_space", "link_espaco": "join_link", "barrado": "removed_from_space",
     # only in the audit log
     "revogar_acessos": "revoke_grants", "revelar": "reveal_asker",
-    "identidade": "identity",
+    "identidade": "identity", "aceitar_convite": "accept_invitation",
     "criar_espaco": "create_space", "papeis": "set_roles", "espaco_redefinido": "reset_space",
     "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
@@ -102,6 +103,7 @@ VALUES: Final[dict[str, dict[str, str]]] = {
     "politica": ENGLISH_POLICIES,
     "criar_canais": {"todos": "all", "sem_anuncios": "no_announcements", "nenhum": "none"},
     "contato": {"todos": "everybody", "colegas": "classmates", "professores": "teachers"},
+    "finalidade": {"escola": "school", "universidade": "university", "equipe": "team"},
     "papel": {"dono": "owner", "moderador": "moderator", "membro": "member"},
     "avisos": {"tudo": "all", "mencoes": "mentions", "nada": "none"},
     "problema": {problem.value: problem.name.lower() for problem in FilterProblem},

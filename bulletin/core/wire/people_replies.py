@@ -25,6 +25,7 @@ _COUNT: Final = Integer(0, CLOCK_MAX)
 _TIME: Final = Real(-1e18, 1e18)
 _KIND: Final = Field("tipo kind", OneOf(LinkKind), pack=str)
 _CREATES_ACCOUNTS: Final = Field("cria_contas creates_accounts", FLAG, default=False)
+_FOR_TEACHER: Final = Field("professor teacher", FLAG, default=False)
 _EXPIRES: Final = Field("ate expires", _TIME)
 
 
@@ -47,6 +48,7 @@ class About(Reply):
 
     :param sso: the name of its single sign-on provider, or empty.
     :param page_url: the URL of its web UI, or empty if that is not set or the server is older than 1.1.
+    :param privacy_url: the URL of the institution's privacy notice, or empty.
     """
 
     name: Annotated[str, _optional_name("nome name")]
@@ -55,6 +57,7 @@ class About(Reply):
     sso: Annotated[str, Field("sso", validation.name, "")] = ""
     is_sso_required: Annotated[bool, Field("sso_required", FLAG, default=False)] = False
     page_url: Annotated[str, Field("pagina page_url", string, "")] = ""
+    privacy_url: Annotated[str, Field("privacidade privacy_url", string, "")] = ""
 
     @property
     def access(self) -> str:
@@ -69,7 +72,7 @@ class Person:
     :param display_name: empty if the user has not chosen one.
     :param muted_until: when the user's mute on the whole board ends, in seconds since the epoch; or 0.
     :param owner: the owner of a bot, or empty for a person.
-    :param may_invite: whether an administrator has let the user's join links create accounts.
+    :param may_invite: whether an administrator has made the user a teacher, whose join links create accounts.
     """
 
     name: Annotated[str, Field("nome name", validation.name)]
@@ -137,6 +140,7 @@ class LinkChecked(Reply):
     :param expires: when it expires, in seconds since the epoch.
     :param title: the title or name of that space.
     :param creates_accounts: whether a join link also works for somebody without an account.
+    :param for_teacher: whether it is a teacher's invitation.
     """
 
     kind: Annotated[LinkKind, _KIND]
@@ -144,6 +148,7 @@ class LinkChecked(Reply):
     expires: Annotated[float, _EXPIRES]
     title: Annotated[str, Field("titulo title", validation.name, "")] = ""
     creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
+    for_teacher: Annotated[bool, _FOR_TEACHER] = False
 
 
 @value
@@ -161,6 +166,7 @@ class Link:
     expires: Annotated[float, _EXPIRES]
     uses: Annotated[int, Field("usos uses", _COUNT, 0)] = 0
     creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
+    for_teacher: Annotated[bool, _FOR_TEACHER] = False
 
 
 @value

@@ -12,7 +12,7 @@ from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversa
 from bulletin.core.board.imitations import ChannelName, NameUse, UserName
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import Batch, InChannel
-from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, JOIN_LINK, POLICY, RULES
+from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, JOIN_LINK, POLICY, RULES, TEACHER_LINK
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.board.text.chosen_text import check_label
@@ -137,6 +137,8 @@ def _read_new_link(fields: Fields) -> "CreateLink":
         WHICH.refuse_missing(fields)
     if request.kind is LinkKind.JOIN and not request.space:
         _SPACE.refuse_missing(fields)
+    if request.for_teacher and request.kind is not LinkKind.INVITE:
+        raise Refusal(Code.INVALID_FIELD, "professor", Reason.UNKNOWN_VALUE)
     return request
 
 
@@ -150,6 +152,7 @@ class CreateLink(Write):
     :param days: for how long the link is valid; None for the default of its kind.
     :param space: the space that a join link joins.
     :param replaces: whether that space's other links are revoked.
+    :param for_teacher: whether an invitation makes one person a teacher; see ``accept_invitation``.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -159,8 +162,11 @@ class CreateLink(Write):
     days: Annotated[int | None, number_field("dias days", 1, LINK_DAYS_MAX)] = None
     space: Annotated[str, _SPACE] = ""
     replaces: Annotated[bool, Field("substitui replace", is_true, default=False)] = False
+    for_teacher: Annotated[bool, Field("professor teacher", is_true, default=False)] = False
 
     def first_level(self) -> int:
+        if self.for_teacher:
+            return RULES[TEACHER_LINK].first_level
         return RULES[JOIN_LINK].first_level if self.kind is LinkKind.JOIN else self.operation.first_level
 
     def result(self, _answer: Answer, _board: BoardState) -> Reply:
@@ -172,7 +178,7 @@ class CreateLink(Write):
             change = joining.JoinLinkChange(token_id(self.key), days, self.replaces)
             return joining.CHANGE_JOIN_LINK.draft(self.space, change)
         return accounts.CHANGE_LINK.draft(
-            "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days)
+            "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days, self.for_teacher)
         )
 
     def names(self) -> Sequence[NameUse]:

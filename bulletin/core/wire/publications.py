@@ -227,6 +227,7 @@ class Published:
     accepted: Annotated[int, Field("aceita accepted", _COUNT, 0)] = 0
     anonymous: Annotated[bool, Field("anonima anonymous", FLAG, default=False)] = False
     unreadable: Annotated[bool, Field("ilegivel unreadable", FLAG, default=False)] = False
+    by_teacher: Annotated[bool, Field("professor teacher", FLAG, default=False)] = False
 
     @property
     def text(self) -> str:

@@ -82,6 +82,7 @@ from bulletin.core.wire.space_replies import (
     SpaceMembers,
 )
 from bulletin.core.wire.sso_requests import ProviderChecked, ProviderShown, SsoResult, UnlinkedAccounts
+from bulletin.core.wire.teacher_requests import TeacherList, TeacherOrOwner
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
@@ -113,6 +114,7 @@ EXAMPLES = {
     LinkCreated: LinkCreated("0f" * 16),
     LinkChecked: LinkChecked(LinkKind.RESET, "bia", 1.5),
     ImportProgress: ImportProgress({"antiga": "0f"}, {"antiga": 3}, ("dora", "edu"), ("edu",)),
+    TeacherList: TeacherList((TeacherOrOwner("ana", "Ana", True, ("Cálculo",)),), more=True),
     LinkList: LinkList((Link("0f" * 16, LinkKind.INVITE, "", "ana", 1.5),)),
     ReplyCounts: ReplyCounts({12: 3}),
     Changes: Changes(

@@ -6,7 +6,7 @@ from typing import Final
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.setting_values import StoredLink
-from bulletin.core.board.settings import LINK
+from bulletin.core.board.settings import LINK, TEACHER_LINK
 
 
 class LinkKind(StrEnum):
@@ -22,6 +22,9 @@ class LinkKind(StrEnum):
     """Joins a space; see :mod:`bulletin.core.board.access.join_links`."""
 
 
+TEACHER_INVITATION: Final = "teacher"
+"""Stands in the audit log for the kind of a teacher's invitation, which is stored as `LinkKind.INVITE`."""
+
 DEFAULT_DAYS: Final = {LinkKind.SETUP: 1, LinkKind.INVITE: 7, LinkKind.RESET: 1, LinkKind.JOIN: 7}
 """For how long each kind of link is valid, unless its issuer chooses otherwise."""
 
@@ -35,6 +38,10 @@ def find_link(settings: BoardSettings, id_: str, time: float, request: bytes = b
     if link is None:
         return None
     return link if link.expires_at > time and link.used_by in (b"", request) else None
+
+
+def is_for_teacher(settings: BoardSettings, id_: str) -> bool:
+    return id_ in settings.get_all(TEACHER_LINK)
 
 
 def stored_links(settings: BoardSettings) -> dict[str, StoredLink]:

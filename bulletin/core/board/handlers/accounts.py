@@ -19,7 +19,14 @@ from bulletin.core.board.access.identities import (
     unlink,
 )
 from bulletin.core.board.access.join_links import JoinLink, find_join_link
-from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links, find_link, stored_links
+from bulletin.core.board.access.links import (
+    TEACHER_INVITATION,
+    LinkKind,
+    drop_links,
+    drop_unused_links,
+    find_link,
+    stored_links,
+)
 from bulletin.core.board.access.permissions import check_channel_kind, has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -51,6 +58,7 @@ from bulletin.core.board.settings import (
     PUSH,
     ROLE,
     SET_UP,
+    TEACHER_LINK,
     THREADED,
     TOKEN,
     USER_SHARE,
@@ -336,12 +344,14 @@ class LinkChange(Payload):
     :param id: the :func:`token_id` of the link's key.
     :param kind: the new link's kind; empty to revoke the link.
     :param user: the user whose password the link resets, or empty.
+    :param for_teacher: whether an invitation makes the person who accepts it a teacher.
     """
 
     id: str
     kind: str = ""
     user: str = ""
     days: int = 0
+    for_teacher: bool = False
 
 
 def _may_change_link(settings: BoardSettings, actor: Actor, _command: Command, change: LinkChange) -> bool:
@@ -351,15 +361,19 @@ def _may_change_link(settings: BoardSettings, actor: Actor, _command: Command, c
     return has_admin_rights(settings, actor.user, actor.auth)
 
 
+def _revoke_link(settings: BoardSettings, actor: Actor, id_: str) -> None:
+    link = find_link(settings, id_, actor.time)
+    if link is None:
+        raise Refusal(Code.INVALID_LINK, "link")
+    settings.set(LINK, "", id_, None)
+    audit(settings, actor, LINK, "", link.user, None)
+
+
 def _change_link(board: BoardState, actor: Actor, _command: Command, change: LinkChange) -> None:
     """Create or revoke a link."""
     settings, is_local = board.settings, actor.auth is AuthMethod.ADMINISTRATOR
     if not change.kind:
-        link = find_link(settings, change.id, actor.time)
-        if link is None:
-            raise Refusal(Code.INVALID_LINK, "link")
-        settings.set(LINK, "", change.id, None)
-        audit(settings, actor, LINK, "", link.user, None)
+        _revoke_link(settings, actor, change.id)
         return
     if change.kind == LinkKind.RESET and not board.has_user(change.user):
         raise Refusal(Code.NO_SUCH_USER, "qual")
@@ -386,7 +400,9 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
     expires_at = actor.time + change.days * _SECONDS_PER_DAY
     link = StoredLink(change.kind, change.user, "" if is_local else actor.user, expires_at)
     settings.set(LINK, "", change.id, link)
-    audit(settings, actor, LINK, "", change.user, change.kind)
+    if change.for_teacher:
+        settings.set(TEACHER_LINK, "", change.id, True)
+    audit(settings, actor, LINK, "", change.user, TEACHER_INVITATION if change.for_teacher else change.kind)
 
 
 CHANGE_LINK: Final = CommandRule(

@@ -19,7 +19,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.threads import follow_on_reply
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
-from bulletin.core.board.post_completion import complete_post
+from bulletin.core.board.post_completion import complete_post, has_teacher_badge
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.setting_ends import remove_with_posts
 from bulletin.core.board.setting_values import StoredPoll
@@ -131,7 +131,7 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     is_bot = actor.auth is _TOKEN and settings.bots.owner_of(actor.user)
     if extras is None:
         post = board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
-        return complete_post(settings, post) if is_bot else post
+        return complete_post(settings, post) if is_bot or has_teacher_badge(settings, post) else post
     thread = actor.findings.thread
     if thread:
         follow_on_reply(board, actor, stream)
@@ -146,7 +146,7 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
         settings.set(POLL, post_key(stream.name, post.seq), "", poll)
     post = with_parent_author(post, actor.findings)
     is_incomplete = extras.files or extras.poll_options or is_bot or post.parent_author
-    return complete_post(settings, post) if is_incomplete else post
+    return complete_post(settings, post) if is_incomplete or has_teacher_badge(settings, post) else post
 
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(

@@ -7,10 +7,12 @@ from bulletin.core.board.setting_values import StoredToken
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     LEGACY_WEBHOOK_DEVICE,
+    LINK,
     LINKED_IDENTITY,
     LOGIN_CUTOFF,
     PROVIDER,
     PUSH,
+    TEACHER_LINK,
     TERMINAL_TOKEN,
     TOKEN,
 )
@@ -36,6 +38,10 @@ class Logins:
         store.watch(TOKEN, self._index_token)
         store.watch(TOKEN, self._remove_with_login, replays=False)
         store.watch(ADMINISTRATOR, self._store_capped_expiries, replays=False)
+        # However a link ends, a later one with the same key must not inherit its mark.
+        store.watch(
+            LINK, lambda _subject, id_, _old, _new: store.discard(TEACHER_LINK, "", id_), replays=False
+        )
 
     def tokens(self, user: str) -> dict[str, StoredToken]:
         """Return a user's tokens by their ids, including the expired ones."""

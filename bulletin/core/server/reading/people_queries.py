@@ -4,7 +4,7 @@ from typing import Final
 
 from bulletin.core.board.access.identities import is_sso_only
 from bulletin.core.board.access.join_links import find_join_link, join_links
-from bulletin.core.board.access.links import LinkKind, find_link
+from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
 from bulletin.core.board.capacity import quota_usage
 from bulletin.core.board.commands import token_id
@@ -22,6 +22,7 @@ from bulletin.core.board.settings import (
     MUTED,
     OWNER,
     PAGE_URL,
+    PRIVACY_URL,
     SPACE_TITLE,
 )
 from bulletin.core.board.state_machine import StateMachine
@@ -48,6 +49,7 @@ def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
         provider.label if provider else "",
         bool(provider and provider.required_since),
         settings.get(PAGE_URL) or "",
+        settings.get(PRIVACY_URL) or "",
     )
 
 
@@ -60,7 +62,7 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
     link = find_link(settings, id_, request.time)
     if link is None:
         raise Refusal(Code.INVALID_LINK, "chave")
-    return LinkChecked(LinkKind(link.kind), link.user, link.expires_at)
+    return LinkChecked(LinkKind(link.kind), link.user, link.expires_at, for_teacher=is_for_teacher(settings, id_))
 
 
 @resolves(ListLinks, Askers.MEMBERS)
@@ -93,7 +95,7 @@ def _board_links(board: StateMachine, request: Request) -> list[Link]:
     check_administrator(board, request)
     settings = board.settings
     return [
-        Link(id_, LinkKind(link.kind), link.user, link.creator, link.expires_at)
+        Link(id_, LinkKind(link.kind), link.user, link.creator, link.expires_at, for_teacher=is_for_teacher(settings, id_))
         for id_ in settings.get_all(LINK)
         if (link := find_link(settings, id_, request.time)) is not None
     ]

@@ -54,6 +54,7 @@ from bulletin.core.server.reading import (
     receipt_queries,  # noqa: F401 - they declare resolvers
     report_queries,  # noqa: F401 - they declare resolvers
     space_queries,  # noqa: F401 - they declare resolvers
+    teacher_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
 from bulletin.core.server.reading.erased_conversation import (

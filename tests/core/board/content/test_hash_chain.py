@@ -31,6 +31,7 @@ CHANGES = {
 }
 NOT_COVERED = {
     "owner",
+    "by_teacher",
     "bulk_deleted",
     "parent_author",
     "reply_mention",

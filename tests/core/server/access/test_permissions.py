@@ -194,6 +194,9 @@ TABLE = (
     Row("check_link", {"key": LINK_KEY}, ANYBODY),
     Row("links", {}, ADMINISTER, token_id(LINK_KEY)),
     Row("create_link", {"kind": "invite", "key": "i" * 22}, ADMINISTER),
+    Row("create_link", {"kind": "invite", "key": "t" * 22, "teacher": True}, ADMINISTER),
+    Row("accept_invitation", {"key": LINK_KEY}, allow(NOBODY)),
+    Row("teachers", {}, ADMINISTER),
     Row("create_link", {"kind": "reset", "key": "r" * 22, "which": "bystander"}, ADMINISTER),
     Row("create_link", {"kind": "setup", "key": "s" * 22}, allow(NOBODY)),
     Row(
@@ -304,6 +307,8 @@ TABLE = (
     setting("silenciado", 1, ADMINISTER, which="bystander"),
     setting("administrador", True, ADMINISTER, which="bystander"),
     setting("senha", None, ADMINISTER, which="bystander"),
+    setting("finalidade", "escola", ADMINISTER),
+    setting("privacidade", "https://example.org/privacy", ADMINISTER),
     setting("pagina", "https://board.example.org", ADMINISTER),
     setting("convite", "código", ADMINISTER),
     *(setting(limit, 1 << 30, ADMINISTER) for limit in ("arquivo_max", "espaco_conta", "espaco_aberto")),

@@ -21,7 +21,9 @@ BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "creat
 BY_OPERATOR |= {"user_posts", "user_data", "audit_export", "erase_user"}
 BY_OPERATOR |= {"sso_set", "sso_check", "accounts"}
 
-WHOLE_BOARD = [(name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked", "accounts")]
+WHOLE_BOARD = [
+    (name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked", "accounts", "teachers")
+]
 """Without a filter, these list other people's names."""
 
 SEARCH_EVERYWHERE = {"user_posts", "user_data", "delete_recent", "erase_user"}
@@ -109,6 +111,8 @@ REQUESTS = (
     ("create_link", {"kind": "reset", "which": "dora", "key": LINK}),
     ("check_link", {"key": LINK}),
     ("links", {}),
+    ("create_link", {"kind": "invite", "key": "t" * 22, "teacher": True}),
+    ("accept_invitation", {"key": "t" * 22}),
     ("reset_password", {"user": "dora", "key": LINK, "password": "nova"}),
     ("create_link", {"kind": "invite", "key": KEY}),
     ("revoke_link", {"link": token_id(KEY)}),
