@@ -19,6 +19,7 @@ Table = MutableMapping[str, MutableMapping[str, Any]]
 """The values of one setting, by subject and key."""
 
 _EMPTY: Final[Mapping[str, Any]] = {}
+_SEQUENCES: Final = tuple, list
 
 
 class SettingsStore:
@@ -126,4 +127,6 @@ def _groups_of(rows: Iterable[SettingRow]) -> Iterable[SettingGroup]:
 
 def _stored_form(value: object) -> object:
     """Return a value as the database gives it back, which is with lists for named tuples."""
-    return [_stored_form(each) for each in value] if isinstance(value, tuple | list) else value
+    if not isinstance(value, _SEQUENCES):
+        return value
+    return [_stored_form(each) if isinstance(each, _SEQUENCES) else each for each in value]

@@ -17,12 +17,12 @@ from bulletin.core.board.setting_rules import Scope
 from bulletin.core.board.settings import (
     BOT,
     CHANNEL_SHARE,
+    DECLARED,
     FILE,
     ITEM_SHARE,
     PASSWORD,
     REACTION,
     REPORT,
-    RULES,
     TOKEN,
     USAGE,
     USER_SHARE,
@@ -39,6 +39,13 @@ _REASON_OF_SHARE: Final = {
     ITEM_SHARE: Reason.ITEM_SHARE,
     USER_SHARE: Reason.USER_SHARE,
 }
+
+# One command can change thousands of values, so their rules are looked up in advance.
+_OF_USERS: Final = frozenset(name for name, rule in DECLARED if rule.of_user)
+_OF_CHANNELS: Final = frozenset(name for name, rule in DECLARED if rule.scope is Scope.CHANNEL)
+_BOUNDED_OTHERWISE: Final = frozenset(
+    name for name, rule in DECLARED if rule.scope is Scope.BOARD or name in (PASSWORD, TOKEN, BOT, REPORT)
+)
 
 
 def take_share(
@@ -77,16 +84,17 @@ def count_items(settings: BoardSettings, actor: Actor) -> None:
     A reaction, a vote, and a setting of a user count for that user, whoever removes them. Other values count for the actor.
     """
     changes: Counter[str] = Counter()
+    is_actor_counted = _is_counted(settings, actor)
+    uncounted_without_key = _OF_CHANNELS if actor.revision >= Gate.CHANNEL_VALUES_UNCOUNTED else ()
     for row in settings.added_or_removed:
-        rule = RULES[row.setting]
-        if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN, BOT, REPORT):
-            continue  # these are bounded otherwise
-        if actor.revision >= Gate.CHANNEL_VALUES_UNCOUNTED and rule.scope is Scope.CHANNEL and not row.which:
+        if row.setting in _BOUNDED_OTHERWISE:
+            continue
+        if not row.which and row.setting in uncounted_without_key:
             continue  # a full share doesn't refuse these, so their removal would refund another user without end
-        if actor.revision >= Gate.NO_FILE_REFUND and row.setting == FILE and row.value is None:
+        if row.setting == FILE and row.value is None and actor.revision >= Gate.NO_FILE_REFUND:
             continue  # a removed file still counts towards the board's limit
         user = _user_of(row)
-        if user or _is_counted(settings, actor):
+        if user or is_actor_counted:
             holder = (user if settings.users.has_password(user) else "") if user else actor.owner
             changes[holder] += -1 if row.value is None else 1
     if actor.revision >= Gate.SHARES and settings.by_subject(PASSWORD):
@@ -111,7 +119,7 @@ def _user_of(row: SettingRow) -> str:
     """Return the user for whom a value counts, or an empty string if that is the actor."""
     if row.setting == REACTION:
         return row.which.split(" ", 1)[1]
-    return row.which if row.setting == VOTE else row.subject if RULES[row.setting].of_user else ""
+    return row.which if row.setting == VOTE else row.subject if row.setting in _OF_USERS else ""
 
 
 def _is_used_up(settings: BoardSettings, share: Setting[int], holder: str, amount: int = 1) -> bool:

@@ -38,13 +38,7 @@ def _change_subscription(board: BoardState, _actor: Actor, change: SettingChange
     if settings.get(PUSH, change.subject, change.which) == subscription:
         return
     if subscription is not None:
-        holders = [
-            (user, token)
-            for user, subscriptions in settings.by_subject(PUSH).items()
-            for token, other in subscriptions.items()
-            if other.endpoint == subscription.endpoint
-        ]
-        for user, token in holders:
+        for user, token in sorted(settings.attention.subscribed_logins[subscription.endpoint]):
             settings.set(PUSH, user, token, None)
     settings.set(PUSH, change.subject, change.which, subscription)
 

@@ -2,8 +2,8 @@
 
 from typing import Final
 
-from bulletin.core.board.setting_values import ThreadMark
-from bulletin.core.board.settings import BLOCKED, FOLLOWING, NOTIFY, QUIET_HOURS
+from bulletin.core.board.setting_values import PushTarget, ThreadMark
+from bulletin.core.board.settings import BLOCKED, FOLLOWING, NOTIFY, PUSH, QUIET_HOURS
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.multimap import Multimap
 
@@ -20,10 +20,21 @@ class AttentionIndex:
         """Those who have chosen a notification level, by channel."""
         self.users_with_quiet_hours: Final[Multimap[str, str]] = Multimap()
         """By the stored interval."""
+        self.subscribed_logins: Final[Multimap[str, tuple[str, str]]] = Multimap()
+        """By push endpoint, the user and the token's id."""
+        store.watch(PUSH, self._index_subscription)
         store.watch(BLOCKED, self.blockers.index_by_key)
         store.watch(FOLLOWING, self._index_follower)
         store.watch(NOTIFY, self.users_with_level.index_by_key)
         store.watch(QUIET_HOURS, self.users_with_quiet_hours.index_by_value)
+
+    def _index_subscription(
+        self, user: str, token: str, old: PushTarget | None, new: PushTarget | None
+    ) -> None:
+        if old is not None:
+            self.subscribed_logins.remove(old.endpoint, (user, token))
+        if new is not None:
+            self.subscribed_logins.add(new.endpoint, (user, token))
 
     def _index_follower(self, user: str, thread: str, _old: object, new: ThreadMark | None) -> None:
         followers = self.followers.setdefault(thread, {})
