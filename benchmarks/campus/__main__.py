@@ -14,6 +14,7 @@ posts and 200,000 reactions; benchmarks/README.md has all rates. The parts are:
               memory, elections and watchdog gaps during a snapshot, a backup and restarts; only with --only
     failover  the crowd against deploy/large while an etcd member, a server and a web role die: checks that
               nothing acknowledged is lost, and prints the longest pause; needs Docker; only with --only
+    turns     the servers' longest turn during each of the largest actions; only with --only
 
 To measure a deployment of your own, restore a backup of a filled board into it, and give --web-ports. The
 benchmark writes to it, but leaves out what needs its processes: CPU times, the erasure, the kill and the
@@ -40,10 +41,12 @@ from benchmarks.campus.failover import check_failover
 from benchmarks.campus.filler import fill
 from benchmarks.campus.maintenance import check_maintenance
 from benchmarks.campus.population import COURSE_SIZE, MANIFEST, Population
+from benchmarks.campus.turns import measure_turns
 from bulletin.core.board.settings import RULES, SPACE
 from bulletin.core.levels import NEWEST_LEVEL
 
 PARTS = ("fill", "browser", "costs", "crowd", "sync")
+EXTRA_PARTS = ("maintenance", "failover", "turns")
 
 
 def parse_options():
@@ -53,7 +56,7 @@ def parse_options():
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     add = parser.add_argument
-    add("--only", nargs="+", choices=(*PARTS, "maintenance", "failover"), default=PARTS, metavar="PART")
+    add("--only", nargs="+", choices=(*PARTS, *EXTRA_PARTS), default=PARTS, metavar="PART")
     add(
         "--boards",
         type=Path,
@@ -73,6 +76,7 @@ def parse_options():
     add("--rate", type=float, default=10, help="the crowd's posts per second (default: %(default)s)")
     add("--seconds", type=float, default=60, help="how long it posts in each part (default: %(default)s)")
     add("--web-ports", nargs="+", type=int, metavar="PORT", help="of a running deployment: HTTP on 127.0.0.1")
+    add("--baseline", metavar="PYTHON", help="of an earlier release, to compare turns with; see --level")
     options = parser.parse_args()
     if options.people < 2000 or options.people % (10 * COURSE_SIZE):
         parser.error(f"--people must be a multiple of {10 * COURSE_SIZE}, and at least 2000")
@@ -127,9 +131,11 @@ def main():
             check_maintenance(folder)
         if "failover" in options.only:
             check_failover(folder, options.pages, options.rate, options.seconds)
+        if "turns" in options.only:
+            measure_turns(folder, options.baseline)
         if options.web_ports:
             measure(options, Deployment(Population.load(folder), options.web_ports))
-        elif set(options.only) - {"fill", "maintenance", "failover"}:
+        elif set(options.only) - {"fill", *EXTRA_PARTS}:
             measure(options, stack.enter_context(start_copy(folder)))
 
 
