@@ -2,7 +2,7 @@
 
 ::
 
-    posting               publish, logs, functions_per_post, transport
+    posting               publish, logs, instructions, functions_per_post, transport
     size and idle cost    storage, growth, memory, idle, idle_bots
     failures and load     outages, catch_up, overload, request_costs
     many people           campus, crowd, readers, logins, page_load
