@@ -237,7 +237,11 @@ _COMMON_FIELDS: Final = 12
 _FORMATS: Final = (FORMAT_PLAIN, FORMAT_WITH_PAYLOAD, FORMAT_WITH_REVISION, FORMAT_WITH_FINDINGS)
 _SCOPES: Final = {int(scope): scope for scope in IdScope}
 _AUTH_METHODS: Final = {int(method): method for method in AuthMethod}
-_values_of: Final = attrgetter(*(field.name for field in attrs.fields(Command)))
+_NUMBERS: Final = frozenset((int, float))
+_FIELD_NAMES: Final = tuple(attrs.fields_dict(Command))
+_SCOPE_INDEX: Final = _FIELD_NAMES.index("scope")
+_AUTH_INDEX: Final = _FIELD_NAMES.index("auth")
+_values_of: Final = attrgetter(*_FIELD_NAMES)
 _pack: Final = msgpack.Packer().pack
 
 
@@ -260,24 +264,26 @@ def decode(data: bytes) -> Command:
     """
     try:
         fields = msgpack.unpackb(data, max_array_len=256)
-        if fields[0] not in _FORMATS or len(fields) != 1 + _COMMON_FIELDS + fields[0]:
-            raise ValueError(f"unsupported format {fields[0]}")
-        _, kind, scope, id_, user, auth_number, *rest = fields
-        auth = auth_number if type(auth_number) is bytes else _AUTH_METHODS[auth_number]
-        command = Command(kind, _SCOPES[scope], id_, user, auth, *rest)
-        if type(kind) is not int:
+        format_ = fields.pop(0)
+        if format_ not in _FORMATS or len(fields) != _COMMON_FIELDS + format_:
+            raise ValueError(f"unsupported format {format_}")
+        fields[_SCOPE_INDEX] = _SCOPES[fields[_SCOPE_INDEX]]
+        if type(fields[_AUTH_INDEX]) is not bytes:
+            fields[_AUTH_INDEX] = _AUTH_METHODS[fields[_AUTH_INDEX]]
+        command = Command(*fields)
+        if type(command.kind) is not int:
             raise ValueError("the kind is not a number")
-        if not type(id_) is type(user) is type(command.target) is type(command.message) is str:
+        if not type(command.id) is type(command.user) is type(command.target) is type(command.message) is str:
             raise ValueError("a name or the message is not text")
         if not type(command.salt) is type(command.payload) is type(command.findings) is bytes:
             raise ValueError("the salt, the payload or the findings are not bytes")
         bound = 0 if command.bound is None else command.bound
-        if not {type(command.timestamp), type(command.time), type(bound)} <= {int, float}:
+        if not _NUMBERS.issuperset((type(command.timestamp), type(command.time), type(bound))):
             raise ValueError("a time is not a number")
         if not 0 <= command.clock <= CLOCK_MAX:
             raise ValueError("the Lamport clock is out of range")
         if not 0 <= command.revision <= REVISION:
             raise ValueError(f"unsupported rules revision {command.revision}")
-    except (TypeError, LookupError, msgpack.UnpackException) as error:
+    except (AttributeError, TypeError, LookupError, msgpack.UnpackException) as error:
         raise ValueError(f"invalid command: {error!r}") from error
     return command

@@ -33,7 +33,6 @@ from bulletin.core.wire.envelope import (
 )
 from bulletin.core.wire.fields import (
     Fields,
-    of_type,
     to_fields,
 )
 from bulletin.core.wire.operations import (
@@ -106,7 +105,8 @@ def _read_as_token_holder(operation: Operation, fields: Fields) -> Write | Query
 
 
 def _read_request(envelope: Envelope, inner: Fields, *, has_token: bool) -> Write | Query:
-    of_type(dict, envelope.inner, envelope.inner_key)
+    if envelope.inner is None:
+        raise Refusal(Code.INVALID_FIELD, envelope.inner_key, Reason.WRONG_TYPE)
     for claim in (inner.get("replicado"), envelope.outer.get("replicado")):
         if claim is not None and claim is not False:
             raise Refusal(Code.REPLICATED_FORBIDDEN)

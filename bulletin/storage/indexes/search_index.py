@@ -5,7 +5,6 @@ here is derived from the tables.
 """
 
 import contextlib
-import json
 import os
 import unicodedata
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
@@ -33,6 +32,7 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 _CACHE_KIB: Final = 4096
+_POSTS_PER_STATEMENT: Final = 1000
 _MERGE_PAGES: Final = 200
 _STEPS_PER_CHECK: Final = 1000
 """How often SQLite asks whether to interrupt a query. Each check has to wait for the GIL."""
@@ -153,31 +153,18 @@ class SearchIndex:
         :raises IndexUnusable: the index is damaged, or the disk is full.
         """
         # FTS5 writes a separate segment for each row that is out of order, and a reply needs its parent's root.
-        ordered = sorted(entries, key=attrgetter("clock"))
+        ordered = sorted({entry.key: entry for entry in entries}.values(), key=attrgetter("clock"))
         connection = self._connection
         self._roots.invalidate(entry.key for entry in ordered)
         with _translate_errors(), transaction(connection):
-            replaces = self._has_any([entry.key for entry in ordered])
+            replaces = _put_clocks(connection, ordered)
             self.has_deleted_words |= replaces
-            _put_rows(
-                connection,
-                "posts (rowid, key, places, words)",
-                [(entry.clock, entry.key, entry.places, entry.words) for entry in ordered],
-            )
-            insert_rows(
-                connection,
-                "INSERT OR REPLACE INTO clocks",
-                [(one.key, one.clock, one.deleted, one.author, one.time, bool(one.reply)) for one in ordered],
-            )
+            _put_words(connection, ordered, replaces=replaces)
             thread_index.put(connection, [entry.reply for entry in ordered if entry.reply is not None])
             recipient_index.put(
                 connection, {one.key: one.recipients for one in ordered if replaces or one.recipients}
             )
             connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", last_indexed.items())
-
-    def _has_any(self, keys: Iterable[int]) -> bool:
-        statement = "SELECT EXISTS (SELECT 1 FROM clocks WHERE key IN (SELECT value FROM json_each(?)))"
-        return bool(self._connection.execute(statement, (json.dumps(list(keys)),)).get)
 
     def purge(self) -> Iterator[None]:
         """Remove the words of deleted posts from the files, in short steps. The index can be used in between.
@@ -313,12 +300,30 @@ class SearchIndex:
             self._connection.close()
 
 
-def _put_rows(connection: apsw.Connection, table: str, rows: Sequence[Sequence[object]]) -> None:
-    """Add or replace rows in one statement. With `insert_rows`, FTS5 would write a segment for each."""
-    if rows:
-        columns = ", ".join(f"value ->> {number}" for number in range(len(rows[0])))
-        statement = f"INSERT OR REPLACE INTO {table} SELECT {columns} FROM jsonb_each(?)"
-        connection.execute(statement, (json.dumps(rows, ensure_ascii=False),))
+def _put_clocks(connection: apsw.Connection, entries: Sequence[IndexEntry]) -> bool:
+    """Store the posts' rows in ``clocks``, and return whether any of them was there already."""
+    rows = [(one.key, one.clock, one.deleted, one.author, one.time, one.reply is not None) for one in entries]
+    changes = connection.total_changes()
+    insert_rows(connection, "INSERT OR IGNORE INTO clocks", rows)
+    replaces = connection.total_changes() - changes < len(rows)
+    if replaces:
+        insert_rows(connection, "INSERT OR REPLACE INTO clocks", rows)
+    return replaces
+
+
+def _put_words(connection: apsw.Connection, entries: Sequence[IndexEntry], *, replaces: bool) -> None:
+    """Add posts to the FTS5 table in large statements, because FTS5 writes a segment for each statement.
+
+    :param replaces: whether the table may have some of them already. Looking for those is expensive.
+    """
+    insert = f"INSERT {'OR REPLACE' if replaces else ''} INTO posts (rowid, key, places, words) VALUES"
+    for first in range(0, len(entries), _POSTS_PER_STATEMENT):
+        batch = entries[first : first + _POSTS_PER_STATEMENT]
+        connection.execute(
+            insert + ",".join(["(?,?,?,?)"] * len(batch)),
+            [value for entry in batch for value in (entry.clock, entry.key, entry.places, entry.words)],
+            can_cache=len(batch) == _POSTS_PER_STATEMENT,  # Other sizes would only fill the cache.
+        )
 
 
 def remove_index(path: Path, files: Files) -> None:

@@ -103,7 +103,7 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
 
 
 def _has_link(text: str) -> bool:
-    is_possible = "://" in text or "www." in text.lower()  # much faster than the pattern
+    is_possible = "://" in text or "w." in text or "W." in text  # much faster than the pattern
     return is_possible and _LINK.search(text) is not None
 
 

@@ -202,6 +202,11 @@ def write_rows(
     )
 
 
+_INBOX: Final = StreamKind.INBOX
+_FILE: Final = StreamKind.FILE
+# In Python 3.11, a global is ten times as fast to look up as an enum member.
+
+
 class _RowBatch:
     """Collects the rows of one transaction, grouped by table."""
 
@@ -226,9 +231,9 @@ class _RowBatch:
                 number, post = row.number, row.post
                 self._posts.append((post_key(number, post.seq), encode_post(number, post)))
                 self._heads[number] = post
-                if post.kind is StreamKind.INBOX:
+                if post.kind is _INBOX:
                     self._conversations.append((number, post.user, post.clock, post.seq))
-                elif post.kind is StreamKind.FILE:
+                elif post.kind is _FILE:
                     self._pieces.append((post_key(number, post.seq), referenced_hash(post.message)))
             case OperationRow():
                 self._operations.append(row)
@@ -515,13 +520,12 @@ def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[i
 
 
 def with_attachments(connection: apsw.Connection, posts: Iterable[Post]) -> set[tuple[str, int]]:
-    """Return the stream and ``seq`` of those of the posts that have attachments."""
+    """Return the stream and ``seq`` of the posts with attachments, among these posts or between them."""
     seqs: defaultdict[str, list[int]] = defaultdict(list)
     for post in posts:
         seqs[post.stream].append(post.seq)
-    statement = """SELECT stream, seq FROM attachments
-        WHERE stream = ? AND seq IN (SELECT value FROM json_each(?))"""
-    rows: Any = connection.executemany(statement, [(name, json.dumps(each)) for name, each in seqs.items()])
+    statement = "SELECT stream, seq FROM attachments WHERE stream = ? AND seq BETWEEN ? AND ?"
+    rows: Any = connection.executemany(statement, [(name, min(one), max(one)) for name, one in seqs.items()])
     return set(rows)
 
 

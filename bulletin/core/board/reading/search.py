@@ -174,10 +174,23 @@ def _fold(character: str) -> str:
 
 _FOLDING_TABLE: Final = _FoldingTable()
 
+_LATIN_1_FOLDING: Final = bytes(
+    ord(folded) if len(folded := _FOLDING_TABLE[code]) == 1 and folded.isascii() else 0 for code in range(256)
+)
+"""The same table for bytes. It has 0 for characters that don't fold to one ASCII character, such as ``ß``."""
+
+
+def _fold_text(text: str) -> str:
+    # Every server does this for every post. Bytes are translated over ten times as fast as accented text.
+    folded = text.encode("latin-1", "ignore").translate(_LATIN_1_FOLDING)
+    is_complete = len(folded) == len(text) and 0 not in folded
+    return folded.decode() if is_complete else text.translate(_FOLDING_TABLE)
+
 
 def split_words(text: str) -> list[str]:
     """Split a text into normalised words, which contain only characters that SQLite treats as letters."""
-    return [word[:WORD_LETTERS_MAX] for word in text.translate(_FOLDING_TABLE).split()]
+    words = _fold_text(text).split()
+    return [word if len(word) <= WORD_LETTERS_MAX else word[:WORD_LETTERS_MAX] for word in words]
 
 
 def parse_phrases(text: str) -> tuple[Phrase, ...]:

@@ -190,8 +190,9 @@ class BlobService:
 
     def _on_written(self, batch: WriteBatch) -> None:
         added: BlobUsers = {}
+        file = StreamKind.FILE  # Looking up an enum member costs more than the rest of this loop.
         for row in batch.rows:
-            if isinstance(row, PostRow) and row.post.kind is StreamKind.FILE:
+            if type(row) is PostRow and row.post.kind is file:
                 hash_ = referenced_hash(row.post.message)
                 if hash_ is not None:
                     added.setdefault(hash_, []).append(row.number)

@@ -22,6 +22,10 @@ class WordsTests(SynchronousTestCase):
         }.items():
             self.assertEqual(split_words(text), words.split(), text)
 
+    def test_an_emoji_does_not_change_how_the_rest_of_a_text_is_split(self):
+        for text in (f"a{chr(code)}b" for code in range(0x180)):
+            self.assertEqual([*split_words(text), "😀"], split_words(f"{text} 😀"))
+
     def test_cjk_text_and_emoji_are_split_into_single_characters(self):
         for text, words in {
             "明天开会": "明 天 开 会",
