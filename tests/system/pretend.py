@@ -12,7 +12,7 @@ import time
 from importlib import import_module
 from types import SimpleNamespace
 
-SERVER_PACKAGES = ("apsw", "cryptography", "joserfc", "math_core", "pygments", "segno")
+SERVER_PACKAGES = ("PIL", "apsw", "cryptography", "joserfc", "math_core", "pygments", "segno")
 """The dependencies that are installed only on Linux."""
 
 LINUX_NAMES = {

@@ -7,6 +7,7 @@ an accepted one. That command never adds a piece: if the permission has arrived 
 
 from base64 import b64encode
 from collections.abc import Callable
+from functools import partial
 
 import attrs
 
@@ -92,11 +93,12 @@ async def _contradicts_stored(
     return any(referenced_hash(post.message) != hashes[post.seq - operation.number] for post in page.posts)
 
 
-async def download(context: RequestContext, operation: Download) -> Result:
+async def download(board_id: Callable[[], str], context: RequestContext, operation: Download) -> Result:
     """Read the next pieces of a file."""
     request = context.request
     listing = await Read(operation)
     assert isinstance(listing, FileRead)
+    listing = attrs.evolve(listing, board=board_id())
     if not listing.pieces:
         return listing
     hashes = [hash_ for piece in listing.pieces if (hash_ := referenced_hash(str(piece))) is not None]
@@ -109,6 +111,6 @@ async def download(context: RequestContext, operation: Download) -> Result:
     return attrs.evolve(listing, pieces=tuple(b64encode(found[hash_]).decode() for hash_ in hashes))
 
 
-def register(features: Features) -> None:
+def register(features: Features, board_id: Callable[[], str]) -> None:
     features.handle(Upload, upload)
-    features.handle(Download, download)
+    features.handle(Download, partial(download, board_id))

@@ -252,7 +252,7 @@ class ServerCore:
         SsoLogins(provider_keys, passwords, command, self.notices).register(features)
         self.security_log.register(features)
         post_inspection.register(features)
-        file_requests.register(features)
+        file_requests.register(features, lambda: self._journal().board_id)
         FeedOperations(self.publisher, self._journal).register(features)
         if self.pusher is None:
             DisabledPush().register(features)

@@ -279,13 +279,17 @@ class PieceStored(Reply):
 
 @value
 class FileRead(Reply):
-    """Consecutive pieces of a file, in base64 or, on request, as bytes. ``more`` says whether further pieces follow."""
+    """Consecutive pieces of a file, in base64 or, on request, as bytes. ``more`` says whether further pieces follow.
+
+    ``board`` changes with a restore, after which the same file id may stand for other contents.
+    """
 
     name: Annotated[str, Field("nome", _text)]
     type: Annotated[str, Field("tipo type", _text, "", always=True)]
     size: Annotated[int, Field("tamanho size", _COUNT)]
     pieces: Annotated[tuple[str | bytes, ...], Field("partes parts", list_of(_piece))]
     more: Annotated[bool, MORE]
+    board: Annotated[str, Field("mural board", _text, "")] = ""
 
 
 @value

@@ -1,10 +1,11 @@
-"""Runs the rendering worker: starts it on demand, and kills it when it hangs or has been idle."""
+"""Runs the rendering workers: starts each on demand, and kills it when it hangs or has been idle."""
 
 import json
 import os
 import signal
 import sys
-from collections.abc import Callable
+from base64 import b64decode
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
@@ -14,11 +15,14 @@ from twisted.internet.protocol import ProcessProtocol
 from twisted.python.failure import Failure
 
 COMMAND: Final = sys.executable, "-P", "-m", "bulletin.roles.rendering.worker"
+PICTURE_COMMAND: Final = sys.executable, "-P", "-m", "bulletin.roles.rendering.picture_worker"
 
 REPLY_TIMEOUT_SECONDS: Final = 20.0
 """For a worker that is blocked. A busy one reaches its own limit of CPU time much sooner."""
 
 IDLE_SECONDS: Final = 600.0
+
+_NO_RESULT: Final = b"null"
 
 
 class WorkerFailed(Exception):
@@ -30,20 +34,20 @@ class _Child(ProcessProtocol):
 
     transport: Any
 
-    def __init__(self, reactor: Any) -> None:
+    def __init__(self, reactor: Any, command: Sequence[str]) -> None:
         self.is_alive = True
         self._output = self._errors = b""
         self._reply: Deferred[bytes] | None = None
         # The role's environment may hold secrets.
         environment = {key: text for key, text in os.environ.items() if key.startswith(("PYTHON", "LD_"))}
         environment["PYTHONPATH"] = os.pathsep.join(sys.path)
-        reactor.spawnProcess(self, COMMAND[0], COMMAND, environment)
+        reactor.spawnProcess(self, command[0], command, environment)
         self._timer: Final = reactor.callLater(IDLE_SECONDS, self.kill)
 
-    def ask(self, line: bytes) -> Deferred[bytes]:
+    def ask(self, job: bytes) -> Deferred[bytes]:
         self._reply = Deferred()
         self._timer.reset(REPLY_TIMEOUT_SECONDS)
-        self.transport.write(line)
+        self.transport.write(job)
         return self._reply
 
     def kill(self) -> None:
@@ -71,13 +75,13 @@ class _Child(ProcessProtocol):
             signal.SIGPROF,
             signal.SIGSEGV,
         ):  # CPU time, or the stack
-            self._reply.callback(b"null")
+            self._reply.callback(_NO_RESULT)
         else:
             self._reply.errback(WorkerFailed(self._errors.decode(errors="replace") or str(reason.value)))
 
 
-class WorkerProcess:
-    """Renders one source at a time in a child process.
+class _Worker:
+    """Runs one job at a time in a child process.
 
     :param reactor: returns the reactor, which a role has only once it has started.
     """
@@ -86,18 +90,38 @@ class WorkerProcess:
         self._reactor: Final = reactor
         self._child: _Child | None = None
 
+    def stop(self) -> None:
+        if self._child is not None:
+            self._child.kill()
+
+    def _ask(self, command: Sequence[str], job: bytes) -> Deferred[bytes]:
+        if self._child is None or not self._child.is_alive:
+            try:
+                self._child = _Child(self._reactor(), command)
+            except OSError as error:
+                raise WorkerFailed(str(error)) from error
+        return self._child.ask(job)
+
+
+class WorkerProcess(_Worker):
+    """The worker for formulas and code."""
+
     async def render(self, language: str, source: str) -> bytes:
         """Return the result as JSON, which is ``null`` if the source is invalid or exceeds a limit.
 
         :raises WorkerFailed: a retry may succeed.
         """
-        if self._child is None or not self._child.is_alive:
-            try:
-                self._child = _Child(self._reactor())
-            except OSError as error:
-                raise WorkerFailed(str(error)) from error
-        return await self._child.ask(json.dumps([language, source]).encode() + b"\n")
+        return await self._ask(COMMAND, json.dumps([language, source]).encode() + b"\n")
 
-    def stop(self) -> None:
-        if self._child is not None:
-            self._child.kill()
+
+class PictureProcess(_Worker):
+    """The worker for previews. It is a second process, so that formulas never wait for pictures."""
+
+    async def scale(self, pieces: Sequence[bytes], box: tuple[int, int]) -> bytes:
+        """Return a preview that fits into the box, or no bytes if the picture has none.
+
+        :raises WorkerFailed: a retry may succeed.
+        """
+        header = b"%d %d %d\n" % (*box, sum(map(len, pieces)))
+        reply = await self._ask(PICTURE_COMMAND, b"".join((header, *pieces)))
+        return b"" if reply == _NO_RESULT else b64decode(reply)

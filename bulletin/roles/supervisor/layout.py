@@ -38,7 +38,7 @@ _SERVER_OPTIONS: Final = (
     "no-push",
     "files",
 )
-_WEB_OPTIONS: Final = ("address", "hostnames", "origins")
+_WEB_OPTIONS: Final = ("address", "hostnames", "origins", "file-cache", "no-previews")
 """The options of ``bulletin-board`` that it passes on unchanged, to its servers and to its web role."""
 
 SHARED_OPTIONS: Final = frozenset({"open", "encrypted-only", "log", *_SERVER_OPTIONS, *_WEB_OPTIONS})

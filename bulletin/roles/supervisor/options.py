@@ -30,7 +30,7 @@ from bulletin.roles.supervisor.layout import (
     SERVERS_MAX,
     required_ports,
 )
-from bulletin.roles.web.options import SSO_SECRET, Options as WebOptions
+from bulletin.roles.web.options import FILE_CACHE, NO_PREVIEWS, SSO_SECRET, Options as WebOptions
 from bulletin.runtime import shutdown
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import UsageError
@@ -100,6 +100,8 @@ class Options(ProgramOptions):
         NO_PUSH,
         REFUSE_COMMANDS,
         SSO_SECRET,
+        FILE_CACHE,
+        NO_PREVIEWS,
         Option(
             "open",
             FLAG,

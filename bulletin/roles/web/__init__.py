@@ -15,7 +15,8 @@ what they missed from the history.
     board_check, readers                    refuse requests for an earlier board; guard the cluster's pages
     sso                                     the code flow of single sign-on
     openapi, json_schemas                   describe the API
-    uploads, downloads, file_cache          transfer attachments, and keep recent ones
+    uploads, downloads, previews            transfer attachments; scale pictures down
+    file_access, file_cache                 read a file with a visitor's permission; keep recent ones
     webhooks, slack/                        accept incoming webhooks, and convert their messages
     stream_routes, streams, stream_reads    open event streams; limit them, and their reads
     feed, member_events, update_stream      feed the streams of pages, and of clients with a token
@@ -57,6 +58,8 @@ def makeService(options: Options) -> "Process":
         tls=options.tls,
         reference=options["reference"],
         sso_secret=options["sso-secret"] or "",
+        file_cache_mib=options["file-cache"],
+        makes_previews=not options["no-previews"],
         keys=options["keys"],
         http=options["http"],
     )

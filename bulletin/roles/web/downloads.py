@@ -1,11 +1,12 @@
-"""Attachment downloads: ``GET /api/file/ID/NAME``, with support for range requests.
+"""Attachment downloads: ``GET /api/file/ID/NAME``, with support for range requests and previews.
 
 Uploaded content must never run in another user's browser. The response headers therefore allow only images,
 audio and video to be shown inline, and forbid content sniffing and scripts.
 """
 
 import re
-from collections.abc import Awaitable, Callable
+from collections import deque
+from collections.abc import Callable
 from functools import partial
 from typing import Final
 from urllib.parse import quote
@@ -15,17 +16,20 @@ from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
-from bulletin.client.attachments import FileReader, pieces_of
+from bulletin.client.attachments import FileReader
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
-from bulletin.core.errors import Code
-from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.file_requests import UNKNOWN_TYPE
 from bulletin.core.wire.replies import FileRead
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.cookies import bearer_token, cookie_token
-from bulletin.roles.web.errors import HttpResponse, header, refusal_response
-from bulletin.roles.web.file_cache import FILE_BYTES_MAX, FileCache
+from bulletin.roles.web.errors import HttpResponse, header
+from bulletin.roles.web.file_access import FileAccess
+from bulletin.roles.web.file_cache import FileCache
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.previews import BOXES, Previews
+from bulletin.runtime.allocator import release_freed_memory
 
 INLINE_TYPES: Final = frozenset(
     (
@@ -35,9 +39,6 @@ INLINE_TYPES: Final = frozenset(
     )
 )
 """Media types that browsers may show inline. SVG is excluded because it can contain scripts."""
-
-READ_ATTEMPTS: Final = 5
-"""Browsers neither retry nor resume a picture, so a download outlasts a few timeouts of a slow store."""
 
 _POLICY: Final = "default-src 'none'; sandbox"
 _PLAYER_POLICY: Final = "default-src 'none'; media-src 'self'; sandbox allow-same-origin"
@@ -96,88 +97,99 @@ def user_and_token(request: StreamingRequest) -> tuple[str, str | None]:
     return user, cookie_token(request, user) or bearer_token(request)
 
 
-async def download(link: BoardConnection, cache: FileCache, request: StreamingRequest) -> HttpResponse | None:
-    """Stream a file, or the requested range of it, a few pieces at a time to keep memory use constant."""
-    user, token = user_and_token(request)
-    id_ = request.path.decode("latin-1").split("/")[3]
-    reader = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_)
+class Downloads:
+    """Serves files and their previews. The board checks the permission of every request.
 
-    async def fetch(index: int) -> list[bytes]:
-        return pieces_of(await _read_with_retries(request, reader, index))
-
-    def read(index: int) -> Awaitable[list[bytes]]:
-        key = id_, file.name, file.size, index  # a restored board may give the id to another file
-        return fetch(index) if file.size > FILE_BYTES_MAX else cache.get(key, partial(fetch, index))
-
-    try:
-        file = await _read_with_retries(request, reader, CLOCK_MAX)  # the permission, and no piece
-        etag = f'"{id_}"'
-        is_same_file = header(request, "if-range") in {None, etag}
-        span = _parse_range(header(request, "range") if is_same_file else None, file.size)
-        response = _response_head(file, span)
-        if user:  # A browser's cache would outlast the logout.
-            response = attrs.evolve(response, headers={**response.headers, "Cache-Control": "no-store"})
-        request.setHeader("etag", etag)
-        known = {
-            tag.strip().removeprefix("W/") for tag in (header(request, "if-none-match") or "").split(",")
-        }
-        not_modified = not known.isdisjoint((etag, "*"))
-        if span is None or not_modified:
-            return attrs.evolve(response, status=304 if not_modified else 416)
-        pieces = [] if request.method == b"HEAD" else await read(span[0] // PIECE_BYTES)
-    except (Refused, NoAnswer) as error:
-        return refusal_response(request, error)
-    length = str(span[1] - span[0])
-    for name, text in {**response.headers, "Content-Type": response.type, "Content-Length": length}.items():
-        request.setHeader(name, text)
-    request.setResponseCode(response.status)
-    if request.method == b"HEAD" or await _send_range(request, pieces, span, read):
-        request.finish()
-    return None
-
-
-async def _read_with_retries(request: StreamingRequest, reader: FileReader, since: int) -> FileRead:
-    """Read pieces, and retry after a timeout while the client is still connected."""
-    for _ in range(READ_ATTEMPTS - 1):
-        try:
-            return await reader.read(since)
-        except (Refused, NoAnswer) as error:
-            is_timeout = isinstance(error, NoAnswer) or error.refusal.code is Code.TIMED_OUT
-            if not is_timeout or request.channel is None:
-                raise
-    return await reader.read(since)
-
-
-async def _send_range(
-    request: StreamingRequest,
-    pieces: list[bytes],
-    span: tuple[int, int],
-    read: Callable[[int], Awaitable[list[bytes]]],
-) -> bool:
-    """Write a byte range of a file at the client's pace, and return whether all of it was sent.
-
-    :param pieces: the pieces already fetched, starting with the one that contains the first byte. The list is consumed.
-    :param read: fetches further pieces, starting at the given index.
+    :param seconds: returns the monotonic time.
     """
+
+    def __init__(
+        self, link: BoardConnection, previews: Previews, cache_bytes: int, seconds: Callable[[], float]
+    ) -> None:
+        self._link, self._previews, self._seconds = link, previews, seconds
+        self._pieces: Final = FileCache(cache_bytes, seconds)
+        self.caches: Final = {"files": self._pieces, "previews": previews.cache}
+
+    def expire(self) -> None:
+        if sum(cache.expire() for cache in self.caches.values()):
+            release_freed_memory()
+
+    async def serve(self, request: StreamingRequest) -> HttpResponse | None:
+        id_ = request.path.decode("latin-1").split("/")[3]
+        try:
+            return await self._serve(request, id_)
+        except (Refusal, Refused, NoAnswer) as error:
+            if isinstance(error, Refused) and error.refusal.code is Code.NO_SUCH_FILE:
+                for cache in self.caches.values():
+                    cache.forget(id_)
+            if not request.startedWriting:
+                raise
+            if request.channel is not None:  # abort, so that the client notices and can resume
+                request.channel.transport.abortConnection()
+            return None
+
+    async def _serve(self, request: StreamingRequest, id_: str) -> HttpResponse | None:
+        user, token = user_and_token(request)
+        reader = FileReader(partial(self._link.ask, expected=FileRead, token=token), user, id_)
+        access = FileAccess(reader, self._pieces, self._seconds, lambda: request.channel is not None)
+        file = await access.open(id_)
+        size = dict(query_fields(request)).get("size", "")
+        if size in BOXES and file.type.startswith("image/"):
+            preview = await self._previews.get(access, BOXES[size], token)
+            await access.renew_permission()  # the job may have waited
+            if preview:
+                file = attrs.evolve(file, name=f"{file.name}.webp", type="image/webp", size=len(preview))
+                response, span = _negotiate(request, file, f'"{id_}-{size}"', user)
+                return response if span is None else attrs.evolve(response, body=preview[slice(*span)])
+        response, span = _negotiate(request, file, f'"{id_}"', user)
+        if span is None:
+            return response
+        await _stream(request, response, access, span)
+        return None
+
+
+def _negotiate(
+    request: StreamingRequest, file: FileRead, etag: str, user: str
+) -> tuple[HttpResponse, tuple[int, int] | None]:
+    """Apply a request's conditions. Return the response's head, and the byte range of its body, if any."""
+    is_same_file = header(request, "if-range") in {None, etag}
+    span = _parse_range(header(request, "range") if is_same_file else None, file.size)
+    response = _response_head(file, span)
+    headers = {**response.headers, "ETag": etag}
+    if user:  # A browser's cache would outlast the logout.
+        headers["Cache-Control"] = "no-store"
+    known = {tag.strip().removeprefix("W/") for tag in (header(request, "if-none-match") or "").split(",")}
+    if not known.isdisjoint((etag, "*")):
+        return attrs.evolve(response, status=304, headers=headers), None
+    return attrs.evolve(response, status=416 if span is None else response.status, headers=headers), span
+
+
+async def _stream(
+    request: StreamingRequest, head: HttpResponse, file: FileAccess, span: tuple[int, int]
+) -> None:
+    """Send a byte range of a file at the client's pace, a piece at a time to keep memory use constant."""
     first, end = span
     index = first // PIECE_BYTES
+    # The first read precedes the headers, so that its failure can still become an error response.
+    pieces = deque(() if request.method == b"HEAD" else await file.read(index))
+    if request.channel is None:
+        return
+    for name, text in {**head.headers, "Content-Type": head.type, "Content-Length": str(end - first)}.items():
+        request.setHeader(name, text)
+    request.setResponseCode(head.status)
     flow = _FlowControl(request)
-    while request.channel is not None:
-        while pieces:
-            offset = index * PIECE_BYTES
-            request.write(pieces.pop(0)[max(0, first - offset) : max(0, end - offset)])
-            index += 1
-            await flow.wait_until_writable()
-        if request.channel is not None and index * PIECE_BYTES >= end:
-            request.unregisterProducer()
-            return True
-        try:
-            pieces = await read(index)
-        except (Refused, NoAnswer):  # abort, so that the client notices and can resume
-            if request.channel is not None:
-                request.channel.transport.abortConnection()
+    while pieces and request.channel is not None:
+        offset = index * PIECE_BYTES
+        request.write(pieces.popleft()[max(0, first - offset) : end - offset])
+        index += 1
+        await flow.wait_until_writable()
+        if index * PIECE_BYTES >= end or request.channel is None:
             break
-    return False
+        await file.renew_permission()
+        pieces = pieces or deque(await file.read(index))
+    if request.channel is not None:
+        request.unregisterProducer()
+        request.finish()
 
 
 def _response_head(file: FileRead, span: tuple[int, int] | None) -> HttpResponse:

@@ -119,7 +119,10 @@ def _other_paths() -> Json:
         requestBody={"content": {"application/octet-stream": {"schema": _BYTES}}},
     )
     get_file = _method(
-        "get_file", "Download a file.", {"*/*": {"schema": _BYTES}}, parameters=strings("path", "id", "name")
+        "get_file",
+        "Download a file. With `size` 128 or 960, get a preview if the file has one.",
+        {"*/*": {"schema": _BYTES}},
+        parameters=[*strings("path", "id", "name"), *strings("query", "size")],
     )
     events = _method("events", "Stream live events.", _EVENTS, parameters=strings("query", "user", "channel"))
     cluster = _method("cluster", "Get the state of the servers.", _json({"type": "object"}))

@@ -6,7 +6,7 @@ from typing import Any, ClassVar, Final
 from bulletin.core.server.push.services import split_url
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
-from bulletin.runtime.option_types import FILE, HOST_PORT, Option, OptionType, endpoint
+from bulletin.runtime.option_types import FILE, FLAG, HOST_PORT, Option, OptionType, endpoint, integer
 from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
 from bulletin.runtime.web_options import ADDRESS
 from bulletin.transport.endpoints import default_proxy_endpoints, quote_input
@@ -54,6 +54,17 @@ SSO_SECRET: Final = Option(
     "the board's client secret at the single sign-on provider; safer to set in the variable",
 )
 
+FILE_CACHE_MIB: Final = 256
+FILE_CACHE: Final = Option(
+    "file-cache",
+    integer(1, 65_536),
+    "the MiB of memory in which the web role caches attachments. A file may take half of it",
+    str(FILE_CACHE_MIB),
+)
+NO_PREVIEWS: Final = Option(
+    "no-previews", FLAG, "decode no pictures on the server; pages then load them whole"
+)
+
 
 class Options(ProgramOptions):
     """The options of ``bulletin-web``."""
@@ -77,6 +88,8 @@ class Options(ProgramOptions):
         HOSTNAMES,
         ORIGINS,
         SSO_SECRET,
+        FILE_CACHE,
+        NO_PREVIEWS,
         Option("certificate", FILE, "a file with the certificate for HTTPS, in PEM format"),
         Option("key", FILE, "a file with the certificate's private key"),
         KEYS,

@@ -23,7 +23,7 @@ from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.cookies import set_read_positions_cookie
-from bulletin.roles.web.downloads import download
+from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.errors import (
     INTERNAL_ERROR,
     NOT_FOUND,
@@ -32,7 +32,6 @@ from bulletin.roles.web.errors import (
     error_response,
     refusal_response,
 )
-from bulletin.roles.web.file_cache import FileCache
 from bulletin.roles.web.health import serve_health
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.metrics import ResponseMetrics, RouteKind
@@ -125,6 +124,7 @@ class RootResource(Resource):
         *,
         sso: SingleSignOn,
         renderer: Renderer,
+        downloads: Downloads,
         now: Callable[[], Instant],
     ) -> None:
         super().__init__()
@@ -165,9 +165,8 @@ class RootResource(Resource):
             self._routes[f"/api/{name}"] = Route(methods, handler, text_field=text_field)
         self._routes["/api/updates"] = Route(READ_METHODS + WRITE_METHODS, streams.serve_updates)
         self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)
-        self.files = FileCache(lambda: now().monotonic)
         self._prefix_routes = {
-            "/api/file/": Route(READ_METHODS, partial(download, link, self.files), kind="download"),
+            "/api/file/": Route(READ_METHODS, downloads.serve, kind="download"),
             "/api/files/": Route(
                 ("PUT",), Uploads(link, lambda: now().wall).put, streams_body=True, kind="upload"
             ),

@@ -12,16 +12,19 @@ from twisted.internet.defer import Deferred, maybeDeferred
 
 from bulletin.client.cluster_status import ClusterStatus
 from bulletin.client.connection import NO_ANSWER_MESSAGE, BoardConnection, ConnectionSettings
+from bulletin.core.limits import MIB
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, gauge
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.oidc.workers import Workers
 from bulletin.roles.rendering.process import WorkerProcess
 from bulletin.roles.rendering.renderer import Renderer
+from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.eager_writes import EagerConnection
-from bulletin.roles.web.file_cache import LIFETIME_SECONDS
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
+from bulletin.roles.web.options import FILE_CACHE_MIB
 from bulletin.roles.web.origins import OriginCheck
+from bulletin.roles.web.previews import Previews
 from bulletin.roles.web.readers import Readers
 from bulletin.roles.web.routes import RootResource, Route
 from bulletin.roles.web.sso import THREADS_MAX, SingleSignOn
@@ -50,6 +53,7 @@ CHANNEL_REFRESH_INTERVAL_SECONDS: Final = 2.0
 
 PRESENCE_EVENT_INTERVAL_SECONDS: Final = 1.0
 KEEPALIVE_INTERVAL_SECONDS: Final = 10.0
+CACHE_EXPIRY_INTERVAL_SECONDS: Final = 60.0
 
 TCP_USER_TIMEOUT_SECONDS: Final = 30.0
 """A connection is dropped when the client has acknowledged nothing for this long.
@@ -83,6 +87,8 @@ class Web(Role):
         tls: Any = None,
         reference: str = "tcp://127.0.0.1:5560",
         sso_secret: str = "",
+        file_cache_mib: int = FILE_CACHE_MIB,
+        makes_previews: bool = True,
         **arguments: Any,
     ) -> None:
         super().__init__(**arguments)
@@ -95,6 +101,12 @@ class Web(Role):
         self._renderer = Renderer(worker, lambda: self.now().monotonic, self._call_later)
         self.streams = StreamRoutes(
             self.link, self._poll_link, lambda: self.now().monotonic, self._call_later, self._renderer
+        )
+        self._previews = Previews(
+            lambda: self.reactor, lambda: self.now().monotonic, is_enabled=makes_previews
+        )
+        self.downloads = Downloads(
+            self.link, self._previews, file_cache_mib * MIB, lambda: self.now().monotonic
         )
         self._sso_secret = sso_secret
         self.events = self.streams.events
@@ -121,6 +133,7 @@ class Web(Role):
             page,
             sso=self._sso,
             renderer=self._renderer,
+            downloads=self.downloads,
             now=self.now,
         )
         self._responses = root.metrics
@@ -144,7 +157,7 @@ class Web(Role):
             self._port.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, milliseconds)
         self.every(CHANNEL_REFRESH_INTERVAL_SECONDS, self.events.refresh_channels)
         self.every(PRESENCE_EVENT_INTERVAL_SECONDS, self.streams.broadcast_presence)
-        self.every(LIFETIME_SECONDS, root.files.evict)
+        self.every(CACHE_EXPIRY_INTERVAL_SECONDS, self.downloads.expire)
         self.every(KEEPALIVE_INTERVAL_SECONDS, self.streams.keep_alive)
 
     def _call_later(self, seconds: float, function: Callable[[], object]) -> Any:
@@ -174,6 +187,7 @@ class Web(Role):
         port, self._port = self._port, None
         self.streams.feed.stop()
         self._renderer.stop()
+        self._previews.stop()
         self.link.close()
         self._poll_link.close()
         self.streams.close_all()
@@ -197,6 +211,10 @@ class Web(Role):
         yield from self._responses.samples()
         for outcome, count in self._renderer.outcomes.items():
             yield counter("web_renderings_total", "Jobs of the rendering worker.", count, outcome=outcome)
+        for outcome, count in self._previews.outcomes.items():
+            yield counter("web_previews_total", "Jobs of the picture worker.", count, outcome=outcome)
+        for name, cache in self.downloads.caches.items():
+            yield gauge("web_cache_bytes", "Memory of cached attachments.", cache.bytes_used, cache=name)
         for (step, reason), count in self._sso.failures.items():
             cause = reason.name.lower().removeprefix("sso_")
             yield counter(

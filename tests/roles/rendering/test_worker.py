@@ -290,7 +290,7 @@ class ProcessTests(TestCase):
         output = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
         modules = set(output.stdout.split())
         self.assertIn("bulletin.roles.rendering.renderer", modules)
-        self.assertEqual(modules & {"pygments", "math_core"}, set())
+        self.assertEqual(modules & {"pygments", "math_core", "PIL"}, set())
 
     async def test_limits_end_one_job_and_the_next_one_works(self):
         self.patch(process, "COMMAND", (sys.executable, "-c", FAULTY_WORKER))
