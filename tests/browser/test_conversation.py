@@ -91,7 +91,7 @@ class ConversationTests(BrowserCase):
         ana.send_posts("O quadro")
         image = ana.find(".post:not(.waiting) .picture img")
         ana.wait_until(lambda: ana.run(IS_DOWNLOADED, image), "the photo")
-        ana.expect(lambda: image.get_property("naturalHeight")).to_equal(2048)
+        ana.expect(lambda: image.get_property("naturalHeight")).to_equal(720)
         ana.expect(ana.post_texts).to_equal(["O quadro"])
         ana.expect(lambda: [each.text.split("\n")[0] for each in ana.find_all(".file")]).to_equal(
             ["lição #1 100%.svg", "vazio.txt", long]
@@ -103,12 +103,13 @@ class ConversationTests(BrowserCase):
         ).to_be_absent()  # no horizontal scrolling on a phone, even with a long file name
         ana.set_viewport(1200, 800)
         self.check_screen(ana, "attachments")
-        with urllib.request.urlopen(image.get_property("src")) as response:
+        with urllib.request.urlopen(ana.find(".picture").get_property("href")) as response:
             self.assertNotIn(b"Exif", response.read())
         with urllib.request.urlopen(ana.find(".file").get_property("href")) as response:
             self.assertEqual(response.read(), svg)
         image.click()
-        ana.find("dialog.large img")
+        ana.expect(lambda: ana.find("dialog.large img").get_property("naturalHeight")).to_equal(2048)
+        ana.find("dialog.large img:not([src*='size='])")
         ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         ana.wait_until_gone("dialog.large")
 

@@ -27,7 +27,7 @@ const worker = /** @type {WorkerScope} */ (/** @type {unknown} */ (self));
 const PAGE = worker.registration.scope;
 
 const PAGE_TIMEOUT_MS = 4000;
-const PICTURES_MAX = 60;
+const CACHED_BYTES_MAX = 50_000_000;
 const PICTURE_BYTES_MAX = 2_000_000;
 const POSTS_REMEMBERED = 500;
 const LATE_SECONDS = 20; // the board has checked a younger push just before sending it
@@ -145,6 +145,23 @@ async function servePage(request) {
   return Promise.race([fresh, new Promise((resolve) => setTimeout(resolve, PAGE_TIMEOUT_MS, stored))]);
 }
 
+const lengthOf = (/** @type {Response} */ { headers }) => Number(headers.get('Content-Length') ?? Infinity);
+
+let freeBytes = 0; // unknown until the first count
+
+/** @type {(cache: Cache, added: number) => Promise<void>} */
+async function evictOldest(cache, added) {
+  freeBytes -= added;
+  if (freeBytes >= 0) return;
+  freeBytes = PICTURE_BYTES_MAX; // counting is slow, so it makes room for several pictures
+  let total = freeBytes;
+  for (const key of [...(await cache.keys())].reverse()) {
+    const stored = await cache.match(key, { ignoreVary: true });
+    total += stored ? lengthOf(stored) : 0;
+    if (total > CACHED_BYTES_MAX) await cache.delete(key);
+  }
+}
+
 /** @param {Request} request Attachments bypass the browser's own cache, which a logout could not clear. */
 async function servePicture(request) {
   const stored = await cached('pictures', request.url);
@@ -153,14 +170,9 @@ async function servePicture(request) {
   const name = `pictures ${PAGE}`;
   const cache = (await caches.has(name).catch(console.warn)) && (await caches.open(name));
   const response = await fetch(request);
-  if (
-    cache &&
-    response.status === 200 &&
-    Number(response.headers.get('Content-Length') ?? Infinity) <= PICTURE_BYTES_MAX
-  ) {
-    const evictOldest = async () =>
-      Promise.all((await cache.keys()).slice(0, -PICTURES_MAX).map((old) => cache.delete(old)));
-    cache.put(request.url, response.clone()).then(evictOldest).catch(console.warn);
+  const length = lengthOf(response);
+  if (cache && response.status === 200 && length <= PICTURE_BYTES_MAX) {
+    cache.put(request.url, response.clone()).then(() => evictOldest(cache, length)).catch(console.warn);
   }
   return response;
 }

@@ -2,10 +2,23 @@
 
 import { wanted } from '../basics/sentences.js';
 import { captionOf } from './caption.js';
+import { overflowOf } from './dimensions.js';
 import { readable } from './names/readable.js';
 import { recordingLabel } from './recordings.js';
 
 export const path = ({ id, nome }) => `api/file/${id}/${encodeURIComponent(nome).replace(/^\.\.?$/, '_')}`; // browsers resolve . and ..
+
+export const THUMBNAIL = 128;
+export const PREVIEW = 960;
+
+/**
+ * Adds a preview's size to a file's address, unless it has none: one address means one download.
+ * @type {(file: Attachment, address: string, side?: number) => string}
+ */
+export function scaled({ tipo, tamanho, largura: width = 0, altura: height = 0 }, address, side = PREVIEW) {
+  const isWhole = tamanho < 16_000 || (side === PREVIEW && overflowOf({ width, height }) === 'tall');
+  return isWhole || !/^image\/(jpeg|png)$/.test(tipo) ? address : `${address}&size=${side}`;
+}
 
 /** For clients that know no files: a line with the name and the address of each. */
 export const withLines = (text, files) => [text, ...files.map((file) => `${file.nome} ${new URL(path(file), location.href)}`)].filter(Boolean).join('\n');

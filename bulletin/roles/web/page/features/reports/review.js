@@ -7,7 +7,7 @@ import { coalesced } from '../../basics/coalesced.js';
 import { element } from '../../basics/dom.js';
 import { language, say as sayCommon } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
-import { path, size } from '../../model/files.js';
+import { PREVIEW, THUMBNAIL, path, scaled, size } from '../../model/files.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { displayName } from '../../model/names/directory.js';
@@ -28,6 +28,23 @@ import { say } from './sentences.js';
 /** @param {string} user A display name can change, and can resemble somebody else's. */
 const fullName = (user) =>
   ([displayName(user), ANONYMOUS_USER].includes(user) ? displayName(user) : `${displayName(user)} (${readable(user)})`);
+
+/**
+ * Links to a file and its previews, since a crafted picture can show something else when it is scaled.
+ * @param {Attachment} file
+ * @param {string} user
+ */
+function fileLinks(file, user) {
+  const address = `${path(file)}?user=${encodeURIComponent(user)}`;
+  /** @type {(href: string, text: string) => HTMLElement} */
+  const link = (href, text) => element('a', { href, target: '_blank' }, text);
+  const previews = [
+    [scaled(file, address, PREVIEW), say('preview')],
+    [scaled(file, address, THUMBNAIL), say('thumbnail')],
+  ].filter(([href]) => href !== address);
+  return element('p', {}, link(address, `${readable(file.nome)} (${size(file.tamanho)})`),
+    ...previews.flatMap(([href, text]) => [' · ', link(href, text)]));
+}
 
 export class ReviewDialog {
   #status = element('p', { className: 'muted', role: 'status', tabIndex: -1 });
@@ -97,9 +114,7 @@ export class ReviewDialog {
     const time = new Date(report.posted_at * 1000)
       .toLocaleString(language, { dateStyle: 'medium', timeStyle: 'short' });
     // Links, not pictures: a reviewer chooses when to look, and the offline cache keeps no copy.
-    const files = (report.arquivos ?? []).map((file) => element('p', {},
-      element('a', { href: `${path(file)}?user=${encodeURIComponent(board.user)}`, target: '_blank' },
-        `${readable(file.nome)} (${size(file.tamanho)})`)));
+    const files = (report.arquivos ?? []).map((file) => fileLinks(file, board.user));
     const outcome = element('p', { role: 'status' });
     /** @type {(action: 'mute' | 'reveal' | 'dismiss' | 'delete', onclick: () => void) => HTMLElement} */
     const button = (action, onclick) =>

@@ -8,6 +8,8 @@ export const say = sentenceTable({
   toAdministrators: 'It goes to the administrators: {names}.',
   bypassModerators: 'Send it to the administrators instead',
   alsoBlock: 'Also block {name}',
+  preview: 'preview',
+  thumbnail: 'thumbnail',
   context: 'Show in the channel',
   disclosure: 'The report has only this post with its attachments, your name and your reason. ' +
     'The author is not told, but may guess who reported it.',
@@ -38,6 +40,8 @@ export const say = sentenceTable({
   toAdministrators: 'Ela vai para os administradores: {names}.',
   bypassModerators: 'Enviar aos administradores, e não aos moderadores',
   alsoBlock: 'Também bloquear {name}',
+  preview: 'prévia',
+  thumbnail: 'miniatura',
   context: 'Ver no canal',
   disclosure: 'A denúncia leva só esta mensagem com seus anexos, seu nome e seu motivo. ' +
     'O autor não é avisado, mas pode adivinhar quem denunciou.',

@@ -3,7 +3,7 @@
 import { CLOSE, FILE, SAVE, element, find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { overflowOf } from '../../model/dimensions.js';
-import { path, size } from '../../model/files.js';
+import { PREVIEW, path, scaled, size } from '../../model/files.js';
 import { readable } from '../../model/names/readable.js';
 import { durationInName } from '../../model/recordings.js';
 import { audioPlayer } from './audio-player.js';
@@ -70,7 +70,9 @@ function picture(file, href, alone, waiting) {
   if (waiting) return link;
   // Programs that upload a picture don't always say its size.
   image.onload = () => image.classList.toggle('tall', overflowOf({ width: image.naturalWidth, height: image.naturalHeight }) === 'tall');
-  queuePicture(image, href, { width, height: whole });
+  const source = scaled(file, href);
+  Object.assign(link.dataset, { source, width: file.largura ?? 0 });
+  queuePicture(image, source, { width, height: whole });
   image.onerror = () => showInstead(link, 'img', chip(file, href), () => picture(file, href, alone, false));
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // another tab
@@ -80,12 +82,12 @@ function picture(file, href, alone, waiting) {
   return link;
 }
 
-const retries = new WeakMap(); // a chip that stands for a picture or a player: {tag, create, attempts}
+const retries = new WeakMap(); // a chip that stands for a picture or a player: {tag, create, source, attempts}
 
 /** The browser doesn't know a file's format, or the connection was lost. */
 function showInstead(failed, tag, substitute, create) {
   failed.replaceWith(substitute);
-  retries.set(substitute, { tag, create, attempts: 0 });
+  retries.set(substitute, { tag, create, source: failed.dataset.source ?? substitute.href, attempts: 0 });
 }
 
 /** Loads failed pictures, videos and sounds again, off the screen, so that nothing flickers. shown() is called when one has replaced its chip. */
@@ -94,7 +96,7 @@ export function retryFiles(reconnected, shown) {
     const retry = retries.get(substitute);
     if (!retry || (!reconnected && ++retry.attempts > RETRIES)) continue;
     const probe = element(retry.tag, { preload: 'metadata' });
-    queueLoad(probe, () => (probe.src = substitute.href), { anchor: substitute });
+    queueLoad(probe, () => (probe.src = retry.source), { anchor: substitute });
     probe.onload = probe.onloadedmetadata = () => {
       substitute.replaceWith(retry.create());
       shown();
@@ -110,13 +112,13 @@ const chip = (file, href, note) => element('a', { className: 'file', href, downl
 
 /** One picture on the whole screen. The arrows lead to the others of the conversation. */
 function enlarge(link) {
-  const image = element('img', { alt: '' });
-  const frame = element('div', { className: 'frame' }, image);
-  image.onload = () => {
+  const frame = element('div', { className: 'frame' });
+  let original;
+  const fit = ({ target: image }) => {
+    if (!image.isConnected) return;
     const overflow = overflowOf({ width: image.naturalWidth, height: image.naturalHeight });
     frame.className = `frame ${overflow}`;
     frame.tabIndex = overflow ? 0 : -1;
-    frame.scrollTo(0, 0);
     if (overflow) frame.focus(); // the keyboard scrolls it
   };
   const name = element('bdi');
@@ -135,8 +137,25 @@ function enlarge(link) {
   const show = () => {
     const all = [...document.querySelectorAll('#list .post:not(.waiting) .picture')];
     post = link.closest('.post');
-    image.src = save.href = link.href;
-    image.alt = name.textContent = save.download = link.title;
+    save.href = link.href;
+    const alt = (name.textContent = save.download = link.title);
+    const { source, width } = link.dataset;
+    const preview = element('img', { alt, src: source, onload: fit });
+    const listed = link.firstChild;
+    const density = listed.src === preview.src ? listed.naturalWidth / width : 0;
+    if (density > 0 && density < 1) preview.srcset = `${source} ${density}x`; // as large as the original
+    frame.replaceChildren(preview);
+    frame.scrollTo(0, 0);
+    original?.removeAttribute('src'); // cancels its download
+    const isWhole = preview.src === link.href || (density && listed.naturalWidth > PREVIEW);
+    if (!isWhole) {
+      // Offline, this fails and the preview stays.
+      original = element('img', { alt, src: link.href });
+      original.onload = (event) => {
+        preview.replaceWith(event.target);
+        fit(event);
+      };
+    }
     before.disabled = link === all[0];
     after.disabled = link === all.at(-1);
   };
@@ -154,6 +173,7 @@ function enlarge(link) {
   removal.observe(find('list'), { childList: true, subtree: true });
   dialog.onclose = () => {
     removal.disconnect();
+    original?.removeAttribute('src');
     dialog.remove();
     [link, post, find('scroller')].find((each) => each.isConnected).focus();
   };

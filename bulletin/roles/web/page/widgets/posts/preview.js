@@ -4,7 +4,7 @@
 import { FILE, element, icon } from '../../basics/dom.js';
 import { wanted } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
-import { listedName, path } from '../../model/files.js';
+import { THUMBNAIL, listedName, path, scaled } from '../../model/files.js';
 import { isFolded, masked } from '../../model/folding.js';
 import { beginningWithFormulas, splitFormulas } from '../../model/formatting/formulas.js';
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
@@ -47,7 +47,7 @@ export function thumbnail(file, me) {
   const symbol = element('span', { className: 'thumbnail' }, icon(kindOf(file) === 'audio' ? MICROPHONE : FILE));
   if (kindOf(file) !== 'picture') return symbol;
   const image = element('img', { className: 'thumbnail', alt: '', decoding: 'async' });
-  queuePicture(image, `${path(file)}?user=${encodeURIComponent(me)}`);
+  queuePicture(image, scaled(file, `${path(file)}?user=${encodeURIComponent(me)}`, THUMBNAIL));
   image.onerror = () => image.replaceWith(symbol);
   return image;
 }
