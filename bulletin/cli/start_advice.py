@@ -33,7 +33,9 @@ def board_advice(link: BoardConnection, language: Language, refusal: Refusal | N
         has_broker = link.is_connected or link.has_wrong_key
         return "" if has_broker else _describe_commands(_missing_roles(link, "broker"), language)
     if refusal.code is Code.NO_SERVERS and refusal.reason in _ROLE_BY_REASON:
-        return _describe_commands(_missing_roles(link, _ROLE_BY_REASON[refusal.reason]), language)
+        roles = _missing_roles(link, _ROLE_BY_REASON[refusal.reason])
+        # Only a server that has no board yet gives a reason.
+        return _describe_commands(roles, language, is_new_board=refusal.reason is not None)
     if refusal.code is Code.NO_LEADER and refusal.reason is None:
         template = N_(
             "If you start the roles one by one, run this for each stopped server, with the same directory "
@@ -69,15 +71,17 @@ def _missing_roles(link: BoardConnection, known: str) -> list[str]:
     return roles if known in roles else [known, *roles]
 
 
-def _describe_commands(roles: list[str], language: Language) -> str:
+def _describe_commands(roles: list[str], language: Language, *, is_new_board: bool = False) -> str:
     say, commands = language.translate, [invocation.role_command(role) for role in roles]
     if len(roles) == len(_ROLE_BY_PORT):
         start = invocation.command(invocation.BOARD)
         introduction = "\n" + say(N_("To start a whole board, run: {command}"), command=start) + "\n"
-    elif "server" in roles:
+    elif "server" in roles and is_new_board:
         introduction = (
             say(N_("To use one server instead of three, start or restart it with --expect 1.")) + " "
         )
+    elif "server" in roles:
+        introduction = say(N_("A server that has run before needs the same directory and options.")) + " "
     else:
         introduction = ""
     separator = "\n  " if len(commands) > 1 else " "

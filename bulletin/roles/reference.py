@@ -127,7 +127,7 @@ class Reference(Role):
     def missing_roles(self) -> Iterable[str]:
         status = self._coordinator.status()
         if self._relay.active is None and (status.cluster is None or not status.alive):
-            yield waiting_for("server", "the servers' --reference")
+            yield waiting_for("server", "the servers' --reference", is_new_board=status.cluster is None)
 
     def samples(self) -> Iterable[Sample]:
         status = self._coordinator.status()

@@ -58,12 +58,12 @@ class StartError(Exception):
     """The role cannot start. The message says why, in one line."""
 
 
-def waiting_for(role: str, option: str) -> str:
+def waiting_for(role: str, option: str, *, is_new_board: bool = False) -> str:
     """Return the log message about a missing role.
 
     :param option: the option that may have a wrong address instead, as worded in the message.
     """
-    count = " A new board needs three, or a single one with --expect 1." if role == "server" else ""
+    count = " A new board needs three, or a single one with --expect 1." if is_new_board else ""
     command = invocation.role_command(role)
     return f"Waiting for a {role}.{count} If it is running, check {option}. Otherwise start it: {command}"
 

@@ -3,6 +3,7 @@
 ::
 
     GET /state                           the server's state and its view of the cluster
+    GET /summary                         a line that says what the board held when the server started
     POST /vote?member=ID&votes=yes|no    promote or demote a member; repeat until the outcome is ``done``
          &pins=yes                       and pin it
     POST /number?request=ID&above=N      reserve a server number; repeat until the reply has a ``number``
@@ -155,6 +156,8 @@ class _ControlResource(Resource):
                 server.administer(
                     ListServers(), lambda answer: respond(_json(describe_server(server, answer)))
                 )
+            case b"GET", b"/summary":
+                respond(_json(server.summary_at_start()))
             case b"POST", b"/request":
                 server.handle_request(request.content.read(), respond)
             case b"POST", b"/requests":

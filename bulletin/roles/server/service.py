@@ -42,6 +42,7 @@ from bulletin.roles.server.options import Options
 from bulletin.roles.server.push_gateway import WebPushGateway
 from bulletin.roles.server.self_check import SelfCheck
 from bulletin.roles.server.sockets import ServerSockets
+from bulletin.roles.server.summary import summarize_board
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.garbage_collector import collect_everything
@@ -116,6 +117,7 @@ class ServerRole(Role):
         self._rng = rng or SystemRandom()
         self._make_store = make_store or self._make_disk_store
         self._password_pool = ThreadPoolExecutor(DERIVATION_THREADS, "passwords")
+        self._summary = ""
         self._drained: Deferred[None] | None = None
         self._configured_settings = ConfiguredSettings(
             options["address"], closed_until_setup=options["closed-until-setup"]
@@ -345,7 +347,7 @@ class ServerRole(Role):
         if self.core is None or self._etcd_client is not None:
             return
         if self.core.brokers.waiting_reason is Reason.TOO_FEW_SERVERS:
-            yield waiting_for("server", "its --reference and --expect")
+            yield waiting_for("server", "its --reference and --expect", is_new_board=True)
         elif self.core.replica is not None and self.core.leader is None:
             yield (
                 "Waiting for a quorum. Start each stopped server with the same directory and options as "
@@ -394,10 +396,19 @@ class ServerRole(Role):
         self.core.tick()
         self._configured_settings.tick(self.core)
         self._record_etcd_prefix(self.core)
+        self.summary_at_start()
         if self._drained is not None and self.core.is_drained(self.now()):
             drained, self._drained = self._drained, None
             # The last replies are sent in this reactor turn and the next.
             self.reactor.callLater(2 * TICK_SECONDS, drained.callback, None)
+
+    def summary_at_start(self) -> str:
+        """Return what the board held when this server became ready, or "" before that. Log it once."""
+        replica = self.core.replica if self.core else None
+        if not self._summary and replica is not None and self.health().ready:
+            self._summary = summarize_board(replica.board)
+            self.log_notice(self._summary, urgent=False)
+        return self._summary
 
     def _record_etcd_prefix(self, server: "core.ServerCore") -> None:
         """Record ``--log`` once it is known to be this board's, since a successor offers to delete it."""

@@ -393,8 +393,22 @@ class Supervisor(Service):
             or f"http://{(*self._addresses(), HOST)[0]}:{self._options['web-port']}"
         )
 
+    async def _fetch_summary(self) -> str:
+        """Return the banner's line that says what the board holds, or "" if no server can tell."""
+        if (server := self._ready_server()) is None:
+            return ""
+        try:
+            response = await http_client.send_request(
+                self._reactor, self._data / server, "GET /summary", REQUEST_TIMEOUT_SECONDS
+            )
+            return f"{json.loads(response.body)}\n"
+        except Exception:  # noqa: BLE001 - logged; the rest of the banner must still appear
+            _log.failure("Cannot ask {server} what the board holds", server=server)
+            return ""
+
     async def _show_banner(self, health: Health) -> None:
         setup = await self._issue_setup_link() if health.ready else ""
+        summary = await self._fetch_summary()
         if not self.running:
             return
         addresses, link = self._addresses(), f"{self._page_url()}/"
@@ -403,7 +417,7 @@ class Supervisor(Service):
             _log.info("{text}", text=table)
         else:
             self.report(table)
-        self.report(f"{health.reason}\nData and logs: {self._data}\n")
+        self.report(f"{health.reason}\nData and logs: {self._data}\n{summary}")
         for child in self._children:
             damaged = self._data / child.role.name / QUARANTINE_DIRECTORY
             if exists(damaged):

@@ -104,7 +104,9 @@ class SupervisorTests(SynchronousTestCase):
         self.supervisor.startService()
         self.addCleanup(self.stop)
 
-    def ask(self, _reactor, where, _request, _seconds, body=b"", **_):
+    def ask(self, _reactor, where, request, _seconds, body=b"", **_):
+        if request == "GET /summary":
+            return succeed(http_client.Response(200, (), '"Found a board."'))
         if isinstance(where, Path):
             return self.administer(where, body)
         response = self.healths.get(where[1])
