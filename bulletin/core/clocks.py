@@ -105,6 +105,14 @@ SLEW_RATE: Final = 0.9
 STEP_THRESHOLD_SECONDS: Final = 1.0
 """A clock that is behind by more than this is stepped forward instead of slewed."""
 
+LARGE_JUMP_SECONDS: Final = 4 * 86_400.0
+JUMP_DELAY_SECONDS: Final = 3600.0
+"""The board's time follows a forward jump above `LARGE_JUMP_SECONDS` only once it has lasted this long.
+
+Clocks never step back, and a wrong date ends logins at once. A virtual machine that was paused for a weekend
+stays below the threshold.
+"""
+
 FIRST_SLEW_SECONDS_MAX: Final = 7200.0
 """A clock that is further ahead at its first measurement is stepped back, even if it is in use.
 

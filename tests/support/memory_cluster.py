@@ -289,6 +289,7 @@ class MemoryCluster:
         self.blocked: set[str] = set()
         """The servers that peers can't connect to, although they can connect to their peers."""
         self.reference = Coordinator(ReferenceRecord((), None, None), LamportClock(), Random(seed), self.now)
+        self.reference.rounds.jump_delay = 0.0  # Tests skip weeks by changing `ahead`.
         self.reference_up = True
         self.prefix = self.rng.randbytes(8)
         """The prefix of the request ids that the broker assigns."""

@@ -15,6 +15,8 @@ import attrs
 from bulletin.core.clocks import (
     AGREEMENT_SECONDS,
     FREE_RUNNING_AFTER_SECONDS,
+    JUMP_DELAY_SECONDS,
+    LARGE_JUMP_SECONDS,
     ROUND_SECONDS,
     STEER_RATE_MAX,
     STEP_THRESHOLD_SECONDS,
@@ -108,6 +110,17 @@ class _ServerClock:
 
 
 @attrs.frozen
+class _Jump:
+    """A large forward jump of the machines' clocks, which the board's time has not followed yet.
+
+    :param seen_at: when it was first seen, in monotonic seconds.
+    """
+
+    seconds: float
+    seen_at: float
+
+
+@attrs.frozen
 class Reading:
     """How far a server's clock, and its machine's wall clock, were ahead of the board's time in a round."""
 
@@ -165,6 +178,8 @@ class ClockRounds:
         The board's time is this clock's reading plus the part of the correction that is not applied yet.
         """
         self.latest: Round | None = None
+        self.jump_delay = JUMP_DELAY_SECONDS
+        self._jump: _Jump | None = None
         self._log = log
         self._source = rng.getrandbits(48)
         self._round = rng.getrandbits(48)
@@ -279,7 +294,7 @@ class ClockRounds:
                 "no board time", "The board's time is not set yet: too few servers' machines agree on it."
             )
             return
-        change = agreed or 0.0
+        change = 0.0 if agreed is None else self._delay_jump(agreed, votes.values(), now, is_first=is_first)
         if abs(change) > STEP_THRESHOLD_SECONDS and not is_first:
             self._log(
                 "board time",
@@ -307,6 +322,31 @@ class ClockRounds:
             self._record_result(
                 name, RoundResult.COUNTED if abs(offset) <= AGREEMENT_SECONDS else RoundResult.OUTLIER, offset
             )
+
+    def _delay_jump(
+        self, agreed: float, trips: Iterable[_RoundTrip], now: Instant, *, is_first: bool
+    ) -> float:
+        """Return the seconds to add to the board's time: ``agreed``, unless that is a recent large jump."""
+        running = [trip.offset for trip in trips if trip.answer.state is not SyncState.NEVER]
+        # The jump is measured from the servers' clocks. They are ahead of the board's time while they slew
+        # back, and a return to the time that they still show needs no delay.
+        if is_first:
+            shown = median_low(running) if running else agreed
+        else:
+            shown = max(0.0, median_low(running or [0.0]))
+        seconds = agreed - shown
+        if seconds > LARGE_JUMP_SECONDS:
+            if self._jump is None or abs(seconds - self._jump.seconds) > LARGE_JUMP_SECONDS:
+                self._jump = _Jump(seconds, now.monotonic)
+            if (left := self._jump.seen_at + self.jump_delay - now.monotonic) > 0:
+                self._log(
+                    "date jump",
+                    f"The clocks of most machines have jumped {seconds / 86_400:.0f} days ahead. If that is "
+                    f"wrong, correct them. The board's time will follow them in {left / 60:.0f} min.",
+                )
+                return shown if is_first else 0.0
+        self._jump = None
+        return agreed
 
     def _agreed_offset(self, trips: list[_RoundTrip], *, is_first: bool) -> float | None:
         """Return the seconds to add to the board's time, or None if too few of this round's clocks agree."""

@@ -143,6 +143,34 @@ class OneMachineTests(MachinesCase):
         self.advance(1.2 * HOUR)
         self.assert_offsets(*3 * [-HOUR])
 
+    def test_wrong_year_that_is_corrected_within_an_hour_leaves_no_trace(self):
+        self.advance(MINUTE)
+        for years, seconds in (1, 50 * MINUTE), (0, MINUTE), (1, 50 * MINUTE), (2, 50 * MINUTE), (0, MINUTE):
+            self.machine.ahead = years * 365 * DAY
+            self.advance(seconds, step=MINUTE)
+            self.assert_offsets(0.0, 0.0, 0.0, delta=1.0)
+
+    def test_large_jump_is_followed_after_an_hour(self):
+        self.advance(MINUTE)
+        self.machine.ahead = MONTH
+        self.advance(HOUR + 2 * MINUTE, step=MINUTE)
+        self.assert_offsets(MONTH, MONTH, MONTH)
+
+    def test_return_from_a_date_in_the_past_is_not_delayed(self):
+        for ahead in 0.0, -MONTH, 0.0:
+            self.machine.ahead = ahead
+            self.advance(10.0)
+        self.assert_offsets(0.0, 0.0, 0.0)
+
+    def test_one_running_server_protects_restarted_processes_from_a_large_jump(self):
+        self.advance(10.0)
+        self.machine.ahead = MONTH
+        self.start_reference()
+        for server in self.servers[1:]:
+            server.start()
+        self.advance(10.0)
+        self.assert_offsets(0.0, 0.0, 0.0)
+
     def test_small_wall_clock_change_is_followed_slowly(self):
         self.advance(MINUTE)
         for ahead in (0.5, 0.0):

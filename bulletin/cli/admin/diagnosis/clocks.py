@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from bulletin.cli.admin.diagnosis.evidence import Evidence
-from bulletin.core.clocks import RoundResult, SyncState
+from bulletin.core.clocks import LARGE_JUMP_SECONDS, RoundResult, SyncState
 from bulletin.core.errors import N_
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 
@@ -23,9 +23,16 @@ def check_clocks(evidence: Evidence) -> Iterator[Verdict]:
         if server.name not in measured:
             yield Unchecked(N_("the clock of {server}"), server.name)
     alive = {server.name for server in cluster.servers if server.answers}
+    clocks = tuple(clock for clock in clocks if clock.name in alive)
+    ahead = [clock.machine for clock in clocks if clock.machine and clock.machine > LARGE_JUMP_SECONDS]
+    if 2 * len(ahead) > len(cluster.servers):
+        template = N_(
+            "The date of most machines is {days:.0f} days ahead of the board's. If it is wrong, correct it "
+            "now, because the board adopts it after an hour. If it is right, wait, or restart the whole board."
+        )
+        yield Finding("date_jump", "board", template, {"days": min(ahead) / 86_400})
+        return
     for clock in clocks:
-        if clock.name not in alive:
-            continue
         # A server that has just started reports its first correction only in the next round.
         is_new = clock.state is SyncState.NEVER and clock.standing not in {
             RoundResult.SLOW,
