@@ -115,6 +115,7 @@ GROUPS: Final = {
     N_("Health and recovery"): (
         Entry("doctor", "admin.doctor", N_("diagnose problems and suggest fixes")),
         Entry("clocks", "clocks", N_("show the accuracy of the servers' clocks")),
+        Entry("confirm-date", "admin.confirm_date", N_("confirm the date after a long shutdown")),
         Entry("backup", "admin.backup", N_("back up the board to a new file, or incrementally")),
         Entry("restore", "admin.recovery", N_("create a new board from a backup")),
         Entry("rescue", "admin.recovery", N_("recover a board that has lost most of its servers")),

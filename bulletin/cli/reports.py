@@ -73,6 +73,10 @@ async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
             id_, deletes = _ID.parse(typed), action == "delete"
             await board.close_report(id_, delete=deletes)
             show.say(N_("The reported post was deleted.") if deletes else N_("The report was dismissed."))
+            if deletes and any(each.id == id_ for each in await board.reports()):
+                show.notice(
+                    N_("There is no room to keep the report, so it stays open. Tell an administrator.")
+                )
             show.record(type="report_closed", id=id_, deleted=deletes)
         case ["mute", typed, duration]:
             seconds, found = parse_duration(duration), await _find(host, typed)

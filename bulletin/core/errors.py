@@ -472,6 +472,16 @@ class Reason(Enum):
         "Esta denúncia já foi fechada, ou não cabe a você. Consulte a lista de novo.",
         "This report is already closed, or is not yours to review. Check the list again.",
     )
+    HAS_EVIDENCE = (
+        "tem_provas",
+        "Há uma denúncia guardada sobre esta pessoa. Espere o fim do prazo, ou use --discard-evidence.",
+        "A report about this person is being kept. Wait until it ends, or add --discard-evidence.",
+    )
+    OTHER_DATE = (
+        "outra_data",
+        "O mural tem outra data. Se a sua está certa, acerte o relógio das máquinas e reinicie o mural todo.",
+        "The board has another date. If yours is right, set the machines' clocks and restart the whole board.",
+    )
     TOO_MANY_PINS = (
         "fixados",
         "Este canal já tem o máximo de mensagens fixadas. Desafixe uma antes.",

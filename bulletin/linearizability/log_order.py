@@ -373,7 +373,7 @@ class _Replay:
 
 def _is_server_issued(command: RequestContent) -> bool:
     """Return whether servers issue this command without a client, as they do to remove old posts."""
-    return isinstance(command[-1], SettingChange) and command[-1].setting == "apagado_ate"
+    return isinstance(command[-1], SettingChange) and command[-1].setting in ("apagado_ate", "data_confiavel")
 
 
 def _is_empty_page(answer: Result | Refusal) -> bool:

@@ -131,6 +131,10 @@ groups:
         expr: max by (code, about) (bulletin_problem{code="limit"})
         for: 5m
         annotations: {summary: "the board is near its limit for {{ $labels.about }}"}
+      - alert: BulletinDateUnconfirmed
+        expr: max by (code, about) (bulletin_problem{code="date_unconfirmed"})
+        for: 5m
+        annotations: {summary: "the date is over 100 days after the last recorded one, so nothing expires"}
       - alert: BulletinReportsNeglected
         expr: max by (code, about) (bulletin_problem{code=~"reports_unreviewable|reports_overdue"})
         for: 5m

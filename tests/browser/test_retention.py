@@ -8,10 +8,10 @@ from tests.browser.base import BrowserCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS
 
 SHORT_DAYS = """
-from bulletin.core.server import retention
+from bulletin.core.server import dates, retention
 from twisted.scripts.twistd import run
 retention.DAY = 5.0
-retention.CLOCK_STABLE_SECONDS = 0.0
+dates.CLOCK_STABLE_SECONDS = 0.0
 run()
 """
 

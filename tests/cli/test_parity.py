@@ -67,6 +67,8 @@ ENTRY_POINTS = {
     "report": ("report", "report", "report"),
     "check_report": (None, None, None),  # for the page's dialog; elsewhere, the result of `report` tells
     "reports": ("reports", "reports", "reports"),
+    "kept_reports": (None, None, None),  # administrators handle evidence in the page
+    "keep_report": (None, None, None),
     "close_report": ("close_report", "reports", "reports"),
     "left_posts": ("left_posts", "left-posts", None),
     "find_people": ("find_people", "people", "users"),

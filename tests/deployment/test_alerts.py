@@ -130,6 +130,7 @@ class AlertTests(SynchronousTestCase):
             "BulletinEtcdNearlyFull": [{"code": "etcd_space", "about": "b:2379"}],
             "BulletinEtcdFull": [{"code": "etcd_full", "about": "etcd"}],
             "BulletinLimitNear": [{"code": "limit", "about": "channels"}],
+            "BulletinDateUnconfirmed": [{"code": "date_unconfirmed", "about": "board"}],
             "BulletinReportsNeglected": [{"code": "reports_overdue", "about": "moderators"}],
         }
         for server in ("one", "two"):

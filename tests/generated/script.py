@@ -177,6 +177,7 @@ def board_settings(board):
     board.do("root", "busiest")
     board.do("root", "lockouts")
     board.do(OPERATOR, "accounts")
+    board.set("root", "data_confirmada", board.cluster.now.wall)
 
 
 @scene
@@ -242,6 +243,11 @@ def reports(board):
     board.do("ana", "close_report", report=board.do("ana", "reports")["reports"][0]["id"], delete=False)
     board.do("caio", "report", channel="forum", seq=QUESTION, to_administrators=True)
     board.do("bia", "report", seq=1)
+    board.set("root", "provas_dias", 185)
+    insult = board.do("caio", "publish", channel="forum", message="Ofensa")["seq"]
+    board.do("bia", "report", channel="forum", seq=insult)
+    board.do("ana", "delete", channel="forum", seq=insult)
+    board.do("root", "keep_report", report=board.do("root", "kept_reports")["reports"][0]["id"], days=1)
 
 
 @scene

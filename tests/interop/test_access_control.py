@@ -191,6 +191,8 @@ class AccessControlTests(BoardTestCase):
             "report": ({"user": ana, "seq": 1},),
             "check_report": ({"channel": private, "author": ana},),
             "reports": ({"user": ana},),
+            "kept_reports": ({"user": ana},),
+            "keep_report": ({"user": ana, "report": 1, "days": 0},),
             "close_report": ({"user": ana, "report": 1},),
             "revoke_bot": ({"user": ana, "name": "falso"},),
             **dict.fromkeys(("sso", "sso_set", "sso_unlinked"), ({},)),

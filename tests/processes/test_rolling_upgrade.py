@@ -35,6 +35,8 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 """
 
 LOG_ADDITIONS = {
+    "42": "keep_report needs level 22",
+    "25.discards_evidence": "erase_user needs level 22 with that field",
     "11.for_teacher": "`create_link` sets it only at level 22",
     "75": "`accept_invitation` needs level 22",
 }

@@ -16,7 +16,7 @@ from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.output import describe_refusal
 from bulletin.client.directory import closest_user
-from bulletin.core.errors import N_, Code, Refusal
+from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
 from bulletin.core.server.reading.table_barriers import BARRIER_TIMEOUT_SECONDS
 from bulletin.core.wire.account_requests import Account, AccountList, ListAccounts
@@ -61,6 +61,10 @@ class NoServerError(UserError):
 
 class UnsupportedError(UserError):
     """The board's version or level lacks an operation."""
+
+
+class EvidenceError(UserError):
+    """A kept report prevents an erasure."""
 
 
 async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> AsyncIterator[str]:
@@ -208,6 +212,7 @@ async def send_request(admin: Admin, request: Write | Query) -> Result:
             if refusal.code is Code.NO_SUCH_USER and isinstance(request, ShowSettings):
                 suggestion = await closest_user(request.user, partial(find_people, admin))
             error = UnsupportedError if refusal.code is Code.UNKNOWN_OPERATION else UserError
+            error = EvidenceError if refusal.reason is Reason.HAS_EVIDENCE else error
             raise error(describe_refusal(refusal, received.message, admin.show.language, near=suggestion))
     raise UnavailableError(describe_refusal(refusal, "", admin.show.language))
 

@@ -26,7 +26,7 @@ from bulletin.core.board.settings import BANNED
 from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.errors import N_
 from bulletin.core.wire.account_requests import Account
-from bulletin.core.wire.erasure_requests import ListUserPosts
+from bulletin.core.wire.erasure_requests import EraseUser, ListUserPosts
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.i18n import UserError
@@ -68,7 +68,7 @@ async def warn_of_lost_roles(admin: Admin, leaving: Collection[str]) -> None:
         admin.show.notice(warning, spaces=name_list(spaces, len(spaces)))
 
 
-async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
+async def erase_user(admin: Admin, name: str, *, yes: bool, discards_evidence: bool) -> None:
     await fetch_posts(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name))  # refuses an unknown name first
     await warn_of_lost_roles(admin, [name])
     warning = N_(
@@ -76,7 +76,10 @@ async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
         "reactions, votes, bots and settings."
     )
     await admin.warn_and_confirm(warning, yes=yes, name=name)
-    count = await erase_accounts(admin, [name])
+    count, skipped = await erase_accounts(admin, [name])
+    if skipped:  # Without the option, the board refuses again, and its message says why.
+        await send_request(admin, EraseUser("", name, discards_evidence=discards_evidence))
+        count, _ = await erase_accounts(admin, [name])
     message = N_("Erased {name}. Deleted posts: {number}. Earlier backups still contain them.")
     admin.show.say(message, name=name, number=count)
     admin.show.record(user=name, erased=True, deleted=count)
@@ -154,7 +157,19 @@ async def remove_or_erase_listed(
     show.notice(warning, number=len(chosen))
     if not await admin.approve_plan(**flags):
         return
-    count = await erase_accounts(admin, list(chosen), {name for name in chosen if chosen[name].is_erased})
+    await _erase_listed(admin, chosen)
+
+
+async def _erase_listed(admin: Admin, chosen: Mapping[str, Account]) -> None:
+    show = admin.show
+    count, skipped = await erase_accounts(
+        admin, list(chosen), {name for name in chosen if chosen[name].is_erased}
+    )
+    if skipped:
+        message = N_("Skipped, because a report about them is being kept ({number}): {users}")
+        show.notice(message, number=len(skipped), users=name_list(skipped, len(skipped)))
+        show.record(type="skipped", reason="evidence", users=skipped)
+        chosen = {name: each for name, each in chosen.items() if name not in skipped}
     message = N_("Erased accounts: {accounts}. Deleted posts: {number}. Earlier backups still contain them.")
     show.say(message, accounts=len(chosen), number=count)
     show.record(type="erased", users=list(chosen), deleted=count)

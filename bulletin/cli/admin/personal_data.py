@@ -10,6 +10,7 @@ import attrs
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
+    EvidenceError,
     UnsupportedError,
     send_request,
 )
@@ -75,8 +76,10 @@ async def fetch_last_post_times(admin: Admin, names: Sequence[str]) -> dict[str,
     return times
 
 
-async def erase_accounts(admin: Admin, names: Sequence[str], locked_out: Container[str] = ()) -> int:
-    """Erase users with their bots, and return the number of deleted posts.
+async def erase_accounts(
+    admin: Admin, names: Sequence[str], locked_out: Container[str] = ()
+) -> tuple[int, list[str]]:
+    """Erase users with their bots. Return the number of deleted posts, and the users whom a kept report spares.
 
     Their passwords go last, so an erased account that has one is unfinished.
 
@@ -88,12 +91,16 @@ async def erase_accounts(admin: Admin, names: Sequence[str], locked_out: Contain
         assert isinstance(reply, PostsDeleted)
         return reply
 
-    count, is_complete = 0, False
+    count, is_complete, skipped = 0, False, []
     try:
         for name in with_progress(
             admin.show, N_("Removing"), [each for each in names if each not in locked_out]
         ):
-            await step(name)
+            try:
+                await step(name)
+            except EvidenceError:
+                skipped.append(name)
+        names = [name for name in names if name not in skipped]
         for scan in _scans_of(names):
             with Progress(admin.show.console) as progress:
                 async for posts in _batches(admin, scan, progress):
@@ -105,7 +112,7 @@ async def erase_accounts(admin: Admin, names: Sequence[str], locked_out: Contain
     finally:
         if not is_complete:
             admin.show.notice(N_("The erasure is not complete. Run the same command again to finish it."))
-    return count
+    return count, skipped
 
 
 async def export_user(admin: Admin, name: str, to: Path) -> None:

@@ -103,6 +103,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
     options=(
         YES,
         Option("keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")),
+        Option("discard-evidence", FLAG, N_("with NAME erase: also discard the kept reports about the user")),
         Option("names-from", TEXT, N_("remove or erase the people in this file, instead of NAME")),
         Option("columns", COLUMNS, N_("with --names-from: the headings, as in user=Login,status=Phase")),
         Option("map", WORDS, N_("with --names-from: what other statuses mean, as in G=left-school")),
@@ -123,6 +124,8 @@ async def users(
     **options: Any,
 ) -> None:
     columns, words = options.pop("columns") or {}, options.pop("map") or Words()
+    if options["discard_evidence"] and action != "erase":
+        raise UsageError(N_("--discard-evidence works only when you erase one user"))
     if latest_space:
         if name or names_from:
             raise UsageError(N_("--latest-space only lists people. Use it alone"))
@@ -155,6 +158,7 @@ async def _manage_user(
     *,
     delete_recent: bool,
     everything: bool,
+    discard_evidence: bool,
     **options: bool,
 ) -> None:
     value = _parse_value(action, argument)
@@ -167,7 +171,7 @@ async def _manage_user(
     if not name:
         await _list_users(admin)
     elif action == "erase":
-        await departures.erase_user(admin, name, yes=options["yes"])
+        await departures.erase_user(admin, name, yes=options["yes"], discards_evidence=discard_evidence)
     elif action == "export":
         await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
         await export_user(admin, name, DIRECTORY.parse(str(value)))
@@ -234,7 +238,9 @@ async def _apply_action(
         await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value, keep_webhooks))
         user = await _fetch_user(admin, name)
     if action == "teacher":
-        admin.show.say(N_("{name} is a teacher now.") if value else N_("{name} is not a teacher now."), name=name)
+        admin.show.say(
+            N_("{name} is a teacher now.") if value else N_("{name} is not a teacher now."), name=name
+        )
         admin.show.record(user=name, teacher=bool(value))
         return
     _print_users(admin, [user])

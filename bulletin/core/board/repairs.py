@@ -27,7 +27,7 @@ DISPOSABLE: Final[frozenset[str]] = frozenset({
     settings.READ_POSITION, settings.THREAD_READ, settings.MARKED_UNREAD, settings.FOLLOWING,
     settings.REACTION, settings.REACTION_TIMES, settings.VOTE, settings.PINNED, settings.RESOLVED,
     settings.TOPIC, settings.TOPIC_AUTHOR, settings.BULK_DELETED, settings.LAST_DELETED,
-    settings.NOTIFY, settings.QUIET_HOURS, settings.PAUSE, settings.PUSH,
+    settings.NOTIFY, settings.QUIET_HOURS, settings.PAUSE, settings.PUSH, settings.TRUSTED_DATE,
 })  # fmt: skip
 """The settings whose loss lets nobody read or do more, and on which no other row depends.
 

@@ -205,8 +205,8 @@ class Values(Generic[T]):
         return value
 
 
-def count(default: int | None = None, *, minimum: int = 1) -> Values[int]:
-    return Values(lambda value: type(value) is int and minimum <= value <= CLOCK_MAX, default)
+def count(default: int | None = None, *, minimum: int = 1, maximum: int = CLOCK_MAX) -> Values[int]:
+    return Values(lambda value: type(value) is int and minimum <= value <= maximum, default)
 
 
 def one_of(*words: str, default: str | None = None) -> Values[str]:

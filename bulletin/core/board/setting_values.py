@@ -245,3 +245,28 @@ class StoredReport(NamedTuple):
     posted_at: float
     by_webhook: bool
     is_deleted: bool = False
+
+
+class StoredEvidence(NamedTuple):
+    """The content of a kept report. Apart from ``kept_until``, the fields are those of `StoredReport`."""
+
+    reporter: str
+    author: str
+    time: float
+    reason: str
+    stream: str
+    seq: int
+    text: str
+    posted_at: float
+    by_webhook: bool
+    kept_until: float
+
+
+class TrustedDate(NamedTuple):
+    """A time at which the board was running.
+
+    :param grace: the seconds of running time that had yet to pass before the trash and kept reports expire.
+    """
+
+    time: float
+    grace: float

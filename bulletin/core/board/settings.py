@@ -46,6 +46,7 @@ from bulletin.core.board.setting_values import (
     Purge,
     PushTarget,
     ReactionTime,
+    StoredEvidence,
     StoredFile,
     StoredJoinLink,
     StoredLink,
@@ -54,6 +55,7 @@ from bulletin.core.board.setting_values import (
     StoredToken,
     StoredWebhook,
     ThreadMark,
+    TrustedDate,
     UsedNonce,
     VapidKey,
     WebhookOrigin,
@@ -131,6 +133,8 @@ memory; ``docs/reference/limits.md`` has the cost.
 """
 
 TOPIC_BYTES_MAX: Final = 512
+
+EVIDENCE_DAYS_MAX: Final = 3650
 PRIVACY_URL_BYTES_MAX: Final = 512
 
 RULES: Final[dict[str, SettingRule]] = {}
@@ -321,6 +325,14 @@ VAPID_KEY: Final = declare("vapid", Scope.BOARD, Key.NONE, record(VapidKey),
 STORE_CLAIM: Final = declare("posse", Scope.BOARD, Key.NONE, internal(list[str]),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The latest tokens of the board's claim to the S3 store, newest first."""
+
+TRUSTED_DATE: Final = declare("data_confiavel", Scope.BOARD, Key.NONE, record(TrustedDate),
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+"""See :mod:`bulletin.core.board.handlers.dates`. A command's own time is stored, whatever its value."""
+
+CONFIRMED_DATE: Final = declare("data_confirmada", Scope.BOARD, Key.NONE, SECONDS,
+    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=False, first_level=22)
+"""Setting it to today's date renews `TRUSTED_DATE`, even after a long gap."""
 
 FROZEN_STREAMS: Final = declare("fluxos_congelados", Scope.BOARD, Key.NONE, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
@@ -645,6 +657,17 @@ REPORT: Final = declare("denuncia", Scope.CHANNEL_OR_BOARD, Key.OTHER, record(St
             "seq": "seq"}),
         Personal("author", export=False), Personal(Place.KEY_SUFFIX, export=False)])
 """Only its reporter's export has it, without the copy."""
+
+EVIDENCE_DAYS: Final = declare("provas_dias", Scope.BOARD, Key.NONE, count(maximum=EVIDENCE_DAYS_MAX),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)
+"""The days for which a report is kept after staff have deleted its post."""
+
+KEPT_REPORT: Final = declare("prova", Scope.BOARD, Key.OTHER, record(StoredEvidence),
+    Writer.SERVER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=22,
+    personal=[Personal("reporter", export={"time": "time", "reason": "reason", "stream": "conversation",
+            "seq": "seq"}, erasure=Erasure.BY_HANDLER),
+        Personal("author", export=False), Personal(Place.KEY_SUFFIX, export=False)])
+"""A closed report that serves as evidence, under the key that it had in `REPORT`."""
 
 FILE: Final = declare("arquivo", Scope.FILE, Key.NONE, record(StoredFile),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,

@@ -1,4 +1,4 @@
-"""Enforces retention: removes posts beyond a channel's age or count limit, and uploads that were never attached.
+"""Enforces retention: removes expired posts, ended kept reports, and uploads that were never attached.
 
 The leader decides what to remove. Its commands go through the log, so all servers remove the same posts.
 """
@@ -11,10 +11,11 @@ from bulletin.core.board.handlers.retention import retention_limits
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
-from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, PURGED
+from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, KEPT_REPORT, PURGED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.server.dates import settled_time, trusted_time
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import CATCH_UP, Read, Request, internal_request
 from bulletin.core.server.requests import Requests
@@ -30,17 +31,6 @@ REMOVAL_BATCH_POSTS: Final = 2000
 
 STEP_TIMEOUT_SECONDS: Final = 3.0
 """The timeout for each read or write that is made while scanning the channels for expired posts."""
-
-CLOCK_STABLE_SECONDS: Final = 600.0
-"""Nothing is removed by age until the clock has run this long without a jump. A machine may boot with its clock a month ahead, and NTP takes a moment to correct it."""
-
-
-def trusted_time(clock: CorrectedClock, now: Instant) -> float | None:
-    """Return a lower bound of the board's time, or None if this machine's clock may be wrong."""
-    bound = clock.error_bound(now)
-    if bound is None or now.monotonic - clock.jumped_at < CLOCK_STABLE_SECONDS:
-        return None
-    return clock.read(now) - bound
 
 
 class Retention:
@@ -70,11 +60,15 @@ class Retention:
 
     async def _scan(self, request: Request, board: StateMachine) -> Result:
         try:
-            if (time := trusted_time(self._time, self._start_step(request))) is not None:
+            if (time := trusted_time(self._time, board.settings, self._start_step(request))) is not None:
                 begun_before = time - DAY
                 waiting = board.settings.files.unattached
                 for file in [file for file, begun in waiting.items() if begun < begun_before]:
                     await self._set(request, draft_change(FILE, file, "", None))
+            if (time := settled_time(self._time, board.settings, self._start_step(request))) is not None:
+                kept = board.settings.get_all(KEPT_REPORT)
+                for key in [key for key, report in kept.items() if report.kept_until < time]:
+                    await self._set(request, draft_change(KEPT_REPORT, "", key, None))
             channels = {*board.settings.by_subject(KEEP_DAYS), *board.settings.by_subject(KEEP_POSTS)}
             if channels:
                 self._start_step(request)
@@ -113,7 +107,7 @@ class Retention:
         days, posts_max = retention_limits(board.settings, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)
-        time = trusted_time(self._time, self._start_step(request))
+        time = trusted_time(self._time, board.settings, self._start_step(request))
         if days is None or head.seq == gone or time is None:
             return 0
         limit = days * DAY

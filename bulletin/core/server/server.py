@@ -45,6 +45,7 @@ from bulletin.core.server.cluster.membership_messages import (
 )
 from bulletin.core.server.cluster.placement import MachineLayout
 from bulletin.core.server.context import ServerContext
+from bulletin.core.server.dates import DateRecorder
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.operations import FeedOperations
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
@@ -231,6 +232,7 @@ class ServerCore:
         self._register_features(provider_keys, password_salt)
         self._jobs: Final[Sequence[Job]] = (
             lambda replica, _: provider_keys.tick(replica.board.settings.logins.provider),
+            DateRecorder(self.requests, self.time, self.notices).tick,
             Retention(self.requests, self.time, settings.retention_scan_seconds).tick,
             self._upgrades.tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),

@@ -89,4 +89,6 @@ class RevealAsker(Write):
 
     def result(self, _answer: Answer, board: BoardState, /) -> AskerRevealed:
         # By the time of a retry, the record may have expired or been erased.
-        return AskerRevealed(board.settings.anonymous.author_of(self.channel, self.seq) or ERASED_NAME)
+        settings, post = board.settings, (self.channel, self.seq)
+        kept = (each.accused.asker for each in settings.reports.kept.of_post(*post))
+        return AskerRevealed(settings.anonymous.author_of(*post) or next(kept, ERASED_NAME))

@@ -56,6 +56,7 @@ SETTINGS: Final = {
     "pausa": "pause", "anonimas": "anonymous_questions",
     "espaco": "space", "titulo_espaco": "space_title", "convida": "may_invite",
     "finalidade": "purpose", "privacidade": "privacy_url",
+    "provas_dias": "evidence_days", "data_confirmada": "confirmed_date",
     # read-only
     "autores_bloqueados": "blocked_authors", "ganchos_bloqueados": "blocked_webhooks",
     "em_sossego": "is_quiet",
@@ -67,11 +68,11 @@ SETTINGS: Final = {
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     "fios_moderados": "moderated_threads", "minhas_anonimas": "own_anonymous_posts",
     "silencio_oculto": "hidden_mutes",
-    "denuncias": "open_reports",
+    "denuncias": "open_reports", "provas": "kept_reports",
     "provedor": "provider",
     # only in a personal export
     "vinculo": "linked_identity",
-    "criador_gancho": "created_webhook",
+    "criador_gancho": "created_webhook", "prova": "kept_report",
     "denuncia": "report", "autor_anonimo": "anonymous_post", "fio_nao_lido": "marked_unread",
     "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",

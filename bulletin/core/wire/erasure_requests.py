@@ -10,6 +10,7 @@ from bulletin.core.board.handlers import erasure
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import Batch
+from bulletin.core.board.settings import KEPT_REPORT, RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
@@ -107,9 +108,13 @@ class EraseUser(Write):
     user: Annotated[str, OPTIONAL_USER]
     author: Annotated[str, _AUTHOR]
     posts: Annotated[tuple[tuple[str, int], ...], Field("posts", _posts, ())] = ()
+    discards_evidence: Annotated[bool, Field("discard_evidence", FLAG, False)] = False
+
+    def first_level(self) -> int:
+        return RULES[KEPT_REPORT].first_level if self.discards_evidence else self.operation.first_level
 
     def draft(self) -> Draft:
-        return erasure.ERASE_USER.draft(self.author, erasure.ErasedPosts(self.posts))
+        return erasure.ERASE_USER.draft(self.author, erasure.ErasedPosts(self.posts, self.discards_evidence))
 
     def result(self, answer: Answer, _board: BoardState) -> Reply:
         batch = Batch.of(answer)

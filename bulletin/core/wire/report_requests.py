@@ -5,10 +5,11 @@ from typing import Annotated, Final
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.handlers import reports
+from bulletin.core.board.handlers import evidence, reports
 from bulletin.core.board.model import File
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import Routed
+from bulletin.core.board.settings import EVIDENCE_DAYS_MAX
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
@@ -87,11 +88,12 @@ class CheckReport(Query):
 
 @value
 class Report:
-    """An open report, with the post as it was when it was reported.
+    """An open or kept report, with the post as it was when it was reported.
 
     :param channel: empty for a private or group conversation, for which ``seq`` is 0.
     :param case: the same for all reports of one version of a post, which are closed together.
     :param accused: whom to mute: a bot's owner, a webhook's creator if known, or else the author.
+    :param kept_until: when a kept report ends. It is 0 for an open one.
     """
 
     id: Annotated[int, Field("id", Integer(1, CLOCK_MAX))]
@@ -109,11 +111,12 @@ class Report:
     posted_at: Annotated[float, Field("publicado_em posted_at", TIMESTAMP.check)]
     message: Annotated[str, Field("message", string, "", always=True)]
     files: Annotated[tuple[File, ...], _FILES] = ()
+    kept_until: Annotated[float, Field("guardada_ate kept_until", TIMESTAMP.check, 0.0)] = 0.0
 
 
 @value
 class ReportList(Reply):
-    """One page of open reports, oldest first."""
+    """One page of reports, oldest first."""
 
     reports: Annotated[tuple[Report, ...], objects_field("reports", Report)]
     more: Annotated[bool, MORE] = False
@@ -149,3 +152,25 @@ class CloseReport(Write):
     def cleanup_scope(self, settings: BoardSettings) -> Iterable[str] | None:
         report = settings.reports.by_id.get(self.report)
         return None if report is None else [report.queue]
+
+
+@operation("listar provas", "kept_reports", result=ReportList, budget=budgets.NAMES, first_level=22)
+@value
+class ListKeptReports(ListReports):
+    """A request for the reports that are kept as evidence, as an administrator."""
+
+
+@operation("guardar prova", "keep_report", result=Noted, budget=budgets.WRITE, first_level=22)
+@value
+class KeepReport(Write):
+    """A request to extend a kept report by ``days`` or, with 0, to discard it."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    report: Annotated[int, number_field("denuncia report", 1, CLOCK_MAX, required=True)]
+    days: Annotated[int, number_field("dias days", 0, EVIDENCE_DAYS_MAX, required=True)]
+
+    def draft(self) -> Draft:
+        return evidence.KEEP_REPORT.draft("", evidence.Extension(self.report, self.days))
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return []

@@ -51,6 +51,10 @@ _LIMITS: Final = {
         "Open reports to the administrators take {used} of at most {limit} bytes. Ask the administrators to "
         "close some, or new reports will be refused."
     ),
+    "kept_reports": N_(
+        "Kept reports take {used} of at most {limit} bytes. Ask the administrators to discard some, or "
+        "the reports of deleted posts will stay open."
+    ),
     "shared_quota": N_(
         "Users without a password have used {used} of the {limit} bytes that they share for attachments. "
         "Raise that quota with 'limits --open-space', or delete attachments."

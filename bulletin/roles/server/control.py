@@ -138,7 +138,7 @@ class _ControlResource(Resource):
         super().__init__()
         self._server = server
 
-    def render(self, request: Any) -> Any:  # noqa: C901 - one case per route
+    def render(self, request: Any) -> Any:  # noqa: C901, PLR0912 - one case per route
         server, respond = self._server, _make_responder(request)
 
         def argument(name: bytes) -> str:

@@ -7,6 +7,9 @@ from twisted.internet.defer import Deferred
 from twisted.internet.threads import deferToThread
 
 from bulletin.core.board.access.reviewers import neglected_reports
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.handlers.dates import is_date_doubtful
+from bulletin.core.board.settings import TRUSTED_DATE
 from bulletin.core.server.admission.capacity import measure_limits
 from bulletin.core.server.cluster.membership_messages import ServerList
 from bulletin.core.server.server import ServerCore
@@ -44,12 +47,14 @@ async def probe(core: ServerCore | None, etcd: "EtcdAdmin | None", bucket: Bucke
     ``known_servers`` names those that have run with this etcd, and were not removed. Unknown values are None.
     ``files_failure`` is as in ``GET /state``. ``files_scan_age`` is `Inventory.scan_age`.
     ``reports`` is the result of `neglected_reports`. ``unfinished_erasures`` has user names.
+    ``doubtful_date`` has the times ``recorded`` and ``now`` while the date needs confirmation.
     """
     if core is None or core.replica is None or (document := core.bootstrap.document) is None:
         return {}
     limits = measure_limits(core.replica.board, document.users_max)
     reports = neglected_reports(core.replica.board.settings, core.time.read(core.now))
     erasures = core.replica.board.settings.users.unfinished_erasures()
+    doubtful_date = _describe_doubtful_date(core.replica.board.settings, core.time.read(core.now))
     members = None if etcd is None else Deferred.fromCoroutine(etcd.probe())
     failure = None
     if bucket is not None:
@@ -58,10 +63,16 @@ async def probe(core: ServerCore | None, etcd: "EtcdAdmin | None", bucket: Bucke
         "limits": limits,
         "reports": reports,
         "unfinished_erasures": erasures,
+        "doubtful_date": doubtful_date,
         **({"etcd": {}} if members is None else await members),
         "files_failure": failure,
         "files_scan_age": core.blobs.inventory.scan_age,
     }
+
+
+def _describe_doubtful_date(settings: BoardSettings, time: float) -> dict[str, float] | None:
+    stored = settings.get(TRUSTED_DATE)
+    return {"recorded": stored.time, "now": time} if stored and is_date_doubtful(settings, time) else None
 
 
 def _use_bucket(bucket: Bucket, cluster: bytes) -> dict[str, str] | None:

@@ -17,6 +17,7 @@ from bulletin.core.server.cluster.membership_messages import Answer, ListServers
 from bulletin.core.server.server import ServerCore
 from bulletin.monitoring.checks.attachments import check_attachments, check_bucket
 from bulletin.monitoring.checks.backups import check_backups, read_record
+from bulletin.monitoring.checks.dates import check_date
 from bulletin.monitoring.checks.etcd import check_etcd
 from bulletin.monitoring.checks.limits import check_limits
 from bulletin.monitoring.checks.moderation import check_reports
@@ -103,6 +104,7 @@ class SelfCheck:
         self._record("backups", check_backups(read_record(self._data), now.wall))
         self._record("attachments", check_attachments(state, missing) if listing.rows else None)
         self._record("reports", check_reports(probed) if probed else None)
+        self._record("date", check_date(probed) if probed else None)
         replica = core.replica
         self._record("limits", check_limits(probed, replica.board.level) if probed and replica else None)
         if self._bucket is not None:

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import attrs
 
-from bulletin.core.server import retention
+from bulletin.core.server import dates, retention
 from bulletin.core.server.settings import SCAN_INTERVAL_SECONDS
 from tests.core.server.case import (
     AccountsTestCase,
@@ -41,7 +41,7 @@ class RetentionTests(AccountsTestCase):
         self.cluster.run(6)
         self.assertEqual(len(self.texts(channel="geral")), 12)
         self.patch(retention, "DAY", 20.0)
-        self.patch(retention, "CLOCK_STABLE_SECONDS", 10.0)
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 10.0)
         self.cluster.run(20)
         self.done("publish", user="caio", channel="geral", message="12")
         self.cluster.until(lambda: self.texts(channel="geral") == ["12"])
@@ -82,7 +82,7 @@ class RetentionTests(AccountsTestCase):
 
     def test_age_limit_that_is_removed_during_a_scan_keeps_its_posts(self):
         self.patch(retention, "DAY", 1.0)
-        self.patch(retention, "CLOCK_STABLE_SECONDS", 0.0)
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
         self.cluster.run(2)
         self.keep("guardar_dias", 1)
         self.change_during_scan("guardar_dias", None)
@@ -129,7 +129,7 @@ class RetentionTests(AccountsTestCase):
 
     def test_temporary_clock_jump_of_a_month_removes_no_posts(self):
         """All processes run on one machine, so no other clock contradicts it."""
-        self.patch(retention, "CLOCK_STABLE_SECONDS", 20.0)
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 20.0)
         self.keep("guardar_dias", 1)
         self.cluster.run(15)
         self.cluster.ahead = 30 * retention.DAY

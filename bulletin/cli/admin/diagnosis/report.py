@@ -13,6 +13,7 @@ from bulletin.cli.admin.diagnosis.room import check_room
 from bulletin.cli.output import name_list
 from bulletin.client.connection import NO_ANSWER_MESSAGE
 from bulletin.core.wire.reference import NO_BROKER
+from bulletin.monitoring.checks.dates import check_date
 from bulletin.monitoring.checks.etcd import check_etcd
 from bulletin.monitoring.checks.moderation import check_reports
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked
@@ -44,6 +45,7 @@ def diagnose(evidence: Evidence) -> tuple[list[Finding], list[Unchecked]]:
         evidence = attrs.evolve(evidence, cluster=attrs.evolve(evidence.cluster, servers=[]))
     checks = check_presence, check_copies, check_room, check_clocks
     verdicts = [verdict for check in checks for verdict in check(evidence)]
+    verdicts += check_date(evidence.probe)
     verdicts += check_reports(evidence.probe, name_list)
     verdicts += check_erasures(evidence.probe)
     if evidence.cluster.uses_etcd or evidence.probe.get("etcd"):

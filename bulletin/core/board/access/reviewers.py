@@ -2,14 +2,16 @@
 
 from collections import Counter
 from collections.abc import Iterable
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 from bulletin.core.board.access.contact import moderators_get_reports
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import ADMINISTRATOR, ASKER, MODERATOR, OWNER
 from bulletin.core.board.state import BoardState
-from bulletin.core.board.subjects.reports import Accused, OpenReport
+from bulletin.core.board.subjects.reports import Accused, KeptReport, OpenReport
 from bulletin.core.board.text.validation import ANONYMOUS_NAME
+
+AnyReport = TypeVar("AnyReport", bound=OpenReport | KeptReport)
 
 OVERDUE_DAYS: Final = 7
 
@@ -43,7 +45,7 @@ class Reviewers:
         accounts = accused.names
         return staff if staff.isdisjoint(accounts) else staff.difference(accounts)
 
-    def visible_to(self, user: str, reports: Iterable[OpenReport]) -> list[OpenReport]:
+    def visible_to(self, user: str, reports: Iterable[AnyReport]) -> list[AnyReport]:
         """Return those of the reports that an authenticated user reviews."""
         return [report for report in reports if user in self.of(report.queue, report.accused)]
 
@@ -104,3 +106,10 @@ def reports_for(settings: BoardSettings, user: str) -> list[OpenReport]:
         ]
         candidates = (report for queue in queues for report in index.in_queue(queue))
     return Reviewers(settings).visible_to(user, candidates)
+
+
+def kept_reports_for(settings: BoardSettings, user: str) -> list[KeptReport]:
+    """Return the kept reports that an authenticated user may see, in no fixed order."""
+    if not settings.users.is_administrator(user):
+        return []
+    return Reviewers(settings).visible_to(user, settings.reports.kept.by_id.values())

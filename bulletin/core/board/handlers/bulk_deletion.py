@@ -14,6 +14,7 @@ from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.channel_deletion import delete_channel
+from bulletin.core.board.handlers.evidence import keep_reports
 from bulletin.core.board.handlers.posts import record_deletions, remove_dependents
 from bulletin.core.board.reading import seq_ranges
 from bulletin.core.board.results import Batch
@@ -98,6 +99,8 @@ def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: R
     """Delete one batch: of posts, or else of reactions, or else of channels. Only posts are counted."""
     findings, is_cleanup = actor.findings, actor.revision >= Gate.FLOOD_CLEANUP
     delete_posts(board, actor, findings.posts)
+    for stream, seq in findings.posts:
+        keep_reports(board, actor, stream, seq)
     count = len(findings.posts) - findings.already_deleted
     had_others = is_cleanup and not findings.posts and _delete_others(board, actor, recent)
     if count or had_others:

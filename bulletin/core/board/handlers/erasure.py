@@ -24,6 +24,7 @@ from bulletin.core.board.handlers.bulk_deletion import (
     delete_posts,
     remove_reactions,
 )
+from bulletin.core.board.handlers.evidence import anonymize_reporters, permit_erasure
 from bulletin.core.board.handlers.uploads import drop_file, release_held_files
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind
@@ -64,6 +65,7 @@ class ErasedPosts(Payload):
     """The payload of a command that erases a user: the stream and the ``seq`` of each post to delete."""
 
     posts: tuple[Any, ...] | list[Any]
+    discards_evidence: bool = False
 
 
 def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts) -> Batch:
@@ -75,6 +77,7 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
             raise Refusal(Code.NO_SUCH_POST, "posts")
     is_first_step = not settings.users.is_erased(command.target)
     if is_first_step:
+        permit_erasure(settings, actor, names, discards=batch.discards_evidence)
         _lock_out(board, names)
         audit(settings, actor, ERASED, "", ERASED_NAME, True)
     if batch.posts:
@@ -85,17 +88,22 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
             _erase_anonymous_posts(board, actor, nsmallest(BATCH_POSTS, anonymous))
         return Batch(0, has_more=True)
     anonymize_entries(settings, names)
+    anonymize_reporters(settings, names)
     is_declared = actor.revision >= Gate.DECLARED_ERASURE
-    reported_posts = set(settings.reports.by_post.keys())
+    reported_posts = _reported_posts(settings)
     is_unfinished = (
         _remove_settings(settings, names, actor.revision)
         or (not is_declared and remove_reactions(settings, names))
         or _drop_uploads(board, names)
     )
-    release_held_files(board, reported_posts - settings.reports.by_post.keys())
+    release_held_files(board, reported_posts - _reported_posts(settings))
     if is_declared:
         board.note_erasure(actor)
     return Batch(0, has_more=is_unfinished or _remove_accounts(settings, names))
+
+
+def _reported_posts(settings: BoardSettings) -> set[tuple[str, int]]:
+    return {*settings.reports.by_post.keys(), *settings.reports.kept.by_post.keys()}
 
 
 def _erase_anonymous_posts(board: BoardState, actor: Actor, posts: list[tuple[str, int]]) -> None:

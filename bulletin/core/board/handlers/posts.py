@@ -16,6 +16,7 @@ from bulletin.core.board.command_rules import POST, Access, CommandRule, Live, T
 from bulletin.core.board.commands import AuthMethod, Command, Findings, Payload
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.evidence import keep_reports
 from bulletin.core.board.handlers.threads import follow_on_reply
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
@@ -260,6 +261,8 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
     if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
         channel = "" if edit.inbox or board.settings.groups.is_group(stream.name) else stream.name
         audit(board.settings, actor, EDITED if message else DELETED, channel, author, seq)
+        if not message:
+            keep_reports(board, actor, stream.name, seq)
 
 
 EDIT: Final = CommandRule(

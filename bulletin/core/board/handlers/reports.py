@@ -13,15 +13,16 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.evidence import keep_reports
 from bulletin.core.board.handlers.posts import record_deletions, remove_dependents
 from bulletin.core.board.handlers.uploads import release_held_files
 from bulletin.core.board.results import Routed
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.setting_values import StoredReport
-from bulletin.core.board.settings import DELETED, REPORT
+from bulletin.core.board.settings import DELETED, EVIDENCE_DAYS, REPORT
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.subjects.audit import STAFFING
-from bulletin.core.board.subjects.reports import OpenReport
+from bulletin.core.board.subjects.reports import KeptReport, OpenReport
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
@@ -116,9 +117,12 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     is_muted = settings.roles.is_muted(actor.user, report.queue, actor.time)
     if is_muted and not settings.users.is_administrator(actor.user):
         raise Refusal(Code.MUTED, "user")
-    for each in visible:
-        if each.stored.text == report.stored.text:
-            settings.set(REPORT, each.queue, each.key, None)
+    if verdict.deletes and settings.get(EVIDENCE_DAYS) is not None:
+        keep_reports(board, actor, *report.post)
+    else:
+        for each in visible:
+            if each.stored.text == report.stored.text:
+                settings.set(REPORT, each.queue, each.key, None)
     if (
         verdict.deletes
         and not report.stored.is_deleted
@@ -144,7 +148,7 @@ def _delete_post(board: BoardState, actor: Actor, report: OpenReport) -> None:
     audit(board.settings, actor, DELETED, named_channel(board, report), report.stored.author, seq)
 
 
-def named_channel(board: BoardState, report: OpenReport) -> str:
+def named_channel(board: BoardState, report: OpenReport | KeptReport) -> str:
     """Return the channel of a reported post, or an empty string for a private or group conversation."""
     stream = report.stored.stream
     return "" if board.has_inbox(stream) or board.settings.groups.is_group(stream) else stream

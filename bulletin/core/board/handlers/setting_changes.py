@@ -16,6 +16,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module re
     channel_deletion,
     channel_settings,
     contact_settings,
+    dates,
     mutes,
     notification_settings,
     read_positions,

@@ -154,19 +154,19 @@ def drop_file(board: BoardState, id_: str) -> None:
 
 
 def drop_attachment(board: BoardState, id_: str) -> None:
-    """Remove a deleted post's file, or hold it while the post has an open report."""
+    """Remove a deleted post's file, or hold it while the post has an open or kept report."""
     stored = board.settings.get(FILE, id_)
     assert stored is not None
-    if stored.post in board.settings.reports.by_post:
+    if board.settings.reports.open_and_kept(*stored.post):
         board.settings.set(FILE, id_, "", stored._replace(stream=held_stream_name(stored.stream)))
     else:
         drop_file(board, id_)
 
 
 def release_held_files(board: BoardState, posts: Iterable[tuple[str, int]]) -> None:
-    """Remove the held files of those of the posts that have no open report any more."""
+    """Remove the held files of those of the posts that have no open or kept report any more."""
     for stream, seq in sorted(posts):
-        if (stream, seq) not in board.settings.reports.by_post:
+        if not board.settings.reports.open_and_kept(stream, seq):
             for id_ in sorted(board.settings.files.of_post(held_stream_name(stream), seq)):
                 drop_file(board, id_)
 

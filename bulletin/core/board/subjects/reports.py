@@ -1,4 +1,4 @@
-"""How open reports of posts are stored, and an index of them.
+"""How open and kept reports of posts are stored, and an index of them.
 
 A report's subject is its *queue*: the channel whose moderators review it, or empty for the administrators.
 Its key has its id and the accused, so even the row that removes it says who may hear of that.
@@ -7,15 +7,15 @@ Its key has its id and the accused, so even the row that removes it says who may
 from collections import Counter
 from typing import Final, NamedTuple
 
-from bulletin.core.board.setting_values import StoredReport
-from bulletin.core.board.settings import REPORT
+from bulletin.core.board.setting_values import StoredEvidence, StoredReport
+from bulletin.core.board.settings import KEPT_REPORT, REPORT
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.multimap import Multimap
 from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.limits import KIB, MIB
 
 REPORTS_BYTES_MAX: Final = 32 * MIB
-"""The size limit of the administrators' queue, and of all other queues together. They are kept in memory."""
+"""The memory limit of the administrators' queue, of all other queues together, and of the kept reports."""
 
 _OVERHEAD_BYTES: Final = 4 * KIB
 """Counted for each report besides its copy, so that the size limit also bounds their number."""
@@ -84,10 +84,54 @@ class OpenReport(NamedTuple):
         return self.stored.holder, bool(self.queue)
 
 
+class KeptReport(NamedTuple):
+    """A kept report, which has the key and the id that it had while it was open."""
+
+    key: str
+    id: int
+    accused: Accused
+    stored: StoredEvidence
+    queue: str = ""
+
+    @property
+    def post(self) -> tuple[str, int]:
+        return self.stored.stream, self.stored.seq
+
+    @property
+    def size(self) -> int:
+        return _OVERHEAD_BYTES + len(self.stored.text.encode())
+
+
 def split_report_key(key: str) -> tuple[int, Accused]:
     """Return the id and the accused."""
     id_, _, accused = key.partition(" ")
     return int(id_), Accused.decode(accused)
+
+
+class KeptIndex:
+    """The kept reports, derived entirely from the settings."""
+
+    def __init__(self, store: SettingsStore) -> None:
+        self.by_id: Final[dict[int, KeptReport]] = {}
+        self.by_post: Final[Multimap[tuple[str, int], int]] = Multimap()
+        self.size = 0
+        store.watch(KEPT_REPORT, self._index)
+
+    def has_room(self) -> bool:
+        return self.size < REPORTS_BYTES_MAX
+
+    def _index(self, _subject: str, key: str, _old: object, stored: StoredEvidence | None) -> None:
+        id_, accused = split_report_key(key)
+        if old := self.by_id.pop(id_, None):
+            self.by_post.remove(old.post, id_)
+            self.size -= old.size
+        if stored is not None:
+            new = self.by_id[id_] = KeptReport(key, id_, accused, stored)
+            self.by_post.add(new.post, id_)
+            self.size += new.size
+
+    def of_post(self, stream: str, seq: int) -> list[KeptReport]:
+        return [self.by_id[id_] for id_ in sorted(self.by_post[stream, seq])]
 
 
 class ReportIndex:
@@ -101,6 +145,7 @@ class ReportIndex:
         """The number of reports by `OpenReport.quota_key`."""
         self._sizes: Final[Counter[bool]] = Counter()
         """By whether the reports are with moderators."""
+        self.kept: Final = KeptIndex(store)
         store.watch(REPORT, self._index)
 
     @property
@@ -129,3 +174,7 @@ class ReportIndex:
 
     def of_post(self, stream: str, seq: int) -> list[OpenReport]:
         return [self.by_id[id_] for id_ in sorted(self.by_post[stream, seq])]
+
+    def open_and_kept(self, stream: str, seq: int) -> list[OpenReport | KeptReport]:
+        """Return all reports that hold a copy of a post."""
+        return [*self.of_post(stream, seq), *self.kept.of_post(stream, seq)]

@@ -23,6 +23,7 @@ def measure_limits(board: StateMachine, users_max: int) -> dict[str, tuple[int, 
         **{name: (usage.used, usage.limit) for name, usage in usages.items()},
         "shared_quota": (settings.files.bytes_used[""], settings.get_or_default(SHARED_QUOTA)),
         "reports": (settings.reports.administrators_bytes, REPORTS_BYTES_MAX),
+        "kept_reports": (settings.reports.kept.size, REPORTS_BYTES_MAX),
         # These shares are never refunded. One that the operator has lowered is meant to be reached.
         **{
             name: (largest_usage(settings, share), limit)

@@ -20,6 +20,7 @@ from bulletin.core.board.settings import (
     DISPLAY_NAME,
     FOLLOWING,
     IMPORTING,
+    KEPT_REPORT,
     LINKED_IDENTITY,
     MARKED_UNREAD,
     MAY_INVITE,
@@ -181,7 +182,7 @@ class Journal:
                 Change(Kind.PERSON, subject): setting in (PASSWORD, DISPLAY_NAME, MAY_INVITE),
                 Change(Kind.ACCOUNT, subject): is_shown or setting in (LINKED_IDENTITY, PASSWORD, PUSH),
             }
-        elif setting == REPORT:
+        elif setting in (REPORT, KEPT_REPORT):
             candidates = {Change(Kind.REPORT, subject, detail=split_report_key(which)[1].encode()): True}
         elif rule.of_channel and subject:
             is_channel = (

@@ -10,11 +10,12 @@ from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.notifications import StoredSubscription, expired_subscriptions, is_quiet
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.server.dates import trusted_time
 from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import CATCH_UP, Request, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.retention import STEP_TIMEOUT_SECONDS, trusted_time
+from bulletin.core.server.retention import STEP_TIMEOUT_SECONDS
 from bulletin.core.wire.replies import Noted, Result
 
 SCAN_INTERVAL_SECONDS: Final = 60.0
@@ -50,7 +51,8 @@ class ExpiredLogins:
 
     def _due_device(self, user: str, now: Instant) -> StoredSubscription | None:
         """Return a subscription to end now. A wrong date must not end those of all users."""
-        settings, time = self._dispatcher.board.settings, trusted_time(self._time, now)
+        settings = self._dispatcher.board.settings
+        time = trusted_time(self._time, settings, now)
         expired = [] if time is None else expired_subscriptions(settings, user, time)
         return expired[0] if expired and not is_quiet(settings, user, self._time.read(now)) else None
 

@@ -17,7 +17,7 @@ from bulletin.core.board.access.permissions import (
     may_pin,
     may_read,
 )
-from bulletin.core.board.access.reviewers import Reviewers, reports_for
+from bulletin.core.board.access.reviewers import Reviewers, kept_reports_for, reports_for
 from bulletin.core.board.command_rules import CommandRule
 from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
@@ -196,7 +196,7 @@ def _file_query(board: StateMachine, request: Request, download: Download) -> Pa
     stored = board.settings.get(FILE, download.file)
     if stored is None or not stored.stream:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
-    reports = board.settings.reports.of_post(*stored.post)
+    reports = board.settings.reports.open_and_kept(*stored.post)
     is_reviewer = bool(Reviewers(board.settings).visible_to(request.user, reports))
     if stored.is_held and not is_reviewer:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
@@ -448,6 +448,8 @@ def _settings_for_login(board: StateMachine, user: str, readable: list[StreamHea
     if anonymous := settings.anonymous.posts_of([user]):
         shown["minhas_anonimas"] = sorted(post_key(*post) for post in anonymous)
     shown["denuncias"] = len(reports_for(settings, user))
+    if kept := kept_reports_for(settings, user):
+        shown["provas"] = len(kept)
     shown["novos"] = _unopened_channels(board, user, readable)
     return shown
 

@@ -3,16 +3,23 @@
 from operator import attrgetter
 from typing import Final
 
-from bulletin.core.board.access.reviewers import Reviewers, reports_for, route_report
+from bulletin.core.board.access.reviewers import Reviewers, kept_reports_for, reports_for, route_report
 from bulletin.core.board.content.attachments import held_stream_name
 from bulletin.core.board.handlers.reports import named_channel
 from bulletin.core.board.reading.history import take_within_size
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.subjects.reports import OpenReport
+from bulletin.core.board.subjects.reports import KeptReport, OpenReport
 from bulletin.core.limits import KIB
 from bulletin.core.server.reading.read_access import Askers, check_channel, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.report_requests import CheckReport, ListReports, Report, ReportAudience, ReportList
+from bulletin.core.wire.report_requests import (
+    CheckReport,
+    ListKeptReports,
+    ListReports,
+    Report,
+    ReportAudience,
+    ReportList,
+)
 
 NAMED_REVIEWERS_MAX: Final = 10
 
@@ -35,11 +42,13 @@ def _check_report(board: StateMachine, request: Request, query: CheckReport) -> 
     return ReportAudience(bool(queue), tuple(names[:NAMED_REVIEWERS_MAX]), len(names) > NAMED_REVIEWERS_MAX)
 
 
+@resolves(ListKeptReports, Askers.MEMBERS)
 @resolves(ListReports, Askers.MEMBERS)
 def _list_reports(board: StateMachine, request: Request, query: ListReports) -> ReportList:
     if not request.user:
         raise forbidden(request)
-    visible = sorted(reports_for(board.settings, request.user), key=attrgetter("id"))
+    find = kept_reports_for if isinstance(query, ListKeptReports) else reports_for
+    visible: list[OpenReport | KeptReport] = sorted(find(board.settings, request.user), key=attrgetter("id"))
     cases = {_version(report): report.id for report in reversed(visible)}
     remaining = [report for report in visible if report.id > query.after]
     page, more = take_within_size(remaining, attrgetter("size"), REPORT_PAGE_BYTES_MAX)
@@ -47,11 +56,13 @@ def _list_reports(board: StateMachine, request: Request, query: ListReports) -> 
     return ReportList(tuple(_describe(board, reviewers, each, cases[_version(each)]) for each in page), more)
 
 
-def _version(report: OpenReport) -> tuple[str, int, str]:
+def _version(report: OpenReport | KeptReport) -> tuple[str, int, str]:
     return *report.post, report.stored.text
 
 
-def _describe(board: StateMachine, reviewers: Reviewers, report: OpenReport, case: int) -> Report:
+def _describe(
+    board: StateMachine, reviewers: Reviewers, report: OpenReport | KeptReport, case: int
+) -> Report:
     settings, (stream, seq), channel = board.settings, report.post, named_channel(board, report)
     return Report(
         id=report.id,
@@ -69,4 +80,5 @@ def _describe(board: StateMachine, reviewers: Reviewers, report: OpenReport, cas
         posted_at=report.stored.posted_at,
         message=report.stored.text,
         files=settings.files.files_at(stream, seq) or settings.files.files_at(held_stream_name(stream), seq),
+        kept_until=report.stored.kept_until if isinstance(report, KeptReport) else 0.0,
     )

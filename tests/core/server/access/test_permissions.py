@@ -177,6 +177,8 @@ TABLE = (
     Row("bots", {}, allow(OWNERS), "ajudante"),
     Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
     setting("robos_reservados", True, ADMINISTER),
+    setting("provas_dias", 185, ADMINISTER),
+    setting("data_confirmada", None, ADMINISTER),
     Row("sso", {}, ANYBODY),
     Row("sso_set", PROVIDER, allow(NOBODY)),
     Row("sso_check", {"issuer": ISSUER}, allow(NOBODY)),
@@ -216,6 +218,8 @@ TABLE = (
     Row("check_report", {"author": "bystander"} | HERE, READ),
     Row("reports", {}, allow(ACCOUNTS)),
     Row("reports", {}, REVIEW, REASON),
+    Row("kept_reports", {}, allow(ACCOUNTS)),
+    Row("keep_report", {"report": ..., "days": 0}, allow(set())),  # it is open; see test_kept_reports.py
     Row("close_report", {"report": ...}, REVIEW),
     Row("report", {"seq": 2} | HERE, {state: READ[state] & named(PEOPLE)[state] for state in STATES}),
     Row("left_posts", {}, allow(ACCOUNTS)),

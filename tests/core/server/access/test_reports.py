@@ -17,7 +17,7 @@ USERS = "head", "deputy", "teacher", "tutor", "author", "victim", "friend"
 ADMINISTRATORS, MODERATORS = {"head", "deputy"}, {"teacher", "tutor"}
 
 
-class ReportTests(AttachmentTestCase):
+class ReportTestCase(AttachmentTestCase):
     def setUp(self):
         self.cluster = MemoryCluster(7, size=1)
         self.gateway = self.cluster.push_gateway = ScriptedGateway(self.cluster)
@@ -63,6 +63,8 @@ class ReportTests(AttachmentTestCase):
     def has_file(self):
         return self.cluster.leader.core.replica.board.settings.get(FILE, PHOTO) is not None
 
+
+class ReportTests(ReportTestCase):
     def test_preview_list_event_and_push_agree_on_the_reviewers(self):
         self.done("channel", channel="livre")
         group = self.by("author", "group", members=["victim", "teacher"])["channel"]

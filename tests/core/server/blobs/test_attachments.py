@@ -1,7 +1,7 @@
 """Tests of uploading, attaching and downloading files."""
 
 from bulletin.core.limits import MIB
-from bulletin.core.server import retention
+from bulletin.core.server import dates, retention
 from bulletin.core.server.reading import reads
 from tests.core.server.case import BYTES, PHOTO, PLAN, AttachmentTestCase
 from tests.support.board_size import on_three_servers
@@ -129,7 +129,7 @@ class FileTests(AttachmentTestCase):
         self.cluster.until(lambda: PHOTO not in files)
         self.assertIn(PLAN, files)
         self.patch(retention, "DAY", 1.0)
-        self.patch(retention, "CLOCK_STABLE_SECONDS", 0.0)
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
         self.cluster.until(
             lambda: PLAN not in self.cluster.leader.replica.board.settings.by_subject("arquivo")
         )

@@ -3,7 +3,7 @@
 import json
 
 from bulletin.core.board.handlers import accounts
-from bulletin.core.server import retention
+from bulletin.core.server import dates
 from bulletin.core.server.push import expired_logins
 from bulletin.core.server.push.gateway import PushResponse
 from tests.core.server.auth.test_sso import DAY, SsoTestCase
@@ -14,7 +14,7 @@ NOTICE = "Your login has expired. Log in again to keep getting notifications."
 
 class ExpiryCase(SsoTestCase):
     def setUp(self):
-        self.patch(retention, "CLOCK_STABLE_SECONDS", 0.0)
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
         self.patch(expired_logins, "SCAN_INTERVAL_SECONDS", 2.0)
         super().setUp()
         self.bia = self.join("1", "bia")
@@ -80,7 +80,7 @@ class NoticeTests(ExpiryCase):
             self.done("settings", user="bia", token=token)
 
     def test_expired_login_gets_no_post_while_its_notice_is_pending(self):
-        self.patch(retention, "CLOCK_STABLE_SECONDS", 3600.0)  # The date may be wrong for that long.
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 3600.0)  # The date may be wrong for that long.
         self.skip_days(8)
         self.write_to_bia("after")
         self.assertEqual(self.bodies(), [])

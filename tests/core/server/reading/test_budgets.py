@@ -79,7 +79,10 @@ REQUESTS = (
     ("check_report", HERE | {"author": "caio"}),
     ("report", HERE | {"seq": 3}),
     ("reports", {}),
+    ("set", {"setting": "provas_dias", "value": 185}),
     ("close_report", {"report": ..., "delete": True}),
+    ("kept_reports", {}),
+    ("keep_report", {"report": ..., "days": 0}),
     ("delete", HERE | {"seq": 2}),
     ("channel", {"channel": "novo"}),
     ("poll", {"channel": "novo", "question": "?", "options": ["a", "b"]}),
@@ -239,7 +242,7 @@ class BudgetTests(SetUpBoardTestCase):
                 self.cluster.run(0.5)
             self.assertNotIn("erro", reply, name)
             if name == "reports":
-                self.cursors["close_report"] = reply["reports"][0]["id"]
+                self.cursors["close_report"] = self.cursors["keep_report"] = reply["reports"][0]["id"]
             if ... in given.values():
                 self.assertGreater(cost["steps"], 0, f"the cursor of {name} selects no post")
             cost["bytes"], budget = len(json.dumps(reply)), OPERATIONS_BY_NAME[name].budget

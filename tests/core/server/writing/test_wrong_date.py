@@ -1,6 +1,6 @@
 """One post under a wrong date leaves the times of later posts right."""
 
-from bulletin.core.server import retention
+from bulletin.core.server import dates, retention
 from bulletin.core.server.writing import post_inspection
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
@@ -33,7 +33,7 @@ class WrongDateTests(SetUpBoardTestCase):
 
     def test_retention_goes_by_the_later_time(self):
         self.patch(retention, "DAY", 1.0)
-        self.patch(retention, "CLOCK_STABLE_SECONDS", 1.0)
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 1.0)
         self.change(self.ana, "guardar_dias", 1, channel="geral")
         self.cluster.run(20)
         self.assertEqual([post["message"] for post in self.page()], ["later"])
