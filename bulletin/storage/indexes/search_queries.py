@@ -33,8 +33,8 @@ from bulletin.core.board.reading.search import (
     fts_queries,
     index_terms,
     is_in_search_scope,
+    normalise_words,
     parse_phrases,
-    split_words,
     text_matches,
 )
 from bulletin.core.board.reading.selections import (
@@ -94,7 +94,7 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
         replied_to = "" if parent is None else _replied_to(tables, key, post)
         recipients = recipient_index.recipients_of(key, legacy.resolve(post), parent, replied_to)
         reply = None if parent is None else thread_index.reply_of(key, post)
-        words, author = " ".join(split_words(text)), "" if post.deleted else post.user
+        words, author = normalise_words(text), "" if post.deleted else post.user
         time = int(post.timestamp if post.imported else post.time)
         entries.append(
             IndexEntry(key, post.clock, terms, words, post.deleted, reply, recipients, author, time)

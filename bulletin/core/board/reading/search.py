@@ -179,18 +179,21 @@ _LATIN_1_FOLDING: Final = bytes(
 )
 """The same table for bytes. It has 0 for characters that don't fold to one ASCII character, such as ``ß``."""
 
+_LONG_WORD: Final = re.compile(f"( [^ ]{{{WORD_LETTERS_MAX}}})[^ ]+")
 
-def _fold_text(text: str) -> str:
+
+def normalise_words(text: str) -> str:
+    """Return a text's normalised words, each after one or more spaces."""
     # Every server does this for every post. Bytes are translated over ten times as fast as accented text.
     folded = text.encode("latin-1", "ignore").translate(_LATIN_1_FOLDING)
     is_complete = len(folded) == len(text) and 0 not in folded
-    return folded.decode() if is_complete else text.translate(_FOLDING_TABLE)
+    words = folded.decode() if is_complete else text.translate(_FOLDING_TABLE)
+    return _LONG_WORD.sub(lambda word: word[1], f" {words}")
 
 
 def split_words(text: str) -> list[str]:
     """Split a text into normalised words, which contain only characters that SQLite treats as letters."""
-    words = _fold_text(text).split()
-    return [word if len(word) <= WORD_LETTERS_MAX else word[:WORD_LETTERS_MAX] for word in words]
+    return normalise_words(text).split()
 
 
 def parse_phrases(text: str) -> tuple[Phrase, ...]:
