@@ -99,6 +99,8 @@ GROUPS: Final = {
             "admin.channel_policy",
             N_("show or set which public channels members may create"),
         ),
+        Entry("contact", "admin.contact", N_("show or set who may write privately")),
+        Entry("approve", "admin.contact", N_("approve spaces or private channels for the contact rule")),
         Entry("sso", "admin.sso", N_("show or set up single sign-on with OpenID Connect")),
         Entry("rename", "admin.settings", N_("change the board's name")),
         Entry("privacy-notice", "admin.institution", N_("show or set the URL of the privacy notice")),

@@ -24,6 +24,7 @@ from the documentation. It shares only value types with :mod:`bulletin.core.boar
 :mod:`~bulletin.linearizability.account_model` has its rules for passwords, roles and other settings,
 :mod:`~bulletin.linearizability.thread_model` those for threads and polls,
 :mod:`~bulletin.linearizability.report_model` those for reports,
+:mod:`~bulletin.linearizability.contact_model` those for who may write privately,
 :mod:`~bulletin.linearizability.link_model` those for links,
 :mod:`~bulletin.linearizability.retry_model` those for retries,
 :mod:`~bulletin.linearizability.request_content` its own translation of requests into commands, and

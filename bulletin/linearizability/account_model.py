@@ -36,6 +36,7 @@ RANKS_NEEDED: Final = {
     "fios": OWNER,
     "anonimas": OWNER,
     "mencao_todos": OWNER,
+    "aprovado": RANKS["membro"],
 }
 """The minimum rank needed to change each channel setting."""
 
@@ -98,7 +99,11 @@ class Accounts:
 
     def space_of_link(self, id_: str) -> str:
         """Return the space that a valid join link joins, or an empty string."""
-        spaces = (key[1] for key in self.values if key[::2] == ("link_espaco", id_))
+        spaces = (
+            key[1]
+            for key, creator in self.values.items()
+            if key[::2] == ("link_espaco", id_) and (self.is_teacher(creator) or not self.restricts_contact)
+        )
         return next((space for space in spaces if not self.get("arquivado", space)), "")
 
     def of(self, setting: str, subject: str = "") -> dict[str, Any]:
@@ -109,6 +114,19 @@ class Accounts:
     @property
     def administrators(self) -> set[str]:
         return set(self.of("administrador"))
+
+    @property
+    def restricts_contact(self) -> bool:
+        return self.get("contato") not in (None, "todos")
+
+    def is_teacher(self, user: str) -> bool:
+        """Return whether a user is a teacher, or the operator, whose name is empty."""
+        return user == "" or bool(self.get("convida", user) or self.get("administrador", "", user))
+
+    def webhook_creator(self, command: Command) -> str:
+        """Return the creator of the webhook that has sent a command, or an empty string."""
+        key = command.auth.hex() if isinstance(command.auth, bytes) else ""
+        return self._webhook_creators.get((command.target, key), "")
 
     def _rank(self, requester: Requester, channel: str) -> int:
         is_administrator = requester.auth is AuthMethod.ADMINISTRATOR or (
@@ -400,7 +418,8 @@ class Accounts:
             return self._rank(Requester(change.which, AuthMethod.TOKEN), channel) < protected
         if change.setting == "papel":
             return self.can_assign(requester, change) or (leaves and requester.is_authenticated)
-        return rank >= RANKS_NEEDED[change.setting]
+        is_qualified = change.setting != "aprovado" or self.is_teacher(requester.user)
+        return is_qualified and rank >= RANKS_NEEDED[change.setting]
 
     def can_assign(self, requester: Requester, change: SettingChange) -> bool:
         """Return whether the requester's rank allows a role change."""

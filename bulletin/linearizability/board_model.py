@@ -56,6 +56,7 @@ from bulletin.core.wire.webhook_requests import ListWebhooks
 from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
 from bulletin.linearizability.anonymity_model import PSEUDONYM, Anonymity
 from bulletin.linearizability.command_kinds import CommandKind
+from bulletin.linearizability.contact_model import Contact
 from bulletin.linearizability.identity_model import Identities
 from bulletin.linearizability.report_model import ModelReport, Reports
 from bulletin.linearizability.request_content import content_of_command
@@ -178,7 +179,8 @@ class BoardModel:
         if requester.auth is AuthMethod.INVALID_TOKEN or findings_of(command).refusal:
             return self._run(requester, command)  # a refusal that is not remembered
         self.clock = max(self.clock + 1, command.clock)
-        outcome = attrs.evolve(self._run(requester, command), clock=self.clock)
+        with self._contact.recording_approvals(command):
+            outcome = attrs.evolve(self._run(requester, command), clock=self.clock)
         self._identities.drop_orphans()
         if outcome.refused is not Code.TIMED_OUT:  # that asks for a retry with the same id
             self._retries.remember(
@@ -242,6 +244,8 @@ class BoardModel:
         first_refusal = self._refusal_before_target(requester, command, refused)
         if first_refusal is not None:
             return WriteOutcome(first_refusal)
+        if not refused and self._contact.forbids(requester, command):
+            return self._refuse_contact(requester, command)
         changes: dict[int, Callable[[Requester, Command], WriteOutcome]] = {
             CommandKind.SET: self._set,
             CommandKind.EDIT: self._edit_or_delete,
@@ -275,6 +279,21 @@ class BoardModel:
         if command.kind in changes:
             return changes[command.kind](requester, command)
         return self._run_naming(requester, command, refused)
+
+    @property
+    def _contact(self) -> Contact:
+        return Contact(self.accounts, self.users, self._has_post)
+
+    def _refuse_contact(self, requester: Requester, command: Command) -> WriteOutcome:
+        """Return the outcome of a command that the contact rule forbids. Its target is checked first."""
+        refused = None
+        if command.kind == CommandKind.SET:
+            refused = self._setting_access_refusal(requester, SettingChange.unpack(command.payload))
+        elif command.kind == CommandKind.CREATE_CHANNEL:
+            refused = self._name_refusal(command.target, StreamKind.CHANNEL)
+            if not refused and self._kind_of(command.target):
+                return WriteOutcome(existing=True)
+        return WriteOutcome(refused or Code.FORBIDDEN)
 
     def _deletes_own_post(self, requester: Requester, command: Command) -> bool:
         """Return whether the server took a deletion for the author's. `_edit_or_delete` checks who wrote."""
@@ -345,6 +364,8 @@ class BoardModel:
         identities, uses_link = self._identities, link is not None and not link.used_by
         if identities.forbids_policy(setup[1]) if setup else identities.forbids_password(user, login):
             refused = Code.FORBIDDEN
+        if setup and self._contact.forbids_value(SettingChange("politica", "", "", setup[1])):
+            refused = refused or Code.FORBIDDEN
         refused = refused or accounts.apply_login(user, login, command.time)
         if refused is not None:
             return WriteOutcome(refused)
@@ -571,7 +592,7 @@ class BoardModel:
             requester.user,
             requester.is_authenticated,
             command.message,
-            channel="" if target.to_administrators else stream,
+            channel="" if target.to_administrators or self._contact.diverts_reports(stream) else stream,
         )
         asker = self._anonymity.asker_of(report.post) or ""
         refused = self._reports.add(report, asker, has_copy=not found.content)
@@ -907,6 +928,8 @@ class BoardModel:
 
     def _value_refusal(self, change: SettingChange) -> Code | None:
         value: Any = change.value
+        if self._contact.forbids_value(change):
+            return Code.FORBIDDEN
         if change.setting == "politica" and self._identities.forbids_policy(value):
             return Code.FORBIDDEN
         if change.setting == "apagado_ate":
@@ -1164,6 +1187,7 @@ class BoardModel:
             **{kind: sorted(name for name in readable if get(kind, name)) for kind in ("anuncios", "fios")},
             "grupos": {name: sorted(of("papel", name)) for name in known if get("grupo", name)},
             "politica": get("politica") or "aberto",
+            "contato": get("contato") or "todos",
             "criar_canais": get("criar_canais") or "todos",
             "silenciado": of("silenciado"),
             "senha": get("senha", user) is not None,

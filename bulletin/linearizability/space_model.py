@@ -222,7 +222,7 @@ class Spaces:
                     self._drop_blockers(requester, channel, space)
             else:
                 self._extend_mutes(str(change.value), mutes, time)
-        elif space and change.setting == "silenciado":
+        elif space and change.setting in ("silenciado", "aprovado"):
             change = attrs.evolve(change, subject=space)
         elif space and change.setting == "papel" and (change.value or change.which != requester.user):
             accounts.set(SettingChange("barrado", space, change.which, None if change.value else True), time)

@@ -41,6 +41,8 @@ ENTRY_POINTS = {
     "end_logins": ("end_logins", "logout", None),
     "extend_login": (None, None, None),  # for the page
     "lockouts": (None, None, None),  # for `doctor`
+    "check_contact": (None, None, None),  # for the page
+    "preview_contact": (None, None, None),  # for `contact` and the page
     "busiest": (None, None, None),  # for `doctor` and the page
     "check_webhook": (None, None, None),  # for the web role
     "updates": ("updates", None, None),  # for programs

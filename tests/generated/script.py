@@ -272,6 +272,8 @@ def contact_rule(board):
     board.set("root", "politica", "contas")
     board.set("ana", "aprovado", channel="turma")
     board.set("root", "contato", "colegas")
+    board.do("root", "preview_contact", contact="professores")
+    board.do("bia", "check_contact", channel="turma")
     board.do("bia", "message", dst="caio", message="oi")
     board.check()
     board.set("root", "contato", "todos")

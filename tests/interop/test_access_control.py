@@ -200,6 +200,8 @@ class AccessControlTests(BoardTestCase):
             "sso_release": ({"which": ana},),
             "sso_login": ({"user": ana, "id_token": "a.b.c", "secret": "s" * 32},),
             "terminal_token": ({"user": ana, "key": "bib_" + "t" * 32},),
+            "check_contact": ({"user": ana, "channel": private}, {"user": ana, "with": ana}),
+            "preview_contact": ({"contact": "colegas"},),
             "busiest": ({},),
             **dict.fromkeys(("lockouts", "grants", "extend_login", "end_logins"), ({"user": ana},)),
             "check_webhook": ({"channel": public, "key": key},),

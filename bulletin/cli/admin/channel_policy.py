@@ -30,7 +30,7 @@ _DESCRIPTIONS: Final = {
     "channel-policy",
     N_(
         "Shows or sets which public channels members may create: any, no-announcements (any but announcement "
-        "channels) or none. Members can always create private channels. Existing channels stay as they are."
+        "channels) or none. Private channels are not affected. Existing channels stay as they are."
     ),
     Argument(N_("POLICY"), "new_policy", choice(*CHANNEL_POLICY_NAMES.values()), optional=True),
 )

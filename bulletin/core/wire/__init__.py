@@ -41,6 +41,7 @@ from bulletin.core.wire import (  # noqa: F401
     anonymous_requests,
     bot_requests,
     channel_requests,
+    contact_requests,
     directory_requests,
     erasure_requests,
     feed,

@@ -79,6 +79,7 @@ class FindPeople(Query):
     :param matching: each of its words must begin a word of the name or display name.
     :param channel: puts this channel's members first.
     :param manage: includes removed users and the board's totals, and puts administrators first.
+    :param reachable: limits ``matching`` to those to whom the contact rule lets the user write privately.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -90,6 +91,7 @@ class FindPeople(Query):
     channel: Annotated[str, Field("canal channel", validation.name, "")] = ""
     manage: Annotated[bool, Field("gerenciar manage", is_true, default=False)] = False
     limit: Annotated[int, number_field("limite limit", 1, FOUND_MAX, FOUND_DEFAULT)] = FOUND_DEFAULT
+    reachable: Annotated[bool, Field("alcancaveis reachable", is_true, default=False)] = False
 
 
 @value

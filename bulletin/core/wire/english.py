@@ -41,7 +41,7 @@ FIELDS: Final = {
 
 SETTINGS: Final = {
     "politica": "policy", "criar_canais": "channel_policy", "robos_reservados": "bots_reserved",
-    "contato": "contact", "aprovado": "approved", "sem_contato": "contact_obstacle",
+    "contato": "contact", "aprovado": "approved",
     "convite": "invite", "administrador": "administrator", "banido": "removed", "nome": "name",
     "pagina": "page_url", "arquivo_max": "file_size_limit", "espaco_conta": "user_quota",
     "limite_canais": "channel_limit", "limite_grupos": "group_limit", "limite_itens": "item_limit",
@@ -150,7 +150,7 @@ def with_wire_names(fields: Mapping[str, Any]) -> dict[str, Any]:
     }
     setting = str(wire_value("ajuste", fields.get("ajuste") or fields.get("setting")))
     aliases = {"setting": "ajuste", "policy": "politica", "channel_policy": "criar_canais"}
-    aliases |= {"valor": setting, "value": setting}
+    aliases |= {"contact": "contato", "valor": setting, "value": setting}
     return {name: wire_value(aliases.get(name, name), value) for name, value in wire.items()}
 
 

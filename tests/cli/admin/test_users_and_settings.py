@@ -165,6 +165,20 @@ class AdminCommandTests(SynchronousTestCase):
             self.assert_refused("nao_autorizado", "hook", **post)
             self.assert_succeeds("login", user=name)
 
+    def test_contact_rule_is_previewed_and_needs_a_confirmation(self):
+        token = self.assert_succeeds("login", user="dona", password="segredos")["token"]
+        self.assert_succeeds("channel", user="dona", token=token, channel="clube", private=True)
+        self.assertEqual(self.admin("contact", "teachers", "--yes")[0], 1)  # The board is open.
+        self.admin("policy", "accounts")
+        self.assertEqual(self.admin("contact", "teachers")[0], 1)
+        self.assertEqual(self.admin("contact"), (0, [{"contact": "everybody"}]))
+        self.assertEqual(self.admin("approve", "clube"), (0, [{"approved": "clube"}]))
+        _, [shown] = self.admin("contact", "teachers", "--yes")
+        self.assertEqual(
+            [(each["name"], each["approved"]) for each in shown["unsupervised"]], [("clube", True)]
+        )
+        self.assert_refused("sem_permissao", "channel", user="dona", token=token, channel="outro")
+
     def test_policy_controls_who_may_write_and_which_invitation_code_works(self):
         self.assertEqual(self.admin("channel-policy"), (0, [{"channel_policy": "any"}]))
         self.assertEqual(self.admin("channel-policy", "none"), (0, [{"channel_policy": "none"}]))

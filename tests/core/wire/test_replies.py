@@ -22,6 +22,7 @@ from bulletin.core.wire.account_requests import Account, AccountList
 from bulletin.core.wire.anonymous_requests import AskerRevealed
 from bulletin.core.wire.bot_requests import Bot, BotList, Updates
 from bulletin.core.wire.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
+from bulletin.core.wire.contact_requests import ContactChecked, ContactPreview, Unsupervised
 from bulletin.core.wire.directory_requests import (
     ClassListEntry,
     ClassListRead,
@@ -147,6 +148,8 @@ EXAMPLES = {
         (Report(9, 8, 2.0, "ana", "", False, "", 0, True, "robo", "bia", False, 1.0, "oi"),)
     ),
     BotList: BotList((Bot("robo", "ana", is_revoked=True),)),
+    ContactChecked: ContactChecked(False, True),
+    ContactPreview: ContactPreview(2, (Unsupervised("7a", "7º A", True, 30, True, False, True),)),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),
     LockoutList: LockoutList((Lockout("ana", 2),), 1),

@@ -39,6 +39,11 @@ def has_teacher_rights(settings: BoardSettings, actor: Actor) -> bool:
     return actor.auth is AuthMethod.ADMINISTRATOR
 
 
+def all_teachers(settings: BoardSettings) -> set[str]:
+    holders = (*settings.get_all(ADMINISTRATOR), *settings.by_subject(MAY_INVITE))
+    return set(filter(settings.users.is_teacher, holders))
+
+
 def teachers_in(settings: BoardSettings, channel: str) -> set[str]:
     # An intersection iterates over the smaller side, so a large roster costs no more than the teachers do.
     members = settings.roles.roles_in(channel).keys()
@@ -88,6 +93,18 @@ def allows_conversation(settings: BoardSettings, restriction: str, members: Coll
         pupils <= settings.roles.roles_in(space).keys() and is_class(settings, space)
         for space in settings.roles.rosters[min(pupils)]
     )
+
+
+def contacts_of(settings: BoardSettings, user: str) -> set[str] | None:
+    """Return the users with whom one may have a conversation of two, or None if that is everybody."""
+    account = settings.bots.account_of(user)
+    if not settings.contact_restriction or settings.users.is_teacher(account):
+        return None
+    accounts = {account, *all_teachers(settings)}
+    if settings.contact_restriction == CONTACT_CLASSMATES:
+        classes = (space for space in settings.roles.rosters[account] if is_class(settings, space))
+        accounts.update(*map(settings.roles.roles_in, classes))
+    return accounts.union(*map(settings.bots.bots_of, accounts))
 
 
 def channel_obstacle(

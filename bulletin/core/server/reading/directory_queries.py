@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 from itertools import chain, filterfalse, islice
 from typing import Final
 
+from bulletin.core.board.access.contact import contacts_of
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.imitations import unknown_name_refusal
@@ -116,9 +117,11 @@ def _matching(board: StateMachine, request: Request, query: FindPeople, channel:
     """Yield the users who match, the most likely first. Names may repeat."""
     names, typed = board.names, query.matching.strip().removeprefix("@")
     prefixes = words_of(typed)
+    contacts = contacts_of(board.settings, request.user) if query.reachable else None
 
     def is_offered(user: str) -> bool:
-        return names.is_listed(user) and (query.manage or user not in names.removed)
+        is_reachable = contacts is None or user in contacts
+        return is_reachable and names.is_listed(user) and (query.manage or user not in names.removed)
 
     def ranked(users: Iterable[str]) -> Iterator[str]:
         return filter(is_offered, sorted(users, key=lambda user: names.words.rank(user, prefixes)))
@@ -127,7 +130,10 @@ def _matching(board: StateMachine, request: Request, query: FindPeople, channel:
     yield from filter(is_offered, names.meant_by(typed))
     for group in (iter(board.settings.roles.roles_in(channel)), islice(near, NEIGHBOURS_MAX)):
         yield from ranked(dict.fromkeys(names.words.among(group, prefixes)))
-    strangers = filter(is_offered, names.words.with_prefixes(prefixes))
+    if contacts is None:
+        strangers = filter(is_offered, names.words.with_prefixes(prefixes))
+    else:  # Most of the board is out of reach, so filtering all matches would visit everybody.
+        strangers = filter(is_offered, names.words.among(iter(sorted(contacts)), prefixes))
     yield from ranked(_first(strangers, max(query.limit + 1, RANKED_MIN)))
 
 

@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.core.board.access.anonymity import visible_mutes
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks
+from bulletin.core.board.access.contact import channel_obstacle, is_approved
 from bulletin.core.board.access.permissions import (
     check_permission,
     has_admin_rights,
@@ -36,6 +37,7 @@ from bulletin.core.board.setting_values import AuditEntry
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
+    APPROVED,
     ARCHIVED,
     AUDIT_ENTRY_FIELDS,
     AUDIT_LOG,
@@ -352,6 +354,7 @@ def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool
     if space := board.settings.spaces.space_of(channel):
         shown[HIDDEN_MUTES] = board.settings.roles.hides_mutes(channel)
         shown[ARCHIVED] = board.settings.spaces.is_archived(channel)
+        shown[APPROVED] = is_approved(board.settings, space)
         shown[SPACE_TITLE] = board.settings.get_or_default(SPACE_TITLE, space)
     roles = board.settings.roles.roles_in(channel)
     if is_brief and len(roles) > BRIEF_ROLES_MAX:
@@ -367,6 +370,7 @@ def _channel_settings(board: StateMachine, request: Request, query: ShowSettings
     shared = shared_channel_settings(board, channel, is_brief=query.brief)
     if own_role := settings.roles.role_in(channel, user):
         shared[ROLE][user] = own_role
+    is_open = channel_obstacle(settings, settings.contact_restriction, channel) is None
 
     def permits(rule: CommandRule[Any]) -> bool:
         return check_permission(settings, rule, user, auth, channel, request.time) is None
@@ -376,8 +380,8 @@ def _channel_settings(board: StateMachine, request: Request, query: ShowSettings
             **shared,
             MUTED: dict(visible_mutes(settings, channel, user, auth)),
             "modera": is_moderator(settings, user, auth, channel),
-            "pode_publicar": permits(PUBLISH),
-            "pode_fixar": permits(PIN) and may_pin(settings, user, auth, channel),
+            "pode_publicar": is_open and permits(PUBLISH),
+            "pode_fixar": is_open and permits(PIN) and may_pin(settings, user, auth, channel),
             "pode_todos": may_mention_all(settings, user, auth, channel),
             "pode_ganchos": permits(CHANGE_WEBHOOK) and may_manage_webhooks(settings, user, auth, channel),
         }

@@ -47,6 +47,7 @@ from bulletin.core.log.interface import Log
 from bulletin.core.server.reading import (
     bot_queries,  # noqa: F401 - they declare resolvers
     channel_queries,  # noqa: F401 - they declare resolvers
+    contact_queries,  # noqa: F401 - they declare resolvers
     directory_queries,  # noqa: F401 - they declare resolvers
     grant_queries,  # noqa: F401 - they declare resolvers
     import_queries,  # noqa: F401 - they declare resolvers

@@ -186,6 +186,8 @@ TABLE = (
     Row("sso_unlinked", {}, ADMINISTER),
     Row("sso_release", {"which": "member"}, allow(NOBODY)),  # test_sso.py has a removed user
     Row("terminal_token", {"key": "bib_" + "t" * 32}, allow(ACCOUNTS)),
+    Row("preview_contact", {"contact": "colegas"}, ADMINISTER),
+    Row("check_contact", HERE, {state: callers & ACCOUNTS for state, callers in READ.items()}),
     Row("busiest", {}, ADMINISTER),
     Row("lockouts", {}, ADMINISTER),
     *(Row(name, {}, allow(ACCOUNTS)) for name in ("grants", "extend_login", "end_logins")),

@@ -25,6 +25,7 @@ WHOLE_BOARD = [
     (name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked", "accounts", "teachers")
 ]
 """Without a filter, these list other people's names."""
+WHOLE_BOARD += [("preview_contact", {"contact": "colegas"})]
 
 SEARCH_EVERYWHERE = {"user_posts", "user_data", "delete_recent", "erase_user"}
 """Administrators' operations that look for what one person has left anywhere."""
@@ -39,6 +40,7 @@ REQUESTS = (
     *((name, {"mine": True}) for name in ("channels", "settings")),
     ("channels", {"which": "geral"}),
     ("people", {"which": "bia"}),
+    ("check_contact", {"with": "bia"}),
     *(
         ("find_people", {"limit": 10} | extra)
         for extra in ({"names": ["bia"]}, {"manage": True, "matching": "bi"})

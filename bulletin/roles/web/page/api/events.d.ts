@@ -17,6 +17,7 @@ interface AccountSettings {
   pagina?: string;
   politica?: string;
   criar_canais?: string;
+  contato?: string;
   administrador?: boolean;
   /** Whether the user's join links may create accounts. */
   convida?: boolean;

@@ -24,15 +24,21 @@ export class PeopleSearch {
    * @param {number} limit
    * @param {() => void} answered
    */
-  constructor(store, limit, answered) {
+  constructor(store, limit, answered, onlyReachable = false) {
     this.store = store;
     this.limit = limit;
     this.answered = answered;
+    this.onlyReachable = onlyReachable;
+  }
+
+  /** Whether only the users in `found` count, because the contact rule puts others out of reach. */
+  get isFiltered() {
+    return this.onlyReachable && this.store.isRestricted;
   }
 
   /** Whether the directory has everybody who matches the current text. */
   get isExhaustive() {
-    if (this.store.directory.isComplete || !this.#query) return true;
+    if ((this.store.directory.isComplete && !this.isFiltered) || !this.#query) return true;
     return this.#exhausted !== null && this.#query.matching.startsWith(this.#exhausted);
   }
 
@@ -62,14 +68,16 @@ export class PeopleSearch {
     const query = this.#query;
     if (!query || !this.pending) return;
     const exact = async () => ({ ...(await readOneByOne([query.matching].filter(Boolean))), isExact: true });
+    const fields = { ...query, limit: this.limit, ...(this.isFiltered && { reachable: true }) };
     /** @type {{people: Profile[], more?: boolean, isExact?: true} | undefined} */
-    const reply = await findPeople(this.store, { ...query, limit: this.limit }, exact).catch(ignoreFailure);
+    const reply = await findPeople(this.store, fields, exact).catch(ignoreFailure);
     if (!this.#query) return;
     this.found = reply?.people.map(({ name }) => name) ?? [];
     this.#hasFailed = !reply || Boolean(reply.isExact);
     // Punctuation alone is matched literally, but ignored before a word.
     const hasWord = /[\p{L}\p{N}]/u.test(query.matching);
     if (hasWord && !this.#hasFailed && !reply?.more) this.#exhausted = query.matching;
+    else if (this.isFiltered) this.#exhausted = null; // `found` no longer has those matches
     if (query === this.#query || this.isExhaustive) this.pending = null;
     this.answered();
   });

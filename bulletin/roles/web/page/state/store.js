@@ -70,6 +70,16 @@ export class Store {
   removed = this.directory.removed;
   /** @type {Set<string>} The people who are online. In a crowd, only those that `isHere` was asked about. */
   here = new Set();
+  /** Whether the board limits who may write privately. */
+  get restrictsContact() {
+    return (this.settings.contato ?? 'todos') !== 'todos';
+  }
+
+  /** Whether it does, and the user is no teacher. */
+  get isRestricted() {
+    return this.restrictsContact && !this.settings.administrador && !this.settings.convida;
+  }
+
   /** Roughly how many people are online, if they are too many for the stream to name; or else 0. */
   crowd = 0;
   /** @type {((user: string) => void) | undefined} Set by `presence.js`. */

@@ -7,6 +7,7 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { boardNameField, channelPolicyChoice, labelled, policyChoice } from '../entry/fields.js';
 import { say as sayEntry } from '../entry/sentences.js';
 import { rateLimitChoice } from './busiest.js';
+import { contactSection } from './contact-section.js';
 import { ownerlessChannels } from './ownerless.js';
 import { fetchPeople } from './people.js';
 import { say } from './sentences.js';
@@ -20,6 +21,7 @@ export function boardTab(admin) {
   const warning = element('p', { className: 'caution', role: 'status' });
   const saved = element('span', { className: 'muted', role: 'status' });
   const name = boardNameField('board-name-field', '');
+  const contact = contactSection(admin);
   const ownerless = ownerlessChannels(admin);
   let stored = { name: '', policy: '', channelPolicy: '' };
   const rateLimit = rateLimitChoice();
@@ -58,9 +60,10 @@ export function boardTab(admin) {
   };
 
   return {
-    content: element('div', {}, form, ownerless.section),
+    content: element('div', {}, form, contact.section, ownerless.section),
     async load() {
       const { settings } = await read('settings');
+      contact.show(settings);
       ownerless.show(settings.sem_dono);
       if (form.firstChild) return; // a reload must not overwrite what is being typed
       stored = { name: settings.nome, policy: settings.politica, channelPolicy: settings.criar_canais };

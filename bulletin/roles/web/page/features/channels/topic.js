@@ -35,6 +35,7 @@ export class Topic {
 
   /** Another conversation: '#geral', or one without a topic. */
   open(name) {
+    this.name = name;
     this.channel = name[0] === '#' ? name.slice(1) : '';
     this.settings = {};
     this.listsAll = false;
@@ -74,7 +75,7 @@ export class Topic {
     if (event === 'loading') this.isOlderThanLoad = Boolean(this.channel);
     if (event === 'account' || (event === 'loaded' && this.isOlderThanLoad)) this.load();
     if (streams?.includes(this.channel) || (event === 'loaded' && this.isOlderThanLoad)) this.pins.reload();
-    if (['settings', 'channels', 'people', 'names', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
+    if (['settings', 'board', 'channels', 'people', 'names', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
   }
 
   /** Nobody manages a group conversation, not even an administrator. */
@@ -95,6 +96,16 @@ export class Topic {
   /** Whether this person may delete what others wrote here, and mute them. */
   get moderates() {
     return this.owns || this.#role === 'moderador';
+  }
+
+  /** The explanation, if the contact rule makes the open conversation read-only. */
+  get contactNotice() {
+    if (!this.board.restrictsContact) return undefined;
+    this.contactLoading ??= import('../composer/contact-notice.js').then(({ ContactNotice }) => {
+      this.contact = new ContactNotice(this.board, this.changed);
+      this.changed();
+    }, console.warn); // the servers still refuse a post, and say why
+    return this.contact?.of(this.name);
   }
 
   /** Whether this is an announcement channel in which this person can only read and react. */

@@ -11,16 +11,22 @@ const unblock = element('button', { type: 'button', id: 'unblock' }, say('unbloc
 
 /**
  * @param {import('../../state/store.js').Store} board
- * @param {{onlyReads: boolean, settings: ChannelSettings}} topic
+ * @param {{onlyReads: boolean, contactNotice?: HTMLElement, settings: ChannelSettings}} topic
  * @param {string} name The open conversation, if there is one.
  */
 export function showReadOnly(board, topic, name = '') {
   const isPartnerRemoved = board.isRemoved(name);
   const offersUnblock = board.isWithBlocked(name) && !isPartnerRemoved;
+  const restriction = !isPartnerRemoved && topic.contactNotice;
   // An archived channel has its own notice.
-  const isShown = (topic.onlyReads || isPartnerRemoved || offersUnblock) && !board.isArchived(name);
+  const isShown =
+    (Boolean(restriction) || topic.onlyReads || isPartnerRemoved || offersUnblock) && !board.isArchived(name);
   find('conversation')?.classList.toggle('only-reads', isShown);
   const notice = /** @type {HTMLElement} */ (find('only-reads'));
+  if (restriction) {
+    if (!restriction.isConnected) notice.replaceChildren(restriction);
+    return;
+  }
   if (offersUnblock) {
     const partner = name.slice(1); // a bot may be blocked through its owner
     const which = board.settings.bloqueado?.[partner] ? partner : board.profiles.get(partner)?.owner;

@@ -48,10 +48,10 @@ export class PostActions {
    * @param {Conversation} conversation
    */
   of(post, conversation) {
-    const { board, topic: { pins, onlyReads, moderates } } = this;
+    const { board, topic: { pins, onlyReads, contactNotice, moderates } } = this;
     const { name, archived, chain, question: asked } = conversation;
     const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
-    const writes = !archived && !onlyReads && !board.isRemoved(name);
+    const writes = !archived && !onlyReads && !contactNotice && !board.isRemoved(name);
     const isCounted =
       !board.isOwn(post) &&
       !post.imported &&
@@ -65,6 +65,7 @@ export class PostActions {
     const offered = {
       react:
         !archived &&
+        !contactNotice &&
         !board.hasAskedAnonymously(post) && // a reaction has the user's name
         (inChannel || post.dst === board.user) &&
         ((/** @type {HTMLElement} */ anchor) => chooseEmoji(anchor, react)),

@@ -29,6 +29,7 @@ export class NewMessage {
       id: 'recipients',
       label: say('to'),
       browses: true,
+      onlyReachable: true,
       needsPassword: (count) => count > 1,
       skips: (user) => user === board.user,
       changed: () => this.#show(),

@@ -119,6 +119,7 @@ export class Sidebar {
   show() {
     const { board } = this;
     const filter = find('filter').value.trim();
+    find('new-channel').hidden = board.isRestricted;
     find('leave').textContent = say(this.account.proven ? 'logOutHere' : 'leave');
     const { sign, text } = parseFilter(filter);
     this.peopleSearch.update(filter && sign !== '#' ? text : null);

@@ -22,6 +22,7 @@ const PROBLEMS_SHOWN = 50;
  * @property {(user: string) => boolean} skips Whether somebody needs no choosing, like a member. A pasted list may name them all the same.
  * @property {(count: number) => boolean} needsPassword Whether people need one if so many are chosen.
  * @property {boolean} [browses] Whether suggestions are always shown, and not only while a name is typed.
+ * @property {boolean} [onlyReachable] Whether it suggests only those to whom the user may write privately.
  * @property {() => void} [changed]
  */
 
@@ -58,7 +59,7 @@ export class PeoplePicker {
   constructor(board, options) {
     this.board = board;
     this.options = options;
-    this.#search = new PeopleSearch(board, SUGGESTED, () => this.#refresh());
+    this.#search = new PeopleSearch(board, SUGGESTED, () => this.#refresh(), options.onlyReachable);
     const { id, label } = options;
     this.#list.id = `${id}-suggestions`;
     this.#report.id = `${id}-report`;
@@ -224,15 +225,17 @@ export class PeoplePicker {
   #offerable(typed) {
     return this.#finder
       .complete(typed, this.#search.found)
+      .filter((user) => !this.#search.isFiltered || this.#search.found.includes(user))
       .filter((user) => !this.#chosen.has(user) && !this.options.skips(user));
   }
 
   #suggest() {
     const typed = this.input.value.trim();
-    this.#search.update(typed.replace(/^@/, '') || null);
+    this.#search.update(typed.replace(/^@/, '') || (this.#search.isFiltered ? '' : null));
     this.#offer(typed || this.options.browses ? this.#offerable(typed).slice(0, SUGGESTED) : []);
     const isEmpty = typed && !this.#suggested.length && this.options.browses;
-    this.#nobody.textContent = isEmpty ? say(this.#search.gap ?? 'nobody') : '';
+    const nobody = this.#search.isFiltered ? 'nobodyReachable' : 'nobody';
+    this.#nobody.textContent = isEmpty ? say(this.#search.gap ?? nobody) : '';
     if (typed && this.#suggested.length) this.#select(0);
   }
 

@@ -1,0 +1,101 @@
+// @ts-check
+// Asks the servers whether the contact rule allows the open conversation, and explains it if not.
+// Only boards that restrict private messages load this.
+
+import { ignoreRefusal, insist, read, write } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { spread } from '../../basics/spread.js';
+import { question } from '../../widgets/question.js';
+import { rosterTitle } from '../../widgets/space-buttons.js';
+
+const say = sentenceTable(
+  {
+    classmates: 'On this board, pupils write privately only to teachers and classmates.',
+    teachers: 'On this board, pupils write privately only to teachers.',
+    classmatesGroup: 'This group is read-only, because its pupils are not all in one class.',
+    teachersGroup: 'This group is read-only. A group needs a teacher, and its pupils must share a class.',
+    channel: 'This channel is read-only until a teacher is in it and has approved it.',
+    approve: 'Approve',
+    approveTitle: 'Approve {name}?',
+    approveHelp: 'Its members can then write to each other here, as long as a teacher is among them. ' +
+      'A space with a teacher on its staff also counts as a class.',
+  },
+  {
+    classmates: 'Neste mural, alunos só trocam mensagens privadas com professores e colegas de turma.',
+    teachers: 'Neste mural, alunos só trocam mensagens privadas com professores.',
+    classmatesGroup: 'Este grupo é só para leitura, porque seus alunos não são todos da mesma turma.',
+    teachersGroup:
+      'Este grupo é só para leitura. Um grupo precisa de um professor, e de alunos da mesma turma.',
+    channel: 'Este canal é só para leitura até que um professor participe dele e o aprove.',
+    approve: 'Aprovar',
+    approveTitle: 'Aprovar {name}?',
+    approveHelp: 'Os membros poderão escrever uns aos outros aqui, enquanto houver um professor ' +
+      'entre eles. Um espaço com um professor na equipe também conta como turma.',
+  },
+);
+
+/** These events may change a roster, an approval, or who is a teacher. */
+const RELEVANT_EVENTS = ['account', 'board', 'channel', 'people', 'loaded'];
+
+export class ContactNotice {
+  #name = '';
+  /** @type {string | undefined} */
+  #rule;
+  #requests = 0;
+  /** @type {HTMLElement | undefined} */
+  #notice;
+
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {() => void} changed
+   */
+  constructor(board, changed) {
+    this.board = board;
+    this.changed = changed;
+    const checkSoon = spread(() => this.#check(), () => board.online);
+    board.onChange(({ event }) => RELEVANT_EVENTS.includes(event) && checkSoon());
+  }
+
+  /** @param {string} name The open conversation. Returns the explanation if it is known to be read-only. */
+  of(name) {
+    const rule = this.board.settings.contato;
+    if (name !== this.#name || rule !== this.#rule) {
+      [this.#name, this.#rule, this.#notice] = [name, rule, undefined];
+      this.#check();
+    }
+    return this.#notice;
+  }
+
+  async #check() {
+    const [name, request] = [this.#name, ++this.#requests];
+    if (!name || !this.board.restrictsContact) return;
+    const isCurrent = () => request === this.#requests;
+    const ask = () => read('check_contact', { [name[0] === '#' ? 'channel' : 'with']: name.slice(1) });
+    const verdict = await insist(ask, isCurrent).catch(ignoreRefusal);
+    if (!isCurrent()) return;
+    const notice = verdict?.allowed === false ? this.#explain(name, verdict.may_approve) : undefined;
+    if (notice?.textContent === this.#notice?.textContent) return;
+    this.#notice = notice;
+    this.changed();
+  }
+
+  /** @type {(name: string, mayApprove: boolean) => HTMLElement} */
+  #explain = (name, mayApprove) => {
+    const rule = this.#rule === 'colegas' ? 'classmates' : 'teachers';
+    const sentence = say(name[0] === '@' ? rule : this.board.isGroup(name) ? `${rule}Group` : 'channel');
+    const onclick = () => this.#askToApprove(name.slice(1));
+    const approve = element('button', { type: 'button', id: 'approve', onclick }, say('approve'));
+    return element('span', { id: 'contact-notice' }, sentence, ...(mayApprove ? [' ', approve] : []));
+  };
+
+  /** @param {string} channel */
+  #askToApprove(channel) {
+    const send = async () => {
+      await write('set', { user: this.board.user, channel, setting: 'aprovado', value: true });
+      this.#check();
+    };
+    const title = say('approveTitle', { name: rosterTitle(this.board, channel) });
+    question({ title, help: say('approveHelp'), button: say('approve'), send, focusesCancel: true });
+  }
+}

@@ -1,0 +1,53 @@
+"""An administrator restricts private messages, while a pupil's page is open."""
+
+from bulletin.torture.forked import run
+from tests.browser.base import BrowserCase
+from tests.browser.test_running_a_class import CONFIRM
+
+PASSWORD = "segredos"
+
+
+class ContactRuleTests(BrowserCase):
+    def test_preview_approval_notice_and_suggestions(self):
+        write = self.page.write
+        prof, ana, _, _ = (
+            {"user": user, "token": write("login", user=user, password=PASSWORD)["token"]}
+            for user in ("prof", "ana", "bia", "caio")
+        )
+        run("bulletin-admin", "--data", self.board.folder, "users", "prof", "admin")
+        write("set", **prof, setting="finalidade", value="escola")
+        write("set", **prof, setting="politica", value="contas")
+        write("create_space", **ana, space="turma", moderators=["prof"], members=["caio"])
+        write("create_space", **ana, space="xadrez", members=["prof", "bia"])
+        write("create_space", **ana, space="clube", members=["bia"])
+        write("message", **ana, dst="bia", message="antes")
+        pupil, teacher = self.person("ana"), self.person("prof")
+        pupil.log_in_with_password(PASSWORD, "/#@bia")
+        pupil.find("#text").send_keys("rascunho")
+        teacher.log_in_with_password(PASSWORD, "/#xadrez")
+
+        teacher.menu_entry("#open-people").click()
+        for selector in "#tab-board", "#contact [value=colegas]", "#contact button", "[value=turma]":
+            teacher.find(selector).click()
+        teacher.expect_text("#contact-preview .withoutTeacher").to_contain("clube")
+        self.check_screen(teacher, "contact-preview")
+        teacher.find(CONFIRM).click()
+        teacher.wait_until_gone("#contact-preview")
+        teacher.find("#contact [value=colegas]:checked")
+        teacher.find("#admin header button").click()
+        teacher.find("#approve")
+        self.check_screen(teacher, "contact-approve")
+        for selector in "#approve", CONFIRM:
+            teacher.find(selector).click()
+        teacher.wait_until_gone("#contact-notice")
+
+        pupil.find(".only-reads #contact-notice")
+        pupil.find("#new-message-open").click()
+        offered = (
+            "return [...document.querySelectorAll('#new-message [role=option]')].map(o => o.dataset.user)"
+        )
+        pupil.expect(lambda: sorted(pupil.run(offered))).to_equal(["caio", "prof"])
+        pupil.find("#new-message header button").click()
+        write("set_roles", **prof, space="turma", members=["bia"])
+        pupil.wait_until_gone("#contact-notice")
+        pupil.expect_value("#text").to_equal("rascunho")
