@@ -106,6 +106,10 @@ class Requests:
 
     # The path of every request
 
+    def board_time(self, now: Instant) -> float:
+        """Return the time by which logins and mutes expire. The machine's own date may be wrong."""
+        return self._time.read(now)
+
     def open(self, raw: wire.ForwardedRequest, now: Instant) -> Request:
         """Decode a request. This never raises: malformed bytes yield a request that carries a refusal."""
         incoming = read(raw.body)

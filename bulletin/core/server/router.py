@@ -118,7 +118,7 @@ class RequestRouter:
     def _admit(self, request: Request, replica: Replica, now: Instant) -> list[Request]:
         """Count a request for its sender. Return those that the rate limit and group commit let start now."""
         settings = replica.board.settings
-        name, is_proven = sender_of(request, settings, now.wall)
+        name, is_proven = sender_of(request, settings, self._requests.board_time(now))
         is_admitted = not settings.get(RATE_LIMITED) or self._rate_limit.admit(
             request, name, is_proven, settings, now
         )
@@ -210,9 +210,11 @@ class RequestRouter:
             disk.is_full
             and isinstance(operation, Write)
             and not replica.try_leadership_transfer(now)
-            and not disk.has_reserve(reserve_share(request, replica.board.settings, now.wall))
+            and not disk.has_reserve(
+                reserve_share(request, replica.board.settings, self._requests.board_time(now))
+            )
         ):
-            operation = full_disk_refusal(request, replica.board.settings, now.wall)
+            operation = full_disk_refusal(request, replica.board.settings, self._requests.board_time(now))
         if isinstance(operation, Refusal):
             self._finished.append((request, operation))
         else:

@@ -39,7 +39,7 @@ class FeedOperations:
     async def announce_presence(self, context: RequestContext, present: Present) -> Result:
         board, now = context.board, context.now()
         code = check_permission(
-            board.settings, LOGIN, present.user, context.request.auth_method, "", now.wall
+            board.settings, LOGIN, present.user, context.request.auth_method, "", context.time()
         )
         if code is not None:
             raise Refusal(code)
