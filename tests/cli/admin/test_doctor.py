@@ -210,6 +210,10 @@ class FindingTests(SynchronousTestCase):
             silent = servers_with("b", answers=False)  # the clock finding would be redundant
             self.assertEqual(self.findings(silent, ClocksReply(1.7e9, 9, (row,))), [("server_silent", "b")])
 
+    def test_jump_of_most_machines_dates_is_reported_once(self):
+        rows = tuple(ClockRow(each.name, 1, machine=3e7, state=SyncState.IN_STEP) for each in SERVERS)
+        self.assertEqual(self.findings(clocks=ClocksReply(1.7e9, 9, rows)), [("date_jump", "board")])
+
     def test_unreachable_role_is_reported_once(self):
         expected = [("role_silent", "broker"), ("role_silent", "reference")]
         local = [state(broker=False, proxy=True, reference=False)]

@@ -67,6 +67,18 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
     def erase(self):
         self.assertEqual(self.run_command("users", NAME, "erase", "--yes"), 0, self.err)
 
+    def test_accused_of_a_kept_report_is_erased_only_on_explicit_request(self):
+        self.change(self.ana, "provas_dias", 30)
+        self.done("report", **self.bia, channel="geral", seq=2)
+        self.done("delete", **self.ana, channel="geral", seq=2)
+        users, leavers = self.cluster.leader.replica.board.settings.users, self.write("l.txt", f"{NAME}\nbia")
+        self.assertEqual(self.run_command("users", "--names-from", leavers, "erase", "--yes"), 0, self.err)
+        self.assertIn(NAME, str(self.err))
+        self.assertEqual(self.run_command("users", NAME, "erase", "--yes"), 1)
+        self.assertEqual((users.is_erased("bia"), users.is_erased(NAME)), (True, False))
+        self.assertEqual(self.run_command("users", NAME, "erase", "--yes", "--discard-evidence"), 0, self.err)
+        self.assertEqual(self.done("kept_reports", **self.ana)["reports"], [])
+
     def test_people_from_a_file_are_erased_in_one_scan(self):
         self.patch(author_scans, "_FILTERED_AUTHORS_MAX", 1)
         self.change(self.ana, "silenciado", None, which=NAME)

@@ -470,6 +470,11 @@ class FailureTests(SessionTestCase):
         self.assertIn("twistd bulletin-reference", first)
         self.assertIn("--expect 1", second)
 
+    def test_outage_of_an_established_board_does_not_suggest_a_single_server(self):
+        self.board.refusal = Refusal(Code.NO_SERVERS)
+        self.assertIn("server", self.advised_roles({5555, 5558, 5560}))
+        self.assertNotIn("--expect", str(self.lines))
+
     def advised_roles(self, used_ports, **options):
         self.patch(fake_terminal, "BROKER", "tcp://127.0.0.1:5555")
         self.patch(start_advice, "is_port_free", lambda port: port not in used_ports)

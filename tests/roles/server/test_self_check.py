@@ -63,7 +63,7 @@ class SelfCheckTests(BlobTestCase):
         self.assertEqual((self.codes_after(0), self.incomplete), (codes, set()))
         self.patch(self_check, "probe", lambda _core, *stores: probes.probe(None, *stores))
         self.assertEqual(self.codes_after(INTERVAL_SECONDS), codes)
-        self.assertEqual(self.incomplete, {"limits", "reports", "etcd", "s3"})
+        self.assertEqual(self.incomplete, {"limits", "reports", "date", "etcd", "s3"})
 
     def test_findings_are_cached_until_the_next_run(self):
         (self.data / STATUS_FILE).write_text('{"failed": 1}')
