@@ -158,7 +158,7 @@ const POSTED_READS = ['find_people', 'search', 'settings', 'unread'];
 const WITH_SUMMARIES = [
   'close_matches', 'files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads', 'unanswered',
 ];
-const WITH_POSTS = [...WITH_SUMMARIES, 'reports'];
+const WITH_POSTS = [...WITH_SUMMARIES, 'reports', 'kept_reports'];
 const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, summary_for: me };
 
 /** A large poll lists only the user's own vote, and a popular post only a few of those who reacted, unless `allNames` is set. */

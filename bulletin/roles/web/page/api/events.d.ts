@@ -45,6 +45,9 @@ interface AccountSettings {
   grupos?: Record<string, string[]>;
   /** The threaded channels that the user owns or moderates. */
   fios_moderados?: string[];
+  /** The number of kept reports that the user may see. */
+  provas?: number;
+  provas_dias?: number | null;
   /** The number of open reports that the user reviews. */
   denuncias?: number;
   em_sossego?: boolean;

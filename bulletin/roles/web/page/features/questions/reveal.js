@@ -1,7 +1,7 @@
 // @ts-check
 // Lets the staff look up who wrote an anonymous post. The page forgets the name with the card that shows it.
 
-import { read, write } from '../../api/ask.js';
+import { Refused, read, write } from '../../api/ask.js';
 import { find } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { loadNames } from '../../model/names/directory.js';
@@ -17,7 +17,11 @@ export function askToReveal(board, { channel = '', seq }) {
   const dialog = /** @type {HTMLDialogElement} */ (find('question'));
   const send = async () => {
     const { asker } = await write('reveal_asker', { user: board.user, channel, seq });
-    const [{ settings }] = await Promise.all([read('settings', { channel, brief: true }), loadNames([asker])]);
+    const place = read('settings', { channel, brief: true }).catch((/** @type {unknown} */ error) => {
+      if (error instanceof Refused) return { settings: {} }; // a kept report outlasts its channel
+      throw error;
+    });
+    const [{ settings }] = await Promise.all([place, loadNames([asker])]);
     if (!dialog.open) return; // the screen may be on a projector by now
     dialog.close();
     openCard(asker, false, board, { channel, settings, owns: false, moderates: true }, say('revealed'));

@@ -46,7 +46,8 @@ export class ReportNotice {
     const { user, isLoaded, settings: { denuncias: count = 0, em_sossego: isQuiet } } = this.board;
     const isNews = count > this.count;
     this.count = count;
-    this.button.hidden = this.#badge.hidden = !count;
+    this.button.hidden = !count && !this.board.settings.provas;
+    this.#badge.hidden = !count;
     this.#badge.textContent = `${count}`;
     this.#dialog?.refresh();
     if (!isNews) return;

@@ -8,7 +8,7 @@ import { displayName, loadNames } from '../../model/names/directory.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
-import { say } from './sentences.js';
+import { formatDays, say } from './sentences.js';
 
 /** In UTF-16 units, of up to three bytes each. The board accepts 1,000 bytes. */
 const REASON_LENGTH_MAX = 333;
@@ -44,10 +44,12 @@ export async function askToReport(board, post) {
     const label = element('span', {}, say('alsoBlock', { name: displayName(person) }));
     choice.push(element('label', { className: 'tick' }, blocks, label));
   }
+  const days = board.settings.provas_dias;
+  const period = days ? [element('p', {}, say('period', { period: formatDays(days) }))] : [];
   question({
     title: say('question'),
     help: renderedExcerpt(post, 200),
-    details: [recipients, ...choice, element('p', {}, say('disclosure'))],
+    details: [recipients, ...choice, element('p', {}, say('disclosure')), ...period],
     fields: /** @type {any} */ ([
       { label: say('reason'), required: false, maxLength: REASON_LENGTH_MAX, autocomplete: 'off' },
     ]),

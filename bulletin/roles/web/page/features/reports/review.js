@@ -1,5 +1,5 @@
 // @ts-check
-// Lists the open reports that the user reviews, with one card for each version of a post.
+// Lists the open or the kept reports that the user reviews, with one card for each version of a post.
 
 import { read, write } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
@@ -16,12 +16,13 @@ import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
 import { askToReveal } from '../questions/reveal.js';
-import { say } from './sentences.js';
+import { formatDays, say } from './sentences.js';
 
 /**
  * @typedef {Pick<Post, 'message' | 'arquivos'> & {
  *   id: number, case: number, reporter: string, reason: string, to_moderators: boolean, channel: string,
  *   in_group: boolean, author: string, accused: string, by_webhook: boolean, posted_at: number, seq: number,
+ *   kept_until?: number,
  * }} Report
  */
 
@@ -53,6 +54,12 @@ export class ReviewDialog {
   #more = element('button', { type: 'button', className: 'plain', hidden: true }, say('more'));
   #pages = 1;
   #shownIds = '';
+  #showsKept = false;
+  /** The report whose post the user has just deleted. It remains in the list if it could not be kept. */
+  #deletedId = 0;
+  #lists = element('div', { className: 'lists' }, ...[false, true].map((showsKept) => element('button',
+    { type: 'button', className: 'plain', onclick: () => this.open(showsKept) },
+    say(showsKept ? 'kept' : 'open'))));
 
   /**
    * @param {import('../../state/store.js').Store} board
@@ -60,7 +67,7 @@ export class ReviewDialog {
    */
   constructor(board, title) {
     this.board = board;
-    this.dialog = panel('reports', title, this.#status, this.#problem, this.#list, this.#more);
+    this.dialog = panel('reports', title, this.#lists, this.#status, this.#problem, this.#list, this.#more);
     this.dialog.onclose = () => this.#show([]); // the copies don't stay in the page
     this.refresh = coalesced(() => this.#load().catch((error) => (this.#problem.textContent = reason(error))));
     this.#more.onclick = () => {
@@ -69,7 +76,11 @@ export class ReviewDialog {
     };
   }
 
-  open() {
+  open(showsKept = Boolean(this.board.settings.provas && !this.board.settings.denuncias)) {
+    this.#showsKept = showsKept;
+    this.#lists.children[0].setAttribute('aria-pressed', `${!showsKept}`);
+    this.#lists.children[1].setAttribute('aria-pressed', `${showsKept}`);
+    this.#show([]);
     this.#pages = 1;
     this.#status.textContent = '';
     if (!this.dialog.open) this.dialog.showModal();
@@ -78,24 +89,30 @@ export class ReviewDialog {
 
   async #load() {
     if (!this.dialog.open) return;
+    const showsKept = this.#showsKept;
+    const deletedId = this.#deletedId;
+    this.#lists.hidden = !showsKept && !this.board.settings.provas;
     /** @type {Report[]} */
     const reports = [];
     let more = true;
     for (let count = 0; more && count < this.#pages; count += 1) {
-      const page = await read('reports', { user: this.board.user, since: reports.at(-1)?.id ?? 0 });
+      const page = await read(showsKept ? 'kept_reports' : 'reports',
+        { user: this.board.user, since: reports.at(-1)?.id ?? 0 });
       reports.push(...page.reports);
       more = page.more;
     }
-    if (!this.dialog.open) return;
-    this.#problem.textContent = '';
-    this.#status.textContent = say(reports.length ? 'help' : 'empty');
+    if (!this.dialog.open || showsKept !== this.#showsKept) return;
+    this.#problem.textContent = !showsKept && reports.some(({ id }) => id === deletedId) ? say('noRoom') : '';
+    this.#status.textContent = reports.length
+      ? say(showsKept ? 'keptHelp' : 'help')
+      : say(showsKept ? 'keptEmpty' : 'empty');
     this.#more.hidden = !more;
     this.#show(reports);
   }
 
   /** @param {Report[]} reports */
   #show(reports) {
-    const ids = reports.map(({ id }) => id).join();
+    const ids = reports.map((each) => [each.id, each.kept_until]).join();
     if (ids === this.#shownIds) return; // keeps the focus
     this.#shownIds = ids;
     /** @type {Map<number, Report[]>} */
@@ -116,10 +133,21 @@ export class ReviewDialog {
     // Links, not pictures: a reviewer chooses when to look, and the offline cache keeps no copy.
     const files = (report.arquivos ?? []).map((file) => fileLinks(file, board.user));
     const outcome = element('p', { role: 'status' });
-    /** @type {(action: 'mute' | 'reveal' | 'dismiss' | 'delete', onclick: () => void) => HTMLElement} */
+    if (report.kept_until) {
+      const date = new Date(report.kept_until * 1000).toLocaleDateString(language, { dateStyle: 'medium' });
+      outcome.textContent = say('keptUntil', { date });
+    }
+    /** @type {(action: 'reveal' | Parameters<typeof say>[0], onclick: () => void) => HTMLElement} */
     const button = (action, onclick) =>
       element('button', { type: 'button', className: 'plain', 'data-action': action, onclick },
         action === 'reveal' ? sayCommon(action) : say(action));
+    const isAnonymous = author === ANONYMOUS_USER && !board.people.has(author);
+    const actions = report.kept_until
+      ? [button('extend', () => this.#extend(report)), button('discard', () => this.#discard(report))]
+      : [...(isAnonymous ? [] : [button('mute', () => this.#mute(report, outcome))]),
+        button('dismiss', () => this.#close(report, 'dismiss')),
+        button('delete', () => this.#close(report, 'delete'))];
+    if (isAnonymous) actions.unshift(button('reveal', () => askToReveal(board, report)));
     return element('article', {},
       element('b', { dir: 'auto' }, report.by_webhook ? `${readable(author)} (webhook)` : fullName(author)),
       element('p', { className: 'muted' }, element('bdi', {}, place), ` · ${time}`, ...this.#contextLink(report)),
@@ -128,12 +156,7 @@ export class ReviewDialog {
       element('blockquote', { dir: 'auto', tabIndex: 0 }, captionOf(report), ...files),
       ...reports.map((each) => this.#reporterLine(each)),
       outcome,
-      element('footer', {},
-        author === ANONYMOUS_USER && !board.people.has(author)
-          ? button('reveal', () => askToReveal(board, report))
-          : button('mute', () => this.#mute(report, outcome)),
-        button('dismiss', () => this.#close(report, 'dismiss')),
-        button('delete', () => this.#close(report, 'delete'))));
+      element('footer', {}, ...actions));
   }
 
   /** @param {Report} report An administrator may review a post of a channel that they can't read. */
@@ -161,9 +184,38 @@ export class ReviewDialog {
   #close({ id }, action) {
     const send = async () => {
       await write('close_report', { user: this.board.user, report: id, delete: action === 'delete' });
+      this.#deletedId = id;
       this.refresh();
     };
-    question({ title: say(`${action}Question`), help: say('closeHelp'), button: say(action), send });
+    const days = action === 'delete' && this.board.settings.provas_dias;
+    const help = days ? say('keepHelp', { period: formatDays(days) }) : say('closeHelp');
+    question({ title: say(`${action}Question`), help, button: say(action), send });
+  }
+
+  /** @param {Report} report */
+  #extend(report) {
+    const value = this.board.settings.provas_dias ?? '';
+    question({
+      title: say('extendQuestion'),
+      fields: /** @type {any} */ ([{ label: say('moreDays'), type: 'number', min: 1, max: 3650, value }]),
+      button: say('extend'),
+      send: (/** @type {string} */ days) => this.#keep(report, Number(days)),
+    });
+  }
+
+  /** @param {Report} report */
+  #discard(report) {
+    const texts = { title: say('discardQuestion'), help: say('closeHelp'), button: say('discard') };
+    question({ ...texts, send: () => this.#keep(report, 0), focusesCancel: true });
+  }
+
+  /**
+   * @param {Report} report
+   * @param {number} days
+   */
+  async #keep({ id }, days) {
+    await write('keep_report', { user: this.board.user, report: id, days });
+    this.refresh();
   }
 
   /**

@@ -1,6 +1,11 @@
 // @ts-check
 
 import { sentenceTable } from '../../basics/sentence-table.js';
+import { language } from '../../basics/sentences.js';
+
+/** @param {number} days */
+export const formatDays = (days) =>
+  days.toLocaleString(language, { style: 'unit', unit: 'day', unitDisplay: 'long' });
 
 export const say = sentenceTable({
   question: 'Report this post?',
@@ -34,6 +39,21 @@ export const say = sentenceTable({
   muteInChannel: 'Mute {name} in {channel}?',
   muteOnBoard: 'Mute {name} on the whole board?',
   muted: '{name} is muted. The report stays open.',
+  period: 'If the staff delete the post, the administrators keep this report for {period}, ' +
+    'or longer if needed.',
+  keepHelp: 'The administrators keep the report and its copy of the post for {period}.',
+  noRoom: 'The post is deleted. Its report stays open, because there is no room to keep it. ' +
+    'An administrator must first discard a kept report.',
+  open: 'Open',
+  kept: 'Kept',
+  keptHelp: 'These posts were reported and deleted. Only administrators see the copies.',
+  keptEmpty: 'You have no kept reports.',
+  keptUntil: 'Kept until {date}',
+  extend: 'Keep longer',
+  extendQuestion: 'Keep this report longer?',
+  moreDays: 'Additional days',
+  discard: 'Discard',
+  discardQuestion: 'Discard this evidence?',
 }, {
   question: 'Denunciar esta mensagem?',
   toModerators: 'Ela vai para os moderadores deste canal: {names}.',
@@ -67,4 +87,19 @@ export const say = sentenceTable({
   muteInChannel: 'Silenciar {name} em {channel}?',
   muteOnBoard: 'Silenciar {name} em todo o mural?',
   muted: '{name} não pode mais escrever. A denúncia continua aberta.',
+  period: 'Se a equipe apagar a mensagem, os administradores guardam esta denúncia por {period}, ' +
+    'ou mais, se necessário.',
+  keepHelp: 'Os administradores guardam a denúncia e sua cópia da mensagem por {period}.',
+  noRoom: 'A mensagem foi apagada. A denúncia continua aberta, pois não há espaço para guardá-la. ' +
+    'Antes, um administrador precisa descartar uma denúncia guardada.',
+  open: 'Abertas',
+  kept: 'Guardadas',
+  keptHelp: 'Estas mensagens foram denunciadas e apagadas. Só os administradores veem as cópias.',
+  keptEmpty: 'Você não tem denúncias guardadas.',
+  keptUntil: 'Guardada até {date}',
+  extend: 'Guardar por mais tempo',
+  extendQuestion: 'Guardar esta denúncia por mais tempo?',
+  moreDays: 'Dias a mais',
+  discard: 'Descartar',
+  discardQuestion: 'Descartar esta prova?',
 });
