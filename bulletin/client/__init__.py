@@ -29,6 +29,7 @@ their fields. Its modules are internal:
     directory                 its methods that find people and read class lists
     spaces, space_names       its methods for spaces; resolving a space's name, and ``SPACE/TITLE``
     channel_paths             replaces ``SPACE/TITLE`` in its requests
+    trash                     its methods that trash, restore and delete spaces and channels
     reports                   its methods that report posts and review reports
     connection, reactor       sockets and timers; Twisted on asyncio
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
@@ -63,6 +64,7 @@ from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt,
 from bulletin.core.wire.report_requests import Report, Reported
 from bulletin.core.wire.space_replies import MovePreview, RolesChanged, Space, SpaceEntered, SpaceMembers
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
+from bulletin.core.wire.trash_requests import TrashedItem
 
 __all__ = [
     "About",
@@ -114,6 +116,7 @@ __all__ = [
     "Subject",
     "ThreadList",
     "ThreadSummary",
+    "TrashedItem",
     "TypedFilter",
     "Unreachable",
     "Unread",

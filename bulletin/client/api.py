@@ -54,6 +54,7 @@ from bulletin.client.polls import refused_option
 from bulletin.client.reports import ReportOperations
 from bulletin.client.spaces import SpaceOperations
 from bulletin.client.suggestions import closest_match
+from bulletin.client.trash import TrashOperations
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import File, StreamKind
 from bulletin.core.board.reading.history import PageQuery
@@ -134,7 +135,7 @@ class NewWebhook:
     address: str
 
 
-class Board(ReportOperations, SpaceOperations, BotOperations):
+class Board(ReportOperations, SpaceOperations, TrashOperations, BotOperations):
     """A client that acts as one user of a board, with a coroutine for each operation.
 
     :param link: the open connection to the board.

@@ -324,6 +324,36 @@ class Reason(Enum):
         "Este canal guarda os membros do espaço{espaco}. Apague ou tire os outros canais primeiro.",
         "This channel holds the roster of the space{espaco}. Delete or move the other channels first.",
     )
+    IN_TRASH = (
+        "na_lixeira",
+        "O espaço ou canal com este nome está na lixeira. Um dono ou administrador pode restaurá-lo ou apagá-lo.",
+        "The space or channel with this name is in the trash. An owner or administrator can restore or delete it.",
+    )
+    NOT_IN_TRASH = (
+        "fora_da_lixeira",
+        "Não há nada com este nome na lixeira. Confira o nome exato na lista da lixeira.",
+        "Nothing with this name is in the trash. List the trash to find the exact name.",
+    )
+    SPACE_IN_TRASH = (
+        "espaco_na_lixeira",
+        "O espaço deste canal está na lixeira. Restaure o espaço primeiro.",
+        "This channel's space is in the trash. Restore the space first.",
+    )
+    TRASHES_WHOLE_SPACE = (
+        "lixeira_espaco_inteiro",
+        "O primeiro canal de um espaço não vai sozinho para a lixeira. Mova o espaço inteiro.",
+        "A space's first channel can't go to the trash alone. Move the whole space there.",
+    )
+    TRASHED_BY_ADMINISTRATOR = (
+        "lixeira_administrador",
+        "Um administrador moveu isto, ou um dos seus canais, para a lixeira. Fale com um administrador.",
+        "An administrator moved this, or one of its channels, to the trash. Ask an administrator.",
+    )
+    BEING_DELETED = (
+        "sendo_apagado",
+        "Este espaço ou canal está sendo apagado definitivamente. Para reusar o nome, espere um pouco.",
+        "This space or channel is being deleted permanently. To reuse its name, wait a moment.",
+    )
     ARCHIVES_WHOLE_SPACE = (
         "espaco_inteiro",
         (

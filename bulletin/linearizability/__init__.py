@@ -26,6 +26,7 @@ from the documentation. It shares only value types with :mod:`bulletin.core.boar
 :mod:`~bulletin.linearizability.report_model` those for reports,
 :mod:`~bulletin.linearizability.contact_model` those for who may write privately,
 :mod:`~bulletin.linearizability.link_model` those for links,
+:mod:`~bulletin.linearizability.trash_model` those for the trash,
 :mod:`~bulletin.linearizability.retry_model` those for retries,
 :mod:`~bulletin.linearizability.request_content` its own translation of requests into commands, and
 :mod:`~bulletin.linearizability.command_kinds` its own numbers for the commands.

@@ -89,8 +89,19 @@ class Accounts:
 
     def get(self, setting: str, subject: str = "", which: str = "") -> Any:
         """Return the value stored under ``(setting, subject, which)``, or None if it is not set."""
+        if setting == "papel" and self.is_hidden(subject):
+            return None
         inherited = self.values.get((setting, self._source(setting, subject), which))
         return inherited or self.values.get((setting, subject, which))
+
+    def is_hidden(self, channel: str) -> bool:
+        """Return whether a channel is in the trash or being deleted, and so has no members."""
+        marks = ("lixeira", channel), ("lixeira", self._source("papel", channel)), ("apagando", channel)
+        return any((*mark, "") in self.values for mark in marks)
+
+    def stored_role(self, channel: str, user: str) -> str | None:
+        """Return a user's role, even in a hidden channel."""
+        return self.values.get(("papel", self._source("papel", channel), user))
 
     def _source(self, setting: str, subject: str) -> str:
         """Return the space from which a channel inherits a setting, or else the subject itself."""
@@ -108,6 +119,8 @@ class Accounts:
 
     def of(self, setting: str, subject: str = "") -> dict[str, Any]:
         """Return ``{which: value}`` for all values stored under a key ``(setting, subject, which)``."""
+        if setting == "papel" and self.is_hidden(subject):
+            return {}
         subject = self._source(setting, subject)
         return {key[2]: value for key, value in self.values.items() if key[:2] == (setting, subject)}
 
@@ -201,6 +214,9 @@ class Accounts:
             CommandKind.JOIN_SPACE,
             CommandKind.DELETE_RECENT,
             CommandKind.CLOSE_REPORT,
+            CommandKind.TRASH,
+            CommandKind.RESTORE,
+            CommandKind.DELETE_TRASHED,
         ):
             return None
         reveals = command.kind == CommandKind.REVEAL_ASKER
@@ -389,6 +405,8 @@ class Accounts:
         :param text: the new text, or an empty string for a deletion.
         :param owned: whether the request carried the post's secret.
         """
+        if self.is_hidden(channel):
+            return False
         if text and self.get("anuncios", channel) and self._rank(requester, channel) < MODERATOR:
             return False
         own = requester.user == author and (requester.auth is AuthMethod.TOKEN or owned)

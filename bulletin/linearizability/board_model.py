@@ -63,6 +63,7 @@ from bulletin.linearizability.request_content import content_of_command
 from bulletin.linearizability.retry_model import RetryModel, findings_of
 from bulletin.linearizability.space_model import Spaces
 from bulletin.linearizability.thread_model import Threads
+from bulletin.linearizability.trash_model import Trash
 
 
 @attrs.frozen
@@ -275,6 +276,10 @@ class BoardModel:
             CommandKind.CLOSE_REPORT: self._close_report,
             CommandKind.OPEN_GROUP: self._open_group,
             CommandKind.DELETE_RECENT: self._delete_recent,
+            CommandKind.TRASH: self._change_trash,
+            CommandKind.RESTORE: self._change_trash,
+            CommandKind.DELETE_TRASHED: self._change_trash,
+            CommandKind.DELETE_BATCH: self._finish_deletion,
         }
         if command.kind in changes:
             return changes[command.kind](requester, command)
@@ -400,6 +405,18 @@ class BoardModel:
         if isinstance(result, Code):
             return WriteOutcome(result)
         return WriteOutcome(existing=result.existing, seq=result.changed, channel=result.channel)
+
+    def _change_trash(self, requester: Requester, command: Command) -> WriteOutcome:
+        if self._kind_of(command.target) is not StreamKind.CHANNEL:
+            return WriteOutcome(Code.NO_SUCH_CHANNEL)
+        return WriteOutcome(Trash(self.accounts, self._spaces).apply(requester, command))
+
+    def _finish_deletion(self, _requester: Requester, command: Command) -> WriteOutcome:
+        channel = command.target
+        if self.accounts.get("apagando", channel) and len(self._spaces.channels_in(channel)) <= 1:
+            self._forget_positions(channel, command.revision)
+            self._delete_channel(channel)
+        return WriteOutcome()
 
     def _log_in_with_identity(self, _requester: Requester, command: Command) -> WriteOutcome:
         refused = self._name_refusal(command.user, StreamKind.INBOX)
@@ -761,7 +778,7 @@ class BoardModel:
         """Return the error code for registering this name as a user or channel (``kind``), or None if allowed."""
         if kind is StreamKind.CHANNEL and self._has_title(name, besides=name):
             return Code.NAME_IN_USE
-        if self._kinds.get(name, kind) is not kind:
+        if self._kinds.get(name, kind) is not kind or self.accounts.is_hidden(name):
             return Code.NAME_IN_USE
         if self._kind_of(name) is kind:
             return None
@@ -847,6 +864,8 @@ class BoardModel:
         refused = self._setting_refusal(requester, change, command)
         if refused is not None:
             return WriteOutcome(refused)
+        if change.setting == "removido" and change.value and command.revision >= Gate.DELETION_IN_BATCHES:
+            return WriteOutcome(Trash(self.accounts, self._spaces).begin_deletion(requester, change.subject))
         limits = [self.accounts.get(limit, change.subject) for limit in ("guardar_dias", "guardar_posts")]
         if change.limits not in (None, limits):
             return WriteOutcome()
@@ -863,13 +882,17 @@ class BoardModel:
             self._drop_dependents(change.subject, range(self._removed_through(change.subject) + 1))
         elif change.setting == "senha":
             self.threads.forget_user(change.subject)
+        self._delete_abandoned_groups()
+        return WriteOutcome()
+
+    def _delete_abandoned_groups(self) -> None:
         for group in self._groups():
             if not self.accounts.of("papel", group) or (self._is_orphaned(group) and not self._posts[group]):
                 self._delete_channel(group)
-        return WriteOutcome()
 
     def _forget_positions(self, channel: str, revision: int) -> None:
-        for user in self.accounts.of("papel", channel) if revision >= Gate.POSITIONS_END_WITH_CHANNEL else ():
+        members = [user for user in self.users if self.accounts.stored_role(channel, user)]
+        for user in members if revision >= Gate.POSITIONS_END_WITH_CHANNEL else ():
             self.accounts.values.pop(("lido", user, channel), None)
             for marks in self.threads.following, self.threads.positions:
                 own = marks.get(user, {})
@@ -887,6 +910,8 @@ class BoardModel:
         of_user = change.setting in (*OWN_SETTINGS, "senha", "convida")
         if change.subject and not of_user and self._kind_of(change.subject) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
+        if not of_user and self.accounts.is_hidden(change.subject):
+            return Code.FORBIDDEN
         referenced = (
             [change.which]
             if change.setting
@@ -1159,7 +1184,9 @@ class BoardModel:
             expected: list[str] = []
         else:
             expected = names if after is None else names[names.index(after) + 1 :]
-            expected = [name for name in expected if self._kind_of(name)]
+            expected = [
+                name for name in expected if self._kind_of(name) and not self.accounts.is_hidden(name)
+            ]
         return _compare_prefix(expected, list(listed), more=more, limit=len(expected))
 
     def _settings(self, query: ShowSettings, reader: str) -> dict[str, Any]:
@@ -1181,7 +1208,7 @@ class BoardModel:
                 ],
             }
         user = query.user or reader
-        known = self._channels_of(reader)
+        known = [name for name in self._channels_of(reader) if not self.accounts.is_hidden(name)]
         readable = [name for name in known if self.accounts.can_read_channel(reader, name)]
         expected = {
             **{kind: sorted(name for name in readable if get(kind, name)) for kind in ("anuncios", "fios")},

@@ -38,3 +38,7 @@ class CommandKind(IntEnum):
     ASK_ANONYMOUSLY = 64
     REVEAL_ASKER = 65
     ACCEPT = 66
+    TRASH = 80
+    RESTORE = 81
+    DELETE_TRASHED = 82
+    DELETE_BATCH = 84

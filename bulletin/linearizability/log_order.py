@@ -139,6 +139,7 @@ def check_log_order(
     """
     changes = (SettingChange.unpack(command.payload) for _, command in log if command.kind == CommandKind.SET)
     deleted = {change.subject for change in changes if change.setting == "removido"}
+    deleted |= {command.target for _, command in log if command.kind == CommandKind.DELETE_BATCH}
     replay = _Replay(BoardModel(users_max, channels_max, deleted))
     reads_left = sorted(reads, key=lambda read_call: read_call.position)
     at = 0
@@ -373,6 +374,8 @@ class _Replay:
 
 def _is_server_issued(command: RequestContent) -> bool:
     """Return whether servers issue this command without a client, as they do to remove old posts."""
+    if command[0] == CommandKind.DELETE_BATCH:
+        return True
     return isinstance(command[-1], SettingChange) and command[-1].setting in ("apagado_ate", "data_confiavel")
 
 

@@ -16,6 +16,7 @@ from bulletin.core.board.handlers.reports import ReportedPost, Verdict
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.board.handlers.sso import ProviderChange, TerminalToken
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
+from bulletin.core.board.handlers.trash import TrashScope
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.handlers.webhooks import WebhookChange
 from bulletin.core.wire.anonymous_requests import AskAnonymously, RevealAsker
@@ -35,6 +36,7 @@ from bulletin.core.wire.thread_requests import (
     MarkThread,
     ResolveThread,
 )
+from bulletin.core.wire.trash_requests import DeleteTrashed, MoveToTrash, RestoreFromTrash
 from bulletin.core.wire.webhook_requests import CreateWebhook, PublishByWebhook, RevokeWebhook
 from bulletin.linearizability.account_model import OWN_SETTINGS
 from bulletin.linearizability.command_kinds import CommandKind
@@ -186,6 +188,12 @@ def _content_of_space_request(request: Write) -> RequestContent:
         case SetRoles(user, space, members=members, remove=removed):
             roles = dict.fromkeys(removed) | dict.fromkeys(members, "membro")
             return CommandKind.SET_ROLES, user, space, "", RosterChange(list(roles.items())).pack()
+        case MoveToTrash(user, name, whole_space):
+            return CommandKind.TRASH, user, name, "", TrashScope(whole_space).pack()
+        case RestoreFromTrash(user, name):
+            return CommandKind.RESTORE, user, name, "", None
+        case DeleteTrashed(user, name):
+            return CommandKind.DELETE_TRASHED, user, name, "", None
         case JoinSpace(user, key):
             return CommandKind.JOIN_SPACE, user, "", "", UsedLink(token_id(key)).pack()
     return _content_of_sso_request(request)

@@ -46,6 +46,8 @@ class Spaces:
             return self._join(requester, command)
         if self.accounts.get("espaco", command.target) != command.target:
             return Code.NO_SUCH_CHANNEL
+        if self.accounts.is_hidden(command.target):
+            return Code.FORBIDDEN
         if command.kind == CommandKind.SET_ROLES:
             return self._set_roles(requester, command)
         if not self.accounts.moderates(requester, command.target):
@@ -186,7 +188,8 @@ class Spaces:
         forbidden = {
             "papel": channel != space,
             "privado": not change.value,
-            "removido": change.value and is_shared,
+            "removido": change.value
+            and not all(map(self.accounts.is_hidden, set(self.channels_in(channel)) - {channel})),
             "arquivado": (is_shared and not change.whole_space)
             or (not change.value and channel != space and get("arquivado", space)),
         }
@@ -230,8 +233,9 @@ class Spaces:
         if change.setting == "anonimas" and change.value:
             accounts.values["silencio_oculto", channel, ""] = True
         for key, creator in list(accounts.values.items()):
-            if key[0] == "link_espaco" and not accounts.moderates(
-                Requester(creator, AuthMethod.TOKEN), key[1]
+            if key[0] == "link_espaco" and not (
+                creator in accounts.administrators
+                or accounts.stored_role(key[1], creator) in ("dono", "moderador")
             ):
                 del accounts.values[key]
 

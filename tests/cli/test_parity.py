@@ -83,6 +83,10 @@ ENTRY_POINTS = {
     "spaces": ("spaces", "space", None),
     "space_members": ("space_members", "space", None),
     "check_move": ("check_move", "space", None),
+    "trash": ("trash_space", None, None),
+    "restore": ("restore", None, None),
+    "delete_trashed": ("delete_trashed", None, None),
+    "list_trash": ("trashed", None, None),
     "partners": ("partners", "export", None),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links other than a space's are issued by the administration commands, and opened in a browser.

@@ -7,8 +7,11 @@ vary these requests. So use the fields' English names, and undo whatever would m
 no password.
 """
 
+from unittest.mock import patch
+
 from bulletin.core.board.commands import token_id
 from bulletin.core.server.blobs.claim import START_DELAY_SECONDS
+from bulletin.core.server.deletions import Deletions
 from tests.core.server.push.test_push import KEYS, PAGE, SERVICE
 from tests.generated.board import OPERATOR, PASSWORD
 from tests.support.id_tokens import ISSUER, PROVIDER
@@ -278,6 +281,26 @@ def contact_rule(board):
     board.check()
     board.set("root", "contato", "todos")
     board.set("root", "politica", "aberto")
+
+
+@scene
+def trash(board):
+    board.do("ana", "trash", channel="forum")
+    board.do("ana", "list_trash")
+    board.check()
+    board.do("ana", "restore", channel="forum")
+    board.do("ana", "create_space", space="extinta", members=["bia"])
+    board.do("root", "trash", channel="extinta", whole_space=True)
+    board.do("root", "delete_trashed", channel="extinta")
+    board.do("ana", "channel", channel="esquecido")
+    board.do("ana", "trash", channel="esquecido")
+    with (  # A jump of 30 days would end the logins. The batches wait, so that a reload finds the deletion.
+        patch("bulletin.core.board.handlers.trash.TRASH_SECONDS", 0),
+        patch("bulletin.core.server.dates.CLOCK_STABLE_SECONDS", 0),
+        patch.object(Deletions, "_next_channel", return_value=""),
+    ):
+        board.jump_clock(0)
+        board.check()
 
 
 @scene

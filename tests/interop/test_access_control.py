@@ -173,6 +173,10 @@ class AccessControlTests(BoardTestCase):
             "join_space": ({"user": caio, "key": key},),
             "spaces": ({"all": True},),
             "space_members": ({"space": private},),
+            "trash": ({"user": caio, "channel": private},),
+            "restore": ({"user": caio, "channel": private},),
+            "delete_trashed": ({"user": caio, "channel": private},),
+            "list_trash": ({},),
             "check_move": ({"channel": private, "space": private},),
             "delete_recent": ({"user": caio, "which": ana}, {"user": ana, "which": ana}, {"which": ana}),
             "create_link": (

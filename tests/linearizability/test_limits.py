@@ -5,10 +5,12 @@ from random import Random
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.batches import BATCH_COST
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.attachments import blob_hash, references_to
 from bulletin.core.board.gates import REVISION
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken
+from bulletin.core.board.handlers.channel_deletion import DELETE_BATCH, DeletionBatch
 from bulletin.core.board.handlers.group_conversations import OPEN_GROUP, GroupMembers
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
@@ -45,6 +47,7 @@ def random_writes(rng):
                 (*operator, draft_change(limit, "", "", rng.choice((1, 2, 3, None)))),
             )
         )
+        yield *operator, DELETE_BATCH.draft(channel, DeletionBatch(BATCH_COST))
 
 
 class LimitTests(SynchronousTestCase):

@@ -35,6 +35,8 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 """
 
 LOG_ADDITIONS = {
+    **dict.fromkeys(("80", "81", "82"), "the operations of the trash need level 22"),
+    **dict.fromkeys(("83", "84"), "only at level 22 is anything in the trash, or marked for deletion"),
     "42": "keep_report needs level 22",
     "25.discards_evidence": "erase_user needs level 22 with that field",
     "11.for_teacher": "`create_link` sets it only at level 22",

@@ -135,6 +135,8 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.LINK, LinkKind.JOIN): N_("{by} created a link to join {channel}"),
     (settings.ARCHIVED, True): N_("{by} archived {channel}"),
     (settings.ARCHIVED, False): N_("{by} unarchived {channel}"),
+    (settings.TRASHED, True): N_("{by} moved {channel} to the trash"),
+    (settings.TRASHED, False): N_("{by} restored {channel} from the trash"),
     (settings.REMOVED, True): N_("{by} deleted {channel}"),
     (settings.TOPIC, True): N_("{by} changed the topic of {channel}"),
     (settings.TOPIC, False): N_("{by} removed the topic of {channel}"),

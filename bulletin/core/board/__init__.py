@@ -15,6 +15,7 @@
     settings_store              the table of current values
     board_settings              that table, with the lookups of all subjects
     setting_ends                removes the values that end with a channel, a post or a user's access
+    batches                     bounds how much one command removes
     post_completion             adds reactions, attachments and the like to a stored post
     personal_data               finds the settings that name a user, for export and erasure
     capacity, imitations        the board-wide limits; refuses names that imitate others

@@ -29,6 +29,7 @@ from bulletin.core.board.subjects.reactions import ReactionIndex
 from bulletin.core.board.subjects.reports import ReportIndex
 from bulletin.core.board.subjects.roles import Roles
 from bulletin.core.board.subjects.spaces import Spaces
+from bulletin.core.board.subjects.trash import Trash
 from bulletin.core.board.subjects.users import Users
 from bulletin.core.board.subjects.webhooks import Webhooks
 from bulletin.core.board.text.names import NameIndex
@@ -52,7 +53,8 @@ class BoardSettings(SettingsStore):
         self.logins: Final = Logins(self, self.users, self.bots, names.claimed)
         self.webhooks: Final = Webhooks(self, names)
         self.spaces: Final = Spaces(self)
-        self.roles: Final = Roles(self, self.spaces, self.bots)
+        self.trash: Final = Trash(self, self.spaces)
+        self.roles: Final = Roles(self, self.spaces, self.bots, self.trash)
         self.channels: Final = Channels(self, self.spaces, self.roles, names.titles)
         self.groups: Final = Groups(self, self.users, self.roles)
         self.posts: Final = Posts(self)

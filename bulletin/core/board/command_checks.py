@@ -5,7 +5,7 @@ from typing import Any, Final
 from bulletin.core.board.access.permissions import check_permission, may_read
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.command_rules import COMMAND_RULES, POST, Live, anybody, stream_kind_of
+from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, Live, anybody, stream_kind_of
 from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.contact_checks import check_contact
 from bulletin.core.board.gates import Gate
@@ -52,7 +52,9 @@ def check_command(board: BoardState, command: Command, payload: Any, actor: Acto
     target.check(board, actor, command, payload)
     if code is not None:
         raise Refusal(code, "user")
-    if rule.who is not anybody and not rule.who(settings, actor, command, payload):
+    # Being private and archived stops neither the operator nor an author's deletion.
+    is_hidden = command.target in settings.trash.hidden and rule.needs is not Access.NONE
+    if is_hidden or (rule.who is not anybody and not rule.who(settings, actor, command, payload)):
         raise Refusal(Code.FORBIDDEN, target.field)
     # The finding may depend on the target's settings, which only now are known to be the user's business.
     if findings.refusal:

@@ -21,6 +21,7 @@ from bulletin.core.board.handlers import (
     marks,
     posts,
     spaces,
+    trash,
     webhooks,
 )
 from bulletin.core.board.handlers.setting_changes import SET
@@ -153,5 +154,6 @@ _CHECKS: Final[dict[CommandRule[Any], Callable[[BoardState, Actor, Command, Any]
     spaces.ADD_SPACE_CHANNEL: _require_teacher,
     spaces.CHANGE_ROSTER: _check_roster,
     joining.CHANGE_JOIN_LINK: _check_join_link,
+    trash.RESTORE: _require_teacher,  # An owner could hide a public channel between its posts.
     SET: _check_setting,
 }

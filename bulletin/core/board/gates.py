@@ -118,3 +118,5 @@ class Gate:
     """A full section of the audit log evicts an entry of the busiest account's most frequent action."""
     APPROVALS_STORED: Final = 11
     """A space or private channel that a teacher creates is marked as `APPROVED`."""
+    DELETION_IN_BATCHES: Final = 11
+    """Deleting a channel, expiring posts and ``delete_recent`` remove a bounded number of values per command."""

@@ -1,20 +1,29 @@
 """Removes the values whose declaration says that they end with a channel, a user's access or a post."""
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from typing import Final
 
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.compact.thread_marks import as_thread_marks
 from bulletin.core.board.model import post_key, split_post_key
+from bulletin.core.board.personal_data import Address
 from bulletin.core.board.setting_rules import Ends, Key, Scope
 from bulletin.core.board.settings import (
     DECLARED,
     FOLLOWING,
     MARKED_UNREAD,
+    NOTIFY,
     READ_GENERATION,
     READ_POSITION,
     ROLE,
     THREAD_READ,
     AnySetting,
 )
+
+_WITH_POST: Final = [(setting, rule) for setting, rule in DECLARED if Ends.WITH_POST in rule.ends]
+_BY_SEQ: Final = [setting for setting, rule in _WITH_POST if rule.key is Key.SEQ]
+_OF_POSTS: Final = [setting for setting, rule in reversed(_WITH_POST) if rule.scope is Scope.POST]
+"""The order is reversed so that no vote outlasts its poll."""
 
 
 def remove_with(settings: BoardSettings, event: Ends, name: str) -> None:
@@ -26,6 +35,8 @@ def remove_with(settings: BoardSettings, event: Ends, name: str) -> None:
             _remove(settings, setting, [name], list)
         elif setting == ROLE:
             _remove(settings, ROLE, settings.roles.rosters[name], lambda _: [name])
+        elif setting == NOTIFY:
+            _remove(settings, NOTIFY, settings.attention.users_with_level[name], lambda _: [name])
         else:
             _remove(
                 settings, setting, settings.by_subject(setting), lambda keys: [name] if name in keys else []
@@ -61,20 +72,40 @@ def remove_with_posts(settings: BoardSettings, stream: str, seqs: range) -> None
             _remove(settings, setting, settings.by_subject(setting), posts_among)
 
 
-def remove_positions(settings: BoardSettings, channel: str) -> None:
-    """Remove the members' read positions and followed threads in a channel, which are most of a term's items.
+def values_of_post(settings: BoardSettings, stream: str, seq: int) -> Iterator[Address]:
+    """Yield the values that end with a post, in a deterministic order. The caller may remove each."""
+    key = post_key(stream, seq)
+    for setting in _OF_POSTS:
+        if key in settings.by_subject(setting):
+            yield from [(setting, key, which) for which in sorted(settings.get_all(setting, key))]
+    for setting in _BY_SEQ:
+        if str(seq) in settings.get_all(setting, stream):
+            yield setting, stream, str(seq)
+    for user in sorted(settings.posts.marked_unread_by[key]):
+        yield MARKED_UNREAD, user, key
 
-    Those of other readers stay, since finding them would scan every user's.
-    """
 
-    def threads_among(keys: Mapping[str, object]) -> list[str]:
-        return sorted(key for key in keys if key.startswith(channel) and split_post_key(key)[0] == channel)
+def lists_of_channel(settings: BoardSettings, channel: str) -> Iterator[Address]:
+    """Like `values_of_post`, for the settings of which a channel can have many values."""
+    for user in sorted(settings.attention.users_with_level[channel]):
+        yield NOTIFY, user, channel
+    for setting, rule in DECLARED:
+        if Ends.WITH_CHANNEL in rule.ends and rule.of_channel and rule.key is not Key.NONE:
+            for which in sorted(settings.get_all(setting, channel)):
+                yield setting, channel, which
 
-    members = settings.roles.roles_in(channel)
-    for position in READ_POSITION, READ_GENERATION:
-        _remove(settings, position, members, lambda keys: [channel] if channel in keys else [])
+
+def positions_in(settings: BoardSettings, channel: str, user: str) -> list[Address]:
+    """Return a user's read positions and followed threads in a channel, which are most of a term's items."""
+    found: list[Address] = [
+        (position, user, channel)
+        for position in (READ_POSITION, READ_GENERATION)
+        if channel in settings.get_all(position, user)
+    ]
     for mark in FOLLOWING, THREAD_READ:
-        _remove(settings, mark, members, threads_among)
+        if marks := settings.get_all(mark, user):
+            found += [(mark, user, key) for key in as_thread_marks(marks).threads_in(channel)]
+    return found
 
 
 def _remove(

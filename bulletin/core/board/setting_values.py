@@ -227,6 +227,30 @@ class AuditEntry(NamedTuple):
     value: object
 
 
+class Trashed(NamedTuple):
+    """The record of a space or a channel in the trash, with the settings that restoring it brings back.
+
+    :param by: empty for the operator.
+    """
+
+    by: str
+    time: float
+    by_administrator: bool
+    was_private: bool
+    was_archived: bool
+
+
+class Deletion(NamedTuple):
+    """The progress of a channel's permanent deletion.
+
+    :param by: the user whose share is refunded; empty for the operator.
+    :param last_member: the last member, in sorted order, whose read positions are gone.
+    """
+
+    by: str
+    last_member: str = ""
+
+
 class StoredReport(NamedTuple):
     """The content of a report, with the copy of its post.
 

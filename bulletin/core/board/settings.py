@@ -41,6 +41,7 @@ from bulletin.core.board.setting_values import (
     AuditEntry,
     AuthoredTopic,
     Creation,
+    Deletion,
     ImportedChannel,
     ImportedUser,
     Purge,
@@ -55,6 +56,7 @@ from bulletin.core.board.setting_values import (
     StoredToken,
     StoredWebhook,
     ThreadMark,
+    Trashed,
     TrustedDate,
     UsedNonce,
     VapidKey,
@@ -457,6 +459,16 @@ It outlasts the channel, so that the deletion is not announced and the name is n
 REMOVED: Final = declare("removido", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=False)
 """The channel was deleted."""
+
+TRASHED: Final = declare("lixeira", Scope.CHANNEL, Key.NONE, record(Trashed),
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False, first_level=22,
+    personal=[Personal("by", export={"time": "time"}, erasure=Erasure.KEEPS)])
+"""The channel is in the trash. For a space's first channel, that applies to the whole space."""
+
+DELETING: Final = declare("apagando", Scope.CHANNEL, Key.NONE, record(Deletion),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22,
+    personal=[Personal("by", export=False, erasure=Erasure.KEEPS)])
+"""The channel's permanent deletion has begun. Its last batch replaces this with :data:`REMOVED`."""
 
 PURGED: Final = declare("apagado_ate", Scope.CHANNEL, Key.NONE, record(Purge),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])

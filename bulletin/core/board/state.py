@@ -95,6 +95,7 @@ class BoardState:
         :param user: the user whose group conversations are included.
         """
         skipped = {*self.settings.by_subject(REMOVED), *self.settings.groups.groups_without(user)}
+        skipped |= self.settings.trash.hidden
         return self.streams.names(StreamKind.CHANNEL, after, bytes_max, skipped)
 
     def readable_channels(self, user: str) -> list[StreamHead]:
@@ -139,9 +140,10 @@ class BoardState:
         """Check that a channel exists or can be created.
 
         :param is_counted: whether it counts towards the limit of channels.
-        :raises Refusal: the name is a user's, a title or a deleted group conversation's, or the board has the maximum
-            number of channels.
+        :raises Refusal: the name is a user's, a title, a deleted group conversation's or in the trash, or the
+            board has the maximum number of channels.
         """
+        self.check_not_in_trash(name, "canal")
         stream = self.streams.by_name.get(name)
         is_title = self.settings.channels.by_title(name) not in (None, name)
         was_group = self.settings.groups.is_group(name) and self.settings.channels.is_deleted(name)
@@ -150,6 +152,12 @@ class BoardState:
         deleted = self.settings.by_subject(REMOVED) if revision >= Gate.DELETED_CHANNELS_UNCOUNTED else ()
         if is_counted and (stream is None or name in deleted):
             channel_usage(self.streams, self.settings, revision).check("canal")
+
+    def check_not_in_trash(self, name: str, field: str) -> None:
+        """Refuse a new name that a hidden channel still holds, as its name or as its title."""
+        self.settings.trash.check_not_hidden(
+            self.settings.channels.by_title(name) or name, field, Code.NAME_IN_USE
+        )
 
     def create_stream(self, kind: StreamKind, name: str, position: int) -> bool:
         """Create a user or a channel unless it exists, and return whether it did exist."""

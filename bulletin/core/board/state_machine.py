@@ -50,6 +50,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     sso,
     teachers,
     threads,
+    trash,
     uploads,
     webhooks,
 )

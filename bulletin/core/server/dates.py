@@ -13,7 +13,7 @@ from bulletin.core.board.handlers.dates import (
     remaining_grace,
 )
 from bulletin.core.board.handlers.setting_changes import draft_change
-from bulletin.core.board.settings import KEEP_DAYS, KEPT_REPORT, RULES, TRUSTED_DATE, AnySetting
+from bulletin.core.board.settings import KEEP_DAYS, KEPT_REPORT, RULES, TRASHED, TRUSTED_DATE, AnySetting
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.reporting.notices import Notices
@@ -29,7 +29,7 @@ A machine may boot with its clock a month ahead, and NTP takes a moment to corre
 
 _RETRY_SECONDS: Final = 5.0
 
-_EXPIRING: Final[tuple[AnySetting, ...]] = (KEEP_DAYS, KEPT_REPORT)
+_EXPIRING: Final[tuple[AnySetting, ...]] = (KEEP_DAYS, TRASHED, KEPT_REPORT)
 """With any of these, a new board records its first date at once. It may stop before its clock is stable."""
 
 

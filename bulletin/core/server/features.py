@@ -49,13 +49,26 @@ class Features:
 
     def __init__(self) -> None:
         self.handlers: Final[dict[type, Handler[Any]]] = {}
+        self._conditions: Final[dict[type, Callable[[Any], bool]]] = {}
         self._inspectors: Final[dict[object, tuple[Inspector, Callable[[Draft], bool]]]] = {}
 
-    def handle(self, operation: type[Operation], handler: Handler[Operation]) -> None:
-        """Add the coroutine that returns the result of requests of exactly this class."""
+    def handle(
+        self,
+        operation: type[Operation],
+        handler: Handler[Operation],
+        when: Callable[[Operation], bool] = lambda _: True,
+    ) -> None:
+        """Add the coroutine that returns the result of requests of exactly this class.
+
+        :param when: selects the requests that need it.
+        """
         if operation in self.handlers:
             raise ValueError(f"{operation.__name__} already has a handler")
-        self.handlers[operation] = handler
+        self.handlers[operation], self._conditions[operation] = handler, when
+
+    def handler_of(self, operation: object) -> Handler[Any] | None:
+        handler = self.handlers.get(type(operation))
+        return handler if handler is not None and self._conditions[type(operation)](operation) else None
 
     def inspect(
         self,

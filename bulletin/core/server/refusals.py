@@ -7,6 +7,7 @@ import attrs
 from bulletin.core.board.access.permissions import closures_of, may_read, role_of
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import quota_usage
+from bulletin.core.board.command_rules import Access, Draft
 from bulletin.core.board.commands import (
     AuthMethod,
 )
@@ -46,6 +47,8 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) 
         space = _refusing_space(settings, request.operation, refusal)
         return attrs.evolve(refusal, space=space) if role_of(settings, request.user, auth, space) else refusal
     similar = refusal.similar
+    if similar is not None and (reason := settings.trash.reason_for(similar)):
+        return attrs.evolve(refusal, similar=None, reason=reason)
     if similar is not None and (
         settings.users.is_erased(similar) or (_has_title(settings, similar) and not is_readable(similar))
     ):
@@ -65,12 +68,15 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) 
     if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
         return refusal
     draft = operation.draft() if refusal.code is Code.FORBIDDEN else None
-    if draft is None or not is_readable(draft.target):
-        return refusal
-    reasons = [
-        closure.reason for closure in closures_of(settings, draft.target, draft.rule.needs) if closure.reason
-    ]
-    return attrs.evolve(refusal, reason=reasons[0]) if reasons else refusal
+    reason = _closing_reason(settings, draft, is_readable=is_readable(draft.target)) if draft else None
+    return attrs.evolve(refusal, reason=reason)
+
+
+def _closing_reason(settings: BoardSettings, draft: Draft, *, is_readable: bool) -> Reason | None:
+    if not is_readable:
+        return None if draft.rule.needs is Access.NONE else settings.trash.reason_for(draft.target)
+    closures = closures_of(settings, draft.target, draft.rule.needs)
+    return next((closure.reason for closure in closures if closure.reason), None)
 
 
 def _has_title(settings: BoardSettings, channel: str) -> bool:

@@ -12,7 +12,7 @@ from bulletin.core.board.command_names import summarise_command
 from bulletin.core.board.failures import CommandFailed, CommandFailure, describe_cause
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow, SettingRow, WriteBatch
+from bulletin.core.board.rows import AppliedState, OperationRow, PurgeRow, SessionsRow, SettingRow, WriteBatch
 from bulletin.core.board.settings import REACTION, READ_POSITION, THREAD_READ, VOTE
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import (
@@ -58,7 +58,12 @@ FETCH_BEFORE_RETRY_SECONDS: Final = 5.0
 """How long a server may read etcd before it retries a failed command. A long log doesn't fit into memory."""
 
 COMMANDS_PER_TURN: Final = 1000
-"""The number of commands applied in one reactor turn. A returning server receives thousands at once, and must send heartbeats in between."""
+"""The number of ordinary commands applied in one reactor turn.
+
+A returning server receives thousands at once, and must send heartbeats in between.
+"""
+
+_ORDINARY_ROWS_MAX: Final = 8
 
 WRITE_DELAY_SECONDS: Final = 0.1
 """How long new rows are buffered so that they are written in batches. They need no fsync, because the log has their commands."""
@@ -91,6 +96,14 @@ def _is_small_write(outcome: Outcome) -> bool:
     return set(map(type, rows)) <= {SettingRow, OperationRow, SessionsRow} and any(
         type(row) is SettingRow and row.setting in _SMALL_SETTINGS and row.value is not None for row in rows
     )
+
+
+def _weight_of(outcome: Outcome) -> int:
+    """Return for how many ordinary commands a command counts, in `COMMANDS_PER_TURN`."""
+    rows = outcome.rows
+    if outcome.post is None and PurgeRow in map(type, rows):
+        return COMMANDS_PER_TURN  # It may have examined thousands of posts, and written few rows.
+    return 1 if len(rows) <= _ORDINARY_ROWS_MAX else 2 * len(rows)
 
 
 class Replica:
@@ -322,15 +335,16 @@ class Replica:
             raise
 
     def _apply_commands(self, entry: Entry, now: Instant) -> int:
-        """Apply the commands of one entry, and return their number."""
+        """Apply the commands of one entry, and return their total weight."""
         proposals, publisher = self._context.proposals, self._context.publisher
         commands = decode_batch(entry.body)
         requests = proposals.in_flight.pop(entry.ticket, ()) if proposals.in_flight else ()
-        position = position_of(entry.index, 0)
+        position, weight = position_of(entry.index, 0), 0
         for offset, command in enumerate(commands):
             position += 1
             outcome = self.board.apply(position, entry.term, command)
             self._unwritten.append(outcome)
+            weight += _weight_of(outcome)
             self._has_only_small_writes = self._has_only_small_writes and _is_small_write(outcome)
             try:
                 self.journal.record(entry.index, outcome)
@@ -340,7 +354,7 @@ class Replica:
                 publisher.record_head(outcome.post, now)
             if requests:
                 proposals.complete(requests[offset], outcome, self.board, now)
-        return len(commands)
+        return weight
 
     def _record_failure(self, error: CommandFailed, entry: Entry, before: AppliedState) -> None:
         """Save what a rescue needs, without reading the state machine, which is half changed.

@@ -130,7 +130,7 @@ class Requests:
             return Refusal(Code.UNKNOWN_OPERATION, reason=Reason.UPGRADE_PENDING)
         if incoming.token is None and operation.operation.by_webhook:
             return Refusal(Code.NOT_AUTHORIZED)
-        handler = self.features.handlers.get(type(operation))
+        handler = self.features.handler_of(operation)
         is_authenticated = (
             incoming.token is None
             or operation.credential in SECRETS
@@ -256,7 +256,7 @@ class Requests:
             await CATCH_UP  # Another server may have issued the token a moment ago.
             authenticate_or_refuse(request, board.settings, self._time.read(self.now()))
         operation = request.operation
-        handler = self.features.handlers.get(type(operation))
+        handler = self.features.handler_of(operation)
         if isinstance(operation, Query):
             request.time = self._time.read(self.now())
             return await (handler(self._context(request, board), operation) if handler else Read(operation))

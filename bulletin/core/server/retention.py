@@ -1,4 +1,4 @@
-"""Enforces retention: removes expired posts, ended kept reports, and uploads that were never attached.
+"""Enforces retention: removes expired posts and trashed items, ended kept reports, and unattached uploads.
 
 The leader decides what to remove. Its commands go through the log, so all servers remove the same posts.
 """
@@ -9,9 +9,10 @@ from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers.retention import retention_limits
 from bulletin.core.board.handlers.setting_changes import draft_change
+from bulletin.core.board.handlers.trash import EXPIRE_TRASHED, TrashExpiry, is_due
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
-from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, KEPT_REPORT, PURGED
+from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, KEPT_REPORT, PURGED, TRASHED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
@@ -45,8 +46,8 @@ class Retention:
         self._interval = interval
         self._current_scan: Request | None = None
         self._ended_at = 0.0
-        self._oldest: dict[str, float] = {}
-        """For each channel, the receive time of the oldest post that an earlier scan found not yet expired."""
+        self._oldest: dict[str, tuple[int, float]] = {}
+        """For each channel, the ``seq`` and receive time of the oldest post that a scan found not yet expired."""
 
     def tick(self, replica: Replica, now: Instant) -> Request | None:
         """Return a request that runs the next scan, if one is due."""
@@ -69,6 +70,7 @@ class Retention:
                 kept = board.settings.get_all(KEPT_REPORT)
                 for key in [key for key, report in kept.items() if report.kept_until < time]:
                     await self._set(request, draft_change(KEPT_REPORT, "", key, None))
+            await self._expire_trash(request, board)
             channels = {*board.settings.by_subject(KEEP_DAYS), *board.settings.by_subject(KEEP_POSTS)}
             if channels:
                 self._start_step(request)
@@ -80,6 +82,12 @@ class Retention:
             self._current_scan = None
             self._ended_at = self._requests.now().monotonic
         return Noted()
+
+    async def _expire_trash(self, request: Request, board: StateMachine) -> None:
+        for name in list(board.settings.by_subject(TRASHED)):
+            time = settled_time(self._time, board.settings, self._start_step(request))
+            if time is not None and is_due(board.settings, name, time):
+                await self._set(request, EXPIRE_TRASHED.draft(name, TrashExpiry(time)))
 
     def _start_step(self, request: Request) -> Instant:
         now = self._requests.now()
@@ -101,8 +109,8 @@ class Retention:
     async def _last_expired_seq(self, request: Request, board: StateMachine, channel: str) -> int:
         """Return the ``seq`` of the last post to remove from a channel now, or 0 if there is none."""
         head = board.head(StreamKind.CHANNEL, channel)
-        if head is None:
-            return 0  # The channel was deleted after the scan began.
+        if head is None or channel in board.settings.trash.hidden:
+            return 0  # It was deleted after the scan began, or is in the trash, where retention pauses.
         gone = board.settings.posts.purged_seq(channel)
         days, posts_max = retention_limits(board.settings, channel)
         if posts_max is not None and head.seq - posts_max > gone:
@@ -111,7 +119,9 @@ class Retention:
         if days is None or head.seq == gone or time is None:
             return 0
         limit = days * DAY
-        if self._oldest.get(channel, 0.0) > time - 1.01 * limit:
+        seq, received = self._oldest.get(channel, (0, 0.0))
+        # Earlier posts remain if they had too many reactions for one batch.
+        if seq <= gone + 1 and received > time - 1.01 * limit:
             return 0  # Wait a little longer, so that a busy channel's posts are removed in batches.
         query = PageQuery(StreamKind.CHANNEL, channel, None, gone, None, PAGE_POSTS_MAX)
         page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
@@ -119,5 +129,5 @@ class Retention:
         # Not `post.time`: a clock that was set back must never make a post expire early.
         old = [post.seq for post in page.posts if post.received < time - limit]
         if len(old) < len(page.posts):
-            self._oldest[channel] = page.posts[len(old)].received
+            self._oldest[channel] = page.posts[len(old)].seq, page.posts[len(old)].received
         return old[-1] if old else 0

@@ -46,6 +46,7 @@ from bulletin.core.server.cluster.membership_messages import (
 from bulletin.core.server.cluster.placement import MachineLayout
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.dates import DateRecorder
+from bulletin.core.server.deletions import Deletions
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.operations import FeedOperations
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
@@ -229,11 +230,15 @@ class ServerCore:
         )
         self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync, etcd)
         provider_keys = ProviderKeys(fetch_keys, now, self.notices)
+        self._deletions: Deletions = Deletions(
+            self.requests, self._context, lambda: self._run_job(self._deletions.tick)
+        )
         self._register_features(provider_keys, password_salt)
         self._jobs: Final[Sequence[Job]] = (
             lambda replica, _: provider_keys.tick(replica.board.settings.logins.provider),
             DateRecorder(self.requests, self.time, self.notices).tick,
             Retention(self.requests, self.time, settings.retention_scan_seconds).tick,
+            self._deletions.tick,
             self._upgrades.tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),
             self.blobs.claim.tick,
@@ -253,6 +258,7 @@ class ServerCore:
         provider_keys.register(features)
         SsoLogins(provider_keys, passwords, command, self.notices).register(features)
         self.security_log.register(features)
+        self._deletions.register(features)
         post_inspection.register(features)
         file_requests.register(features, lambda: self._journal().board_id)
         FeedOperations(self.publisher, self._journal).register(features)
@@ -593,9 +599,12 @@ class ServerCore:
         self.brokers.advertise(accepts_requests, log.term if log.is_leader else 0)
         self.publisher.tick(now, leads=log.is_leader)
         for job in self._jobs:
-            if (request := job(replica, now)) is not None:
-                self.router.run_step(request, self.requests.resume(request, None), now)
+            self._run_job(job)
         replica.trim_if_due(now)
+
+    def _run_job(self, job: Job) -> None:
+        if self.replica is not None and (request := job(self.replica, self.now)) is not None:
+            self.router.run_step(request, self.requests.resume(request, None), self.now)
 
     # Creating and replacing the replica
 

@@ -78,6 +78,7 @@ SETTINGS: Final = {
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
     "criador_espaco": "created_space", "link_espaco": "join_link", "barrado": "removed_from_space",
     # only in the audit log
+    "lixeira": "trash",
     "revogar_acessos": "revoke_grants", "revelar": "reveal_asker",
     "identidade": "identity", "aceitar_convite": "accept_invitation",
     "criar_espaco": "create_space", "papeis": "set_roles", "espaco_redefinido": "reset_space",

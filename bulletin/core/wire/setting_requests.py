@@ -200,6 +200,8 @@ class SetSetting(Write):
         return check_label(self.value, "valor", Subject.TOPIC) if self.what == TOPIC else None
 
     def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
+        if board.settings.trash.is_deleting(self.channel):
+            return []  # The last batch announces it, so that subscribers find the channel gone.
         return board.settings.spaces.channels_affected(self.what, self.channel) if self.channel else []
 
     def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:

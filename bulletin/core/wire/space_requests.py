@@ -278,7 +278,7 @@ class CheckMove(Query):
 
 def channels_in(board: BoardState, space: str) -> tuple[str, ...]:
     """Return a space's first channel, and then the others in order of creation."""
-    others = board.settings.spaces.channels[space] - {space}
+    others = board.settings.spaces.channels[space] - {space} - board.settings.trash.hidden
     return (space, *sorted(others, key=lambda name: board.streams.by_name[name].number))
 
 

@@ -64,6 +64,8 @@ REQUIRED_EVENTS: Final = (
     "voted",
     "asked_anonymously",
     "space_joined",
+    "trashed_restored",
+    "trashed_deleted",
     "reported",
     "report_closed",
     "sso_replayed",

@@ -25,10 +25,12 @@ from bulletin.core.board.settings import (
 from bulletin.core.wire.feed import Changes, ListChanges
 from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.people_requests import CreateLink, RevokeLink
+from bulletin.core.wire.replies import Noted
 from bulletin.core.wire.requests import History, PasswordLogin, Publish, Search
 from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.space_replies import SpaceEntered
 from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles, SpaceChannel
+from bulletin.core.wire.trash_requests import DeleteTrashed, MoveToTrash, RestoreFromTrash
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.simulation.board_tier.clients import GROUP_USERS, Call, SimulatedClient
 
@@ -44,6 +46,7 @@ class SpaceClient(SimulatedClient):
 
     _cursor = ""
     _spaces: frozenset[str] = frozenset()
+    _trashed: frozenset[str] = frozenset()
 
     def _send_random_request(self) -> None:
         if not self._cluster.is_load_running:
@@ -69,6 +72,9 @@ class SpaceClient(SimulatedClient):
         if space not in self._spaces or rng.random() < 0.05:
             channels = SpaceChannel("a", "announcements"), SpaceChannel("b")
             return CreateSpace(user, space, channels, members=(one,) * rng.randrange(2))
+        if self._trashed and rng.random() < 0.5:  # Soon, since little else succeeds in the trash.
+            ending = RestoreFromTrash if rng.random() < 0.7 else DeleteTrashed
+            return ending(user, rng.choice(sorted(self._trashed)))
         role, archived = rng.choice((OWNER, MODERATOR, MEMBER, None)), rng.choice((True, None, None))
         return rng.choice(
             (
@@ -76,6 +82,8 @@ class SpaceClient(SimulatedClient):
                 *[CreateLink(user, LinkKind.JOIN, key, space=space, replaces=rng.random() < 0.3)] * 2,
                 RevokeLink(user, token_id(key), space),
                 AddSpaceChannel(user, space, "c"),
+                MoveToTrash(user, channel, whole_space=channel == space),
+                rng.choice((MoveToTrash(user, space, whole_space=True), RestoreFromTrash(user, channel))),
                 *(SetSetting(user, ROLE, place, one, role) for place in (space, channel)),
                 SetSetting(user, MUTED, channel, one, rng.choice((0.5, None))),
                 *[SetSetting(user, SPACE, channel, "", rng.choice((*SPACES, space, channel, None)))] * 2,
@@ -106,6 +114,14 @@ class SpaceClient(SimulatedClient):
     def _note_conversation(self, call: Call) -> None:
         if isinstance(call.outcome, Changes):
             self._cursor = call.outcome.cursor
+        elif isinstance(call.request, MoveToTrash) and isinstance(call.outcome, Noted):
+            self._trashed |= {call.request.channel}
+        elif isinstance(call.request, RestoreFromTrash | DeleteTrashed) and call.request.user == TEACHER:
+            self._trashed -= {call.request.channel}
+            if isinstance(call.outcome, Noted):
+                is_deleted = isinstance(call.request, DeleteTrashed)
+                self._spaces -= {call.request.channel} if is_deleted else set()
+                self._cluster.count_event("trashed_deleted" if is_deleted else "trashed_restored")
         elif isinstance(call.outcome, SpaceEntered):
             self._spaces |= {call.outcome.space}
             if isinstance(call.request, JoinSpace) and not call.outcome.existing:

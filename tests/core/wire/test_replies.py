@@ -86,6 +86,7 @@ from bulletin.core.wire.sso_requests import ProviderChecked, ProviderShown, SsoR
 from bulletin.core.wire.teacher_requests import TeacherList, TeacherOrOwner
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
+from bulletin.core.wire.trash_requests import TrashedItem, TrashList
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
 from tests.support.properties import given, settings
 
@@ -164,6 +165,9 @@ EXAMPLES = {
     RolesChanged: RolesChanged(2),
     SpaceList: SpaceList((Space("calc", "Cálculo", ("calc",), False, 2, "owner", "ana"),), more=True),
     SpaceMembers: SpaceMembers(("ana",), (), ("robo",), ("robo",), ("bia",), {"ana": "Ana"}),
+    TrashList: TrashList(
+        (TrashedItem("calc", "", True, "", ("calc",), 2, 9, 0, "ana", 2e9, 3e9, True, False, 1e9, 7),)
+    ),
     MovePreview: MovePreview(("ana",), ("bia",)),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
     ClassListRead: ClassListRead((ClassListEntry("Ana", (), partial=True),), ()),

@@ -3,11 +3,9 @@
 from typing import NamedTuple
 
 from bulletin.core.board.access.contact import acts_for_teacher
-from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.setting_values import StoredJoinLink
-from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, MAY_INVITE
+from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, MAY_INVITE, MODERATOR, OWNER
 
 
 class JoinLink(NamedTuple):
@@ -69,5 +67,6 @@ def revoke_unauthorized_links(settings: BoardSettings, creator: str) -> None:
     """Revoke a user's links to the spaces that they no longer moderate."""
     for id_ in sorted(settings.spaces.links_by_creator[creator]):
         space = settings.spaces.space_by_link[id_]
-        if not is_moderator(settings, creator, AuthMethod.TOKEN, space):
+        role = settings.roles.stored_roles_in(space).get(creator)  # The space may be restored from the trash.
+        if role not in (OWNER, MODERATOR) and not settings.users.is_administrator(creator):
             settings.set(JOIN_LINK, space, id_, None)

@@ -175,7 +175,7 @@ def _is_managed_by_everybody(settings: BoardSettings, channel: str) -> bool:
 
 
 def has_owner(settings: BoardSettings, channel: str) -> bool:
-    return OWNER in settings.roles.roles_in(channel).values()
+    return OWNER in settings.roles.stored_roles_in(channel).values()
 
 
 def is_claimed(settings: BoardSettings, channel: str) -> bool:

@@ -7,6 +7,7 @@ from itertools import repeat
 from sys import intern
 from typing import Any, Final
 
+from bulletin.core.board.model import split_post_key
 from bulletin.core.board.setting_values import ThreadMark
 
 _new_tuple: Final = tuple.__new__
@@ -44,6 +45,12 @@ class ThreadMarks(MutableMapping[str, ThreadMark]):
 
     def seqs(self) -> dict[str, int]:
         return dict(zip(self._keys, self._seqs, strict=True))
+
+    def threads_in(self, channel: str) -> list[str]:
+        """Return the keys of one channel's threads, in sorted order."""
+        start, end = bisect_left(self._keys, f"{channel} "), bisect_left(self._keys, f"{channel}!")
+        # The range also has the threads of "lab 2" if the channel is "lab".
+        return [key for key in self._keys[start:end] if split_post_key(key)[0] == channel]
 
     def oldest(self) -> str:
         """Return the thread with the lowest clock, and among equals the lowest key."""

@@ -97,23 +97,23 @@ def _finish_appointment(board: BoardState, actor: Actor, change: SettingChange, 
 on_change(ADMINISTRATOR, ChangeRule(check=_check_appointment, effect=_finish_appointment))
 
 
-def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
+def _revoke_access(board: BoardState, actor: Actor, event: Ends, user: str) -> None:
     """End a user's logins, roles and bots, and revoke the links they issued or that reset their password."""
     settings = board.settings
     groups = settings.groups.groups_of(user)
     remove_with(settings, event, user)
-    delete_abandoned(board, groups)
+    delete_abandoned(board, actor, groups)
     drop_links(settings, lambda link: user in (link.user, link.creator))
     revoke_unauthorized_links(settings, user)
     for bot in settings.bots.bots_of(user):
-        _revoke_access(board, event, bot)
+        _revoke_access(board, actor, event, bot)
 
 
 def _change_password(board: BoardState, actor: Actor, change: SettingChange) -> None:
     row_count = len(board.rows)
     store_value(board, actor, change)
     if change.value is None:
-        _revoke_access(board, Ends.WITH_PASSWORD, change.subject)
+        _revoke_access(board, actor, Ends.WITH_PASSWORD, change.subject)
     if len(board.rows) > row_count:  # Even a name without a password may have lost settings.
         audit_change(board.settings, actor, change)
 
@@ -121,9 +121,9 @@ def _change_password(board: BoardState, actor: Actor, change: SettingChange) -> 
 on_change(PASSWORD, ChangeRule(check=_check_account, handler=_change_password))
 
 
-def end_membership(board: BoardState, user: str) -> None:
+def end_membership(board: BoardState, actor: Actor, user: str) -> None:
     """Apply the consequences of a user's removal from the board."""
-    _revoke_access(board, Ends.WITH_REMOVAL, user)
+    _revoke_access(board, actor, Ends.WITH_REMOVAL, user)
     for group in board.settings.groups.created_by(user):
         # Pages don't list a group without posts, so its other members can't leave it.
         if not board.last_seq(group):
@@ -144,7 +144,7 @@ def _removal_limit(revision: int) -> ListLimit | None:
 def _finish_removal(board: BoardState, actor: Actor, change: SettingChange, _previous: object) -> None:
     if not change.value:
         return
-    end_membership(board, change.which)
+    end_membership(board, actor, change.which)
     if actor.revision >= Gate.WIDER_SANCTIONS and not change.keeps_webhooks:
         for name in (change.which, *board.settings.bots.bots_of(change.which)):
             revoke_webhooks_of(board.settings, name)

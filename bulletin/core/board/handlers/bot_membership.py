@@ -49,6 +49,12 @@ def enforce_at_upgrade(board: BoardState, actor: Actor) -> None:
         _enforce(board, actor, channel, bot, may_admit_owner=True)
 
 
+def enforce_in_channel(board: BoardState, actor: Actor, channel: str) -> None:
+    """Check the bots of a restored channel, whose roster no command has checked while it was hidden."""
+    for bot in sorted(filter(board.settings.bots.owner_of, board.settings.roles.roles_in(channel))):
+        _enforce(board, actor, channel, bot, may_admit_owner=False)
+
+
 def _enforce(board: BoardState, actor: Actor, channel: str, bot: str, *, may_admit_owner: bool) -> None:
     """Remove a bot whose owner has no access, or admit its owner if the channel is the bot's alone."""
     settings, roster = board.settings, board.settings.spaces.roster_of(channel)

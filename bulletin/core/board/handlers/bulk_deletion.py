@@ -3,19 +3,21 @@
 from collections import defaultdict
 from collections.abc import Iterable
 from heapq import nsmallest
-from itertools import islice
+from itertools import islice, takewhile
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit_batch
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.batches import Budget
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers.channel_deletion import delete_channel
+from bulletin.core.board.handlers.channel_deletion import delete_channels
 from bulletin.core.board.handlers.evidence import keep_reports
 from bulletin.core.board.handlers.posts import record_deletions, remove_dependents
+from bulletin.core.board.handlers.retention import strip_post
 from bulletin.core.board.reading import seq_ranges
 from bulletin.core.board.results import Batch
 from bulletin.core.board.rows import EditRow
@@ -98,10 +100,11 @@ def remove_reactions(settings: BoardSettings, users: Iterable[str], first_clock:
 def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: RecentPosts) -> Batch:
     """Delete one batch: of posts, or else of reactions, or else of channels. Only posts are counted."""
     findings, is_cleanup = actor.findings, actor.revision >= Gate.FLOOD_CLEANUP
-    delete_posts(board, actor, findings.posts)
-    for stream, seq in findings.posts:
+    posts = _posts_within_budget(board, actor)
+    delete_posts(board, actor, posts)
+    for stream, seq in posts:
         keep_reports(board, actor, stream, seq)
-    count = len(findings.posts) - findings.already_deleted
+    count = len(posts) - findings.already_deleted if posts else 0
     had_others = is_cleanup and not findings.posts and _delete_others(board, actor, recent)
     if count or had_others:
         audit_batch(
@@ -114,6 +117,16 @@ def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: R
     return Batch(count, has_more=is_cleanup and bool(findings.posts or had_others))
 
 
+def _posts_within_budget(board: BoardState, actor: Actor) -> list[tuple[str, int]]:
+    """Strip the found posts, and return those to delete now. The next request finds the others again."""
+    found, budget = list(actor.findings.posts), Budget(board)
+    if actor.revision < Gate.DELETION_IN_BATCHES:
+        return found
+    stripped = list(takewhile(lambda post: strip_post(board, post[0], post[1], budget), found))
+    # The findings don't say which posts were already deleted, so a part of them couldn't be counted.
+    return [] if actor.findings.already_deleted and stripped != found else stripped
+
+
 def _delete_others(board: BoardState, actor: Actor, recent: RecentPosts) -> bool:
     """Delete a batch of recent reactions or of emptied channels, and return whether there were any."""
     settings, since = board.settings, actor.time - RECENT_SECONDS
@@ -121,8 +134,7 @@ def _delete_others(board: BoardState, actor: Actor, recent: RecentPosts) -> bool
     if clocks and remove_reactions(settings, settings.bots.with_bots(recent.author), clocks[0]):
         return True
     channels = _emptied_channels(board, recent.author, actor.time) if recent.everything else []
-    for channel in channels:
-        delete_channel(board, channel)
+    delete_channels(board, actor, channels)
     return bool(channels)
 
 
@@ -137,6 +149,7 @@ def _emptied_channels(board: BoardState, author: str, time: float) -> list[str]:
         name
         for name in sorted(new)
         if board.has_channel(name)
+        and not settings.trash.is_deleting(name)
         and not settings.spaces.is_roster_shared(name)
         and not seq_ranges.gaps(
             settings.posts.bulk_deleted(name), settings.posts.purged_seq(name) + 1, board.last_seq(name)

@@ -78,7 +78,7 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
     is_first_step = not settings.users.is_erased(command.target)
     if is_first_step:
         permit_erasure(settings, actor, names, discards=batch.discards_evidence)
-        _lock_out(board, names)
+        _lock_out(board, actor, names)
         audit(settings, actor, ERASED, "", ERASED_NAME, True)
     if batch.posts:
         delete_posts(board, actor, batch.posts)
@@ -113,13 +113,18 @@ def _erase_anonymous_posts(board: BoardState, actor: Actor, posts: list[tuple[st
         board.settings.set(ASKER, channel, str(seq), None)
 
 
-def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:
+def _lock_out(board: BoardState, actor: Actor, names: AbstractSet[str]) -> None:
     settings = board.settings
-    owned = {each for name in names for each in settings.roles.channels_of(name) if has_owner(settings, each)}
+    owned = {
+        each
+        for name in names
+        for each in settings.roles.stored_channels_of(name)
+        if has_owner(settings, each)
+    }
     for name in sorted(names):
         settings.set(ERASED, "", name, True)
         settings.set(BANNED, "", name, True)
-        end_membership(board, name)
+        end_membership(board, actor, name)
         revoke_webhooks_of(settings, name)
     for channel in sorted(owned):
         if not has_owner(settings, channel):

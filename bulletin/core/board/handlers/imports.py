@@ -92,6 +92,7 @@ class NewChannel(Payload):
 
 def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewChannel) -> None:
     settings, channel = board.settings, command.target
+    board.check_not_in_trash(channel, "canal")
     imported = settings.get(IMPORTED_CHANNEL, channel)
     if imported is not None and imported.source == new.source:
         return
@@ -140,6 +141,7 @@ def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost
     imported, done = settings.get(IMPORTED_CHANNEL, channel), imported_count(settings, channel)
     if imported is None or imported.source != new.source:
         raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
+    settings.trash.check_not_hidden(channel, "canal")
     if new.number <= done:
         return None
     stream = board.streams.by_name[channel]

@@ -48,7 +48,7 @@ def _finish_change(board: BoardState, actor: Actor, change: SettingChange, previ
     finish_role_change(board, actor, channel, user, had_role=previous is not None)
     demote_bots(board.settings, actor, channel, user, previous)
     if board.settings.groups.is_group(channel):
-        delete_abandoned(board, [channel])
+        delete_abandoned(board, actor, [channel])
 
 
 on_change(

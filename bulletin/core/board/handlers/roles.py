@@ -66,15 +66,14 @@ def demote_former_administrators_bots(settings: BoardSettings, user: str) -> Non
     for channel in sorted(
         {each for bot in settings.bots.bots_of(user) for each in settings.roles.rosters[bot]}
     ):
-        if any(
-            role == OWNER and name not in own_names for name, role in settings.roles.roles_in(channel).items()
-        ):
-            _lower_bots(settings, channel, user, settings.roles.role_in(channel, user) or MEMBER)
+        roles = settings.roles.stored_roles_in(channel)
+        if any(role == OWNER and name not in own_names for name, role in roles.items()):
+            _lower_bots(settings, channel, user, roles.get(user, MEMBER))
 
 
 def _lower_bots(settings: BoardSettings, channel: str, user: str, role: str | None) -> None:
     for bot in settings.bots.bots_of(user):
-        if rank_of(settings.roles.role_in(channel, bot)) > rank_of(role):
+        if rank_of(settings.roles.stored_roles_in(channel).get(bot)) > rank_of(role):
             settings.set(ROLE, channel, bot, role)
             revoke_unauthorized_links(settings, bot)
 

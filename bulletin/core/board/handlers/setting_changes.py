@@ -37,6 +37,8 @@ def _check_names(board: BoardState, actor: Actor, _command: Command, change: Set
     rule, subject, which = RULES[change.setting], change.subject, change.which
     if subject and rule.of_channel and not board.has_channel(subject):
         raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
+    if rule.of_channel:
+        board.settings.trash.check_not_hidden(subject, "canal")
     if rule.of_user and not board.has_user(subject):
         raise Refusal(Code.NO_SUCH_USER, "user")
     if rule.key is Key.CHANNEL and change.value is not None and not board.has_channel(which):

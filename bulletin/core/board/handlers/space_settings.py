@@ -46,6 +46,7 @@ _ROSTER_SETTINGS: Final[tuple[AnySetting, ...]] = (ROLE, MUTED)
 def check_space(settings: BoardSettings, name: str, field: str = "espaco") -> None:
     if not settings.spaces.is_space(name):
         raise Refusal(Code.NO_SUCH_CHANNEL, field, Reason.NOT_A_SPACE)
+    settings.trash.check_not_hidden(name, field)
 
 
 def check_not_archived(settings: BoardSettings, space: str, field: str = "espaco") -> None:

@@ -117,6 +117,7 @@ def _create_space(board: BoardState, actor: Actor, command: Command, new: NewSpa
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     if new.without_creator and not has_admin_rights(settings, actor.user, actor.auth):
         raise Refusal(Code.FORBIDDEN, "sem_mim")
+    board.check_not_in_trash(space, "espaco")
     if not _is_free(board, space):
         raise Refusal(Code.NAME_IN_USE, "espaco")
     if len({channel.title for channel in channels}) < len(channels):
@@ -150,6 +151,9 @@ def _add_channel(board: BoardState, actor: Actor, command: Command, new: NewSpac
     check_not_muted(settings, actor, space)
     check_not_archived(settings, space)
     check_room_for_channel(settings, space, "espaco")
+    for channel in settings.trash.covered_by(space):
+        if settings.get(TITLE, channel) == new.title:
+            settings.trash.check_not_hidden(channel, "titulo", Code.NAME_IN_USE)
     if is_title_taken(board, new.title, "", space):
         raise Refusal(Code.NAME_IN_USE, "titulo", Reason.TITLE_IN_USE)
     _reserve_channels(board, actor, 1)

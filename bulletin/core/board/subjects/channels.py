@@ -75,7 +75,8 @@ class Channels:
         if channel not in self._store.by_subject(PRIVATE):
             self._public_channels.add(channel)
         elif (
-            self._spaces.roster_of(channel) == channel and OWNER not in self._roles.roles_in(channel).values()
+            self._spaces.roster_of(channel) == channel
+            and OWNER not in self._roles.stored_roles_in(channel).values()
         ):
             self.ownerless.add(channel)
 

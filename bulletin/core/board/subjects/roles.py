@@ -8,13 +8,15 @@ from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.bots import Bots
 from bulletin.core.board.subjects.multimap import Multimap
 from bulletin.core.board.subjects.spaces import Spaces
+from bulletin.core.board.subjects.trash import Trash
 
 
 class Roles:
     """The channels of a space share the roles and mutes of its first channel."""
 
-    def __init__(self, store: SettingsStore, spaces: Spaces, bots: Bots) -> None:
+    def __init__(self, store: SettingsStore, spaces: Spaces, bots: Bots, trash: Trash) -> None:
         self._store, self._spaces, self._bots = store, spaces, bots
+        self._hidden: Final = trash.hidden
         self._mutes: Final = store.by_subject(MUTED)
         self.rosters: Final[Multimap[str, str]] = Multimap()
         """By user, the channels that store one of their roles."""
@@ -25,6 +27,10 @@ class Roles:
 
         This method and its inverse, `channels_of`, define membership. Don't read the setting directly.
         """
+        return {} if channel in self._hidden else self.stored_roles_in(channel)
+
+    def stored_roles_in(self, channel: str) -> Mapping[str, str]:
+        """Like `roles_in`, but also for a channel in the trash. It must never decide who may read."""
         return self._store.get_all(ROLE, self._spaces.roster_of(channel))
 
     def role_in(self, channel: str, user: str) -> str | None:
@@ -32,6 +38,10 @@ class Roles:
 
     def channels_of(self, user: str) -> AbstractSet[str]:
         """Return the channels in which a user has a role, directly or through a space."""
+        return self.stored_channels_of(user) - self._hidden
+
+    def stored_channels_of(self, user: str) -> AbstractSet[str]:
+        """Like `channels_of`, but including the channels in the trash."""
         shared = self._spaces.channels
         return {each for name in self.rosters[user] for each in shared[name] or (name,)}
 

@@ -17,6 +17,7 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ASKER,
     BULK_DELETED,
+    DELETING,
     DISPLAY_NAME,
     FOLLOWING,
     IMPORTING,
@@ -40,6 +41,7 @@ from bulletin.core.board.settings import (
     RULES,
     SPACE,
     THREAD_READ,
+    TRASHED,
     VOTE,
 )
 from bulletin.core.board.streams import StreamIndex
@@ -52,6 +54,11 @@ COUNTED_POSTS_MAX: Final = 100
 """The new posts of a channel are counted up to this number."""
 
 _CHANNEL: Final = StreamKind.CHANNEL
+
+_BULKY: Final = frozenset(
+    {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, RESOLVED}
+)
+"""A channel's deletion can remove more of these values than the journal holds, and no listener needs them."""
 
 
 class Kind(IntEnum):  # A plain Enum computes its hash in Python.
@@ -137,6 +144,8 @@ class Journal:
 
     def _record_rows(self, index: int, outcome: Outcome) -> None:
         rows = outcome.rows
+        if any(type(row) is SettingRow and row.setting == DELETING for row in rows):
+            rows = tuple(row for row in rows if not (type(row) is SettingRow and row.setting in _BULKY))
         # A post takes its reactions with it. There may be more of them than the journal holds.
         removes_posts = not {EditRow, PurgeRow}.isdisjoint(map(type, rows))
         # The settings that an account or a channel starts with are part of its creation.
@@ -195,6 +204,7 @@ class Journal:
                 Change(Kind.ACCOUNT, which): setting == ROLE,
             }
             candidates |= dict.fromkeys(self._changes_in_space(row), True)
+            candidates |= dict.fromkeys(self._changes_of_hiding(row), True)
         else:
             candidates = {
                 Change(Kind.PERSON, which): rule.key is Key.USER,
@@ -218,6 +228,16 @@ class Journal:
             return [Change(Kind.ACCOUNT, user) for user in self._settings.roles.roles_in(row.subject)]
         channels = self._settings.spaces.channels_affected(row.setting, row.subject)
         return [Change(Kind.CHANNEL, channel) for channel in channels if channel != row.subject]
+
+    def _changes_of_hiding(self, row: SettingRow) -> list[Change]:
+        """Return the changes of a row that trashes or restores channels, or begins their deletion."""
+        settings, name = self._settings, row.subject
+        if row.setting != TRASHED and not (row.setting == PRIVATE and settings.trash.is_deleting(name)):
+            return []
+        # The open reports move between the moderators and the administrators.
+        users = *settings.roles.stored_roles_in(name), *settings.get_all(ADMINISTRATOR)
+        listings = [Change(Kind.LISTING, channel) for channel in settings.trash.covered_by(name)]
+        return listings + [Change(Kind.ACCOUNT, user) for user in users]
 
     def _put(self, change: Change, index: int) -> None:
         changes = self._changes

@@ -448,7 +448,7 @@ def _channel_events(
     board: StateMachine, channel: str, listeners: Listeners, *, is_listed: bool, is_brief: bool
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield a channel's settings for its readers, and what everybody may know of it if that has changed."""
-    if not board.has_channel(channel):
+    if not board.has_channel(channel) or channel in board.settings.trash.hidden:
         if not board.settings.groups.is_group(channel):  # Its last member gets an `account` event.
             yield None, {"event": "channel", "channel": channel, "deleted": True}
         return

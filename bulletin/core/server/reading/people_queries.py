@@ -62,7 +62,9 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
     link = find_link(settings, id_, request.time)
     if link is None:
         raise Refusal(Code.INVALID_LINK, "chave")
-    return LinkChecked(LinkKind(link.kind), link.user, link.expires_at, for_teacher=is_for_teacher(settings, id_))
+    return LinkChecked(
+        LinkKind(link.kind), link.user, link.expires_at, for_teacher=is_for_teacher(settings, id_)
+    )
 
 
 @resolves(ListLinks, Askers.MEMBERS)
@@ -95,7 +97,14 @@ def _board_links(board: StateMachine, request: Request) -> list[Link]:
     check_administrator(board, request)
     settings = board.settings
     return [
-        Link(id_, LinkKind(link.kind), link.user, link.creator, link.expires_at, for_teacher=is_for_teacher(settings, id_))
+        Link(
+            id_,
+            LinkKind(link.kind),
+            link.user,
+            link.creator,
+            link.expires_at,
+            for_teacher=is_for_teacher(settings, id_),
+        )
         for id_ in settings.get_all(LINK)
         if (link := find_link(settings, id_, request.time)) is not None
     ]
@@ -146,7 +155,7 @@ def _describe_account(board: StateMachine, name: str, time: float) -> Account:
         settings.users.is_erased(name),
         board.names.claimed.name_of(name),
         latest,
-        tuple(space for space in spaces if settings.roles.role_in(space, name) == OWNER),
+        tuple(space for space in spaces if settings.roles.stored_roles_in(space)[name] == OWNER),
         0 if settings.bots.owner_of(name) else quota_usage(settings, name)[0],
         settings.get_or_default(SPACE_TITLE, latest),
         not all(map(settings.spaces.is_archived, spaces)),

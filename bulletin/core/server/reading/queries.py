@@ -160,7 +160,7 @@ def _history(board: StateMachine, request: Request, history: History) -> PageQue
         return query
     if query.partner is None:
         if not _may_read(board, request, query.kind, query.stream):
-            raise forbidden(request)
+            raise forbidden(request, board.settings.trash.reason_for(query.stream))
         return query
     sides = conversation_sides(query)
     hidden = [
@@ -260,7 +260,9 @@ def _channel_names(
     if name := query.which:
         if not board.has_channel(name):
             name = board.streams.similar_name(StreamKind.CHANNEL, name) or ""
-        needs_access = query.mine or board.settings.groups.is_group(name)
+        needs_access = (
+            query.mine or board.settings.groups.is_group(name) or name in board.settings.trash.hidden
+        )
         is_hidden = needs_access and not _may_read(board, request, StreamKind.CHANNEL, name)
         return (name,) if board.has_channel(name) and not is_hidden else (), False
     if not query.mine:
@@ -414,7 +416,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         shown["grupos_recebido"] = times
     shown |= {kind: sorted(readable_with(kind)) for kind in (ANNOUNCEMENTS, THREADED)}
     if has_admin_rights(settings, request.user, request.auth_method):
-        shown["sem_dono"] = sorted(settings.channels.ownerless)
+        shown["sem_dono"] = sorted(settings.channels.ownerless - settings.trash.hidden)
     if imported := {name: last_imported_seq(settings, name) for name in readable_with(IMPORTED_CHANNEL)}:
         shown["importados"] = imported
     if request.user == user or not settings.users.has_password(user):
@@ -459,8 +461,8 @@ def _settings_for_login(board: StateMachine, user: str, readable: list[StreamHea
 
 
 def _all_private_channels(board: StateMachine, user: str) -> list[str]:
-    others_groups = board.settings.groups.groups_without(user)
-    return [name for name in board.settings.by_subject(PRIVATE) if name not in others_groups]
+    unlisted = board.settings.groups.groups_without(user) | board.settings.trash.hidden
+    return [name for name in board.settings.by_subject(PRIVATE) if name not in unlisted]
 
 
 def _members_of_groups(board: StateMachine, user: str) -> dict[str, list[str]]:

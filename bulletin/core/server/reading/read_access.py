@@ -12,7 +12,7 @@ from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.operations import Query
 from bulletin.core.wire.replies import Result
@@ -79,10 +79,11 @@ def check_and_resolve(board: StateMachine, request: Request, query: Any) -> Tabl
     return resolver(board, request, query)
 
 
-def forbidden(request: Request) -> Refusal:
+def forbidden(request: Request, reason: Reason | None = None) -> Refusal:
     """Return the refusal for a forbidden read: ``NOT_AUTHORIZED`` if unauthenticated, else ``FORBIDDEN``."""
     return Refusal(
-        Code.NOT_AUTHORIZED if request.auth_method is AuthMethod.UNAUTHENTICATED else Code.FORBIDDEN
+        Code.NOT_AUTHORIZED if request.auth_method is AuthMethod.UNAUTHENTICATED else Code.FORBIDDEN,
+        reason=reason,
     )
 
 
@@ -102,4 +103,4 @@ def check_channel(board: StateMachine, request: Request, channel: str) -> None:
     if not board.has_channel(channel):
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
     if not may_read(board.settings, request.user, request.auth_method, StreamKind.CHANNEL, channel):
-        raise forbidden(request)
+        raise forbidden(request, board.settings.trash.reason_for(channel))

@@ -196,10 +196,14 @@ class _Channels:
         return channel in self._readable
 
     def called(self, typed: str) -> Collection[str]:
-        settings, found = self._board.settings, self._called_on_board(typed)
+        found = self._called_on_board(typed)
         if not typed.startswith("#"):
-            found = {each for name in found for each in settings.spaces.channels[name] or (name,)}
+            found = {each for name in found for each in self._channels_in(name) or (name,)}
         return found or self._titles_in_spaces.get(search_form(typed), ())
+
+    def _channels_in(self, space: str) -> tuple[str, ...]:
+        # A readable space may have a channel in the trash.
+        return tuple(filter(self.is_readable, self._board.settings.spaces.channels[space]))
 
     @cached_property
     def _titles_in_spaces(self) -> dict[str, list[str]]:
@@ -246,7 +250,7 @@ class _Channels:
         if len(titles) > _FOLDED_CHANNELS_MAX:
             return []
         return [
-            _Space((search_form(space), search_form(title)), _padded_words(title), tuple(channels[space]))
+            _Space((search_form(space), search_form(title)), _padded_words(title), self._channels_in(space))
             for space, title in titles.items()
         ]
 

@@ -56,7 +56,11 @@ def _list_spaces(board: StateMachine, request: Request, query: ListSpaces) -> Sp
     else:
         candidates = settings.roles.channels_of(user)
     after = query.after or ""
-    remaining = (name for name in candidates if name > after and settings.spaces.is_space(name))
+    remaining = (
+        name
+        for name in candidates
+        if name > after and settings.spaces.is_space(name) and name not in settings.trash.hidden
+    )
     names = nsmallest(SPACES_PER_PAGE + 1, remaining)
     page = tuple(_describe(board, name, user) for name in names[:SPACES_PER_PAGE])
     usage = channel_usage(board.streams, settings, REVISION_OF_LEVEL[board.level])
@@ -129,6 +133,7 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
     settings, channel = board.settings, query.channel
     if not board.has_channel(channel):
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
+    settings.trash.check_not_hidden(channel, "canal")
     if role_of(settings, request.user, request.auth_method, channel) != OWNER:
         raise forbidden(request)
     actor = Actor(request.user, request.auth_method, request.time, 0)

@@ -55,12 +55,14 @@ ENROLMENT_WRITES = (
     change("privado", None, channel="diario"),
     change("espaco", "clube", channel="diario"),
     change("arquivado", None, channel="antigo"),
+    write("restore", channel="jogado"),
 )
 
 OTHER_WRITES = {
     "has a test of its own below": "join_space login report",
     "shares the check of join links with `login`": "sso_login",
     "takes something back": "delete revoke_bot revoke_link revoke_webhook cancel_upload removido",
+    "only hides or deletes": "trash delete_trashed",
     "concerns only the user's own account": (
         "accept_invitation add_bot end_logins extend_login follow mark_thread mark_thread_unread "
         "push_key reset_password subscribe_push terminal_token test_push upload "
@@ -140,6 +142,8 @@ class EarlierConversationTests(SchoolCase):
 
     def test_pupils_of_different_classes_cannot_reach_each_other(self):
         self.board.do("ana", "channel", channel="diario", private=True)
+        self.board.do("ana", "channel", channel="jogado")
+        self.board.do("ana", "trash", channel="jogado")
         self.create_space("ana", "antigo")
         self.board.set("ana", "arquivado", channel="antigo")
         self.board.do("ana", "set_roles", space="clube", owners=["prof"])  # without her consent

@@ -55,6 +55,8 @@ STATES = {
 STATES["private_archived"] = STATES["private"] + STATES["archived"]
 STATES["ownerless_archived"] = STATES["ownerless"] + STATES["archived"]
 STATES["deleted"] = (*STATES["private"], {"setting": "removido", "value": True, "channel": CHANNEL})
+STATES["trashed"] = ({"service": "trash", "channel": CHANNEL},)
+"""The operator has trashed the public channel."""
 
 SPACE_STATES = {"space": "private", "space_archived": "private_archived"}
 """In these, the channel inherits roles, mutes and archiving. `TABLE` must hold as in the equivalent state."""
@@ -70,7 +72,7 @@ def allow(usually: set[str], **exceptions: set[str]) -> Allowed:
 
 def in_channel(usually: set[str], **exceptions: set[str]) -> Allowed:
     """Return the allowed callers for an operation that needs the channel to exist."""
-    return allow(usually, deleted=NOBODY, **exceptions)
+    return allow(usually, **{"deleted": NOBODY, "trashed": NOBODY} | exceptions)
 
 
 def writing(usually: set[str], **exceptions: set[str]) -> Allowed:
@@ -110,6 +112,7 @@ REVIEW = allow(
     ownerless=MODERATORS - {"owner"},
     ownerless_archived=MODERATORS - {"owner"},
     deleted=ADMINISTRATOR,
+    trashed=ADMINISTRATOR,
 )
 """Only the caller has their role, so the administrator finds an ownerless channel without moderators."""
 
@@ -191,7 +194,7 @@ TABLE = (
     Row("busiest", {}, ADMINISTER),
     Row("lockouts", {}, ADMINISTER),
     *(Row(name, {}, allow(ACCOUNTS)) for name in ("grants", "extend_login", "end_logins")),
-    Row("check_webhook", {"key": KEY} | HERE, in_channel(READERS)),
+    Row("check_webhook", {"key": KEY} | HERE, in_channel(READERS, trashed=READERS)),
     setting("limite_ritmo", True, ADMINISTER),
     setting("sem_limite", True, ADMINISTER, which="bystander"),
     Row("about", {}, ANYBODY),
@@ -224,6 +227,8 @@ TABLE = (
     Row("keep_report", {"report": ..., "days": 0}, allow(set())),  # it is open; see test_kept_reports.py
     Row("close_report", {"report": ...}, REVIEW),
     Row("report", {"seq": 2} | HERE, {state: READ[state] & named(PEOPLE)[state] for state in STATES}),
+    Row("list_trash", {}, allow(ACCOUNTS)),
+    Row("list_trash", {}, allow(NOBODY, trashed=OWNERS), CHANNEL),
     Row("left_posts", {}, allow(ACCOUNTS)),
     Row("imports", {"source": "s"}, allow(NOBODY)),
     Row("push_key", {}, allow(CALLERS - LEGACY)),
@@ -264,7 +269,12 @@ TABLE = (
     Row("channels", {}, LIST),
     Row("settings", {}, LIST),
     Row("settings", {"log": True}, ADMINISTER),
-    Row("webhooks", HERE, in_channel(OWNERS, ownerless=READERS, ownerless_archived=READERS), token_id(KEY)),
+    Row(
+        "webhooks",
+        HERE,
+        in_channel(OWNERS, ownerless=READERS, ownerless_archived=READERS, trashed=ADMINISTRATOR),
+        token_id(KEY),
+    ),
     Row("webhooks", {}, ADMINISTER, "legacy_webhook"),
     Row("login", {}, named(PEOPLE)),
     Row("present", {}, named(PEOPLE)),
@@ -289,7 +299,7 @@ TABLE = (
     Row(
         "revoke_webhook",
         {"webhook": token_id(OTHER_KEY)} | HERE,
-        in_channel(OWNERS, ownerless=WRITERS, ownerless_archived=WRITERS),
+        in_channel(OWNERS, ownerless=WRITERS, ownerless_archived=WRITERS, trashed=ADMINISTRATOR),
     ),
     Row("revoke_webhook", {"webhook": ...}, ADMINISTER),
     setting("topico", "outro", MODERATE | {"ownerless": WRITERS}, **HERE),
@@ -326,6 +336,9 @@ TABLE = (
     setting("anuncios", True, OWN, **HERE),
     setting("privado", True, OWN, **HERE),
     setting("arquivado", True, OWN, **HERE),
+    Row("delete_trashed", HERE, allow(NOBODY, trashed=ADMINISTRATOR)),
+    Row("trash", HERE, OWN),
+    Row("restore", HERE, OWN),
     setting("removido", True, OWN, **HERE),
     setting("criar_canais", "todos", ADMINISTER),
     setting("contato", "todos", ADMINISTER),
@@ -340,7 +353,7 @@ def in_space(active: set[str], archived: set[str] | None = None) -> Allowed:
 THERE, ROSTER = {"space": SPACE}, {"channel": SPACE}
 SPACE_TABLE = (
     Row("spaces", {}, in_space(MEMBERS), SPACE),
-    Row("spaces", {"names": [SPACE]}, in_space(MEMBERS | ADMINISTRATOR), SPACE),
+    Row("spaces", {"names": [SPACE]}, in_space(MEMBERS | ADMINISTRATOR), "member_count"),
     Row("spaces", {"all": True}, in_space(ADMINISTRATOR), SPACE),
     Row("space_members", THERE, in_space(MEMBERS | ADMINISTRATOR)),
     Row("check_move", THERE | {"channel": "anexo"}, in_space(OWNERS, NOBODY)),
@@ -365,6 +378,9 @@ SPACE_TABLE = (
     Row("join_space", {"key": JOIN_KEY}, in_space(ACCOUNTS - {"former_member"}, NOBODY)),
     Row("revoke_link", THERE | {"link": token_id(JOIN_KEY)}, in_space(MODERATORS)),
     setting("arquivado", None, in_space(OWNERS), whole_space=True, **ROSTER),
+    Row("trash", ROSTER, in_space(NOBODY)),
+    Row("trash", ROSTER | {"whole_space": True}, in_space(OWNERS)),
+    Row("delete_trashed", ROSTER, in_space(OWNERS)),
 )
 """These follow `TABLE` in the `SPACE_STATES`."""
 
@@ -487,7 +503,7 @@ class PermissionTests(AccountsTestCase):
         own = own_settings.get(caller, [])
         changes = self.prepare_space(owner, own, state) if state in SPACE_STATES else STATES[state]
         for fields in (*texts, *own, *changes):
-            self.assertEqual(self.administer("set", **fields)["status"], "sucesso")
+            self.assertEqual(self.administer(**{"service": "set"} | fields)["status"], "sucesso")
         return credentials
 
     def prepare_space(self, owner, own_settings, state):
@@ -532,6 +548,7 @@ class PermissionTests(AccountsTestCase):
                     (row.operation, "shows", text)
                     for text in (TEXT, TITLE, TOPIC, FILE_NAME)
                     if text in shown
+                    and not (text == TITLE and row.operation == "list_trash" and caller in OWNERS)
                 ]
         self.assertEqual(wrong, [])
 

@@ -5,11 +5,13 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access import audit_log
 from bulletin.core.board.access.shares import SHARES_WITHOUT_PASSWORD
+from bulletin.core.board.batches import BATCH_COST
 from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.reactions import EMOJIS_MAX, EMOJIS_PER_USER_MAX, StoredReaction
 from bulletin.core.board.gates import REVISION
 from bulletin.core.board.handlers import marks
+from bulletin.core.board.handlers.channel_deletion import DELETE_BATCH, DeletionBatch
 from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.settings import REACTION, REMOVED
 from bulletin.core.board.state_machine import StateMachine
@@ -104,6 +106,12 @@ class DeletedChannelTests(SynchronousTestCase):
                 payload = SettingChange(REMOVED, step[1:], "", value=True).pack()
                 command = attrs.evolve(command, kind=SET.kind, target="", payload=payload)
             errors.append(driver.answer(command).code)
+            batch = {
+                "kind": DELETE_BATCH.kind,
+                "target": step[1:],
+                "payload": DeletionBatch(BATCH_COST).pack(),
+            }
+            driver.answer(attrs.evolve(command, id=f"{number:032x}", **batch))  # as the leader would
         return errors
 
     def test_only_live_channels_count_against_the_limit(self):

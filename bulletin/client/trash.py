@@ -1,0 +1,39 @@
+"""The coroutines of `Board` that use the trash."""
+
+from bulletin.client.directory import DirectoryOperations
+from bulletin.core.wire import trash_requests as requests
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.replies import Noted
+
+
+class TrashOperations(DirectoryOperations):
+    """A base class of `bulletin.client.Board`."""
+
+    async def trash_space(self, space: str) -> None:
+        """Move a space with all its channels to the trash, from which it can be restored for 30 days."""
+        await self.ask(requests.MoveToTrash(self.user, space, whole_space=True), Noted)
+
+    async def trash_channel(self, channel: str) -> None:
+        """Move a channel to the trash. A space's first channel goes there only with `trash_space`."""
+        await self.ask(requests.MoveToTrash(self.user, channel), Noted)
+
+    async def restore(self, name: str) -> None:
+        """Restore a space or a channel from the trash, with its posts, attachments and members."""
+        await self.ask(requests.RestoreFromTrash(self.user, name), Noted)
+
+    async def delete_trashed(self, name: str) -> None:
+        """Permanently delete a space or a channel that is in the trash.
+
+        A very large deletion can outlast the timeout. The board still finishes it.
+        """
+        await self.ask(requests.DeleteTrashed(self.user, name), Noted)
+
+    async def trashed(self) -> list[requests.TrashedItem]:
+        """Return the spaces and channels in the trash that this user owns. Administrators get all."""
+        found: list[requests.TrashedItem] = []
+        while True:
+            request = requests.ListTrash(ReadLevel.LINEARIZABLE, self.user, found[-1].name if found else None)
+            page = await self.ask(request, requests.TrashList)
+            found += page.items
+            if not (page.more and page.items and page.items[-1].name > (request.after or "")):
+                return found
