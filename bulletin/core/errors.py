@@ -715,6 +715,56 @@ class Reason(Enum):
         "As notificações push estão desligadas neste mural. Quem o opera pode ligá-las, iniciando-o sem --no-push.",
         "Push notifications are switched off on this board. Its operator can switch them on by starting it without --no-push.",
     )
+    MAIL_OFF = (
+        "correio_desligado",
+        "Este mural não está enviando e-mails. Fale com um administrador.",
+        "This board is not sending e-mail. Ask an administrator.",
+    )
+    NO_MAIL_SERVER = (
+        "sem_smtp",
+        "O líder não tem servidor de e-mail. Reinicie todos os servidores com --smtp e --mail-from.",
+        "The leader has no mail server. Restart every server with --smtp and --mail-from.",
+    )
+    MAIL_NEEDS_PAGE = (
+        "correio_sem_pagina",
+        "Os links dos e-mails precisam do endereço da página. Defina-o com --address ou o comando 'page'.",
+        "Links in mails need the URL of the web UI. Set it with --address or the command 'page'.",
+    )
+    MAIL_ROUND_OPEN = (
+        "rodada_aberta",
+        "Uma rodada de resumos já começou. Espere que ela termine.",
+        "A round of summaries has already begun. Wait until it ends.",
+    )
+    INVALID_EMAIL = (
+        "email_invalido",
+        "Este endereço de e-mail é inválido. Digite um só, sem acentos, como ana@example.org.",
+        "This e-mail address is invalid. Type a single one, without accents, like ana@example.org.",
+    )
+    NO_EMAIL = (
+        "sem_email",
+        "Sua conta não tem endereço de e-mail. Adicione um primeiro.",
+        "Your account has no e-mail address. Add one first.",
+    )
+    NO_RESET_BY_MAIL = (
+        "sem_redefinicao",
+        "A senha desta conta não pode ser redefinida por e-mail. Se a esquecer, fale com um administrador.",
+        "This account's password cannot be reset by mail. If you forget it, ask an administrator.",
+    )
+    WRONG_CODE = (
+        "codigo_incorreto",
+        "O código está incorreto. Confira o e-mail mais recente.",
+        "The code is wrong. Check the latest mail.",
+    )
+    EXPIRED_CODE = (
+        "codigo_expirado",
+        "O código expirou ou foi pedido em outro dispositivo. Peça um novo.",
+        "The code has expired, or was requested on another device. Ask for a new one.",
+    )
+    TOO_MANY_CODES = (
+        "codigos_demais",
+        "Foram pedidos códigos demais para esta conta ou este endereço. Tente de novo amanhã.",
+        "Too many codes were requested for this account or address. Try again tomorrow.",
+    )
     LIST_TOO_LONG = (
         "lista_longa",
         "A lista é longa demais. O limite é de 5.000 pessoas e 768 KiB. Divida-a, ou tire algumas colunas.",

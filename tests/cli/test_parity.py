@@ -107,6 +107,10 @@ ENTRY_POINTS = {
     # Single sign-on needs a browser, and `bulletin sso` uses the control socket.
     **dict.fromkeys(("sso", "sso_login", "terminal_token"), (None, None, None)),
     **dict.fromkeys(("sso_set", "sso_check", "sso_unlinked", "sso_release"), (None, None, None)),
+    # Nobody scripts their own e-mail, and `bulletin mail` uses the control socket.
+    **dict.fromkeys(("email", "set_email", "confirm_email", "email_options"), (None, None, None)),
+    **dict.fromkeys(("request_reset", "stop_summaries"), (None, None, None)),
+    **dict.fromkeys(("mail_status", "mail_set", "mail_test", "mail_send"), (None, None, None)),
     # These fill parts of the web UI that have no counterpart in a terminal.
     "about": ("about", None, None),
     "files": ("files", None, None),

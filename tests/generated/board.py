@@ -25,6 +25,7 @@ from tests.generated.comparison import assert_same_state
 from tests.generated.invariants import find_violations
 from tests.generated.restoring import use_real_schema
 from tests.support.id_tokens import TokenIssuer
+from tests.support.mail_gateway import ScriptedMail
 from tests.support.memory_cluster import ClientCall, MemoryCluster
 
 OPERATOR = "(operator)"
@@ -74,6 +75,7 @@ class CheckedBoard:
         self.disk.blobs.is_shared = True  # As with S3, so that the board stores its claim.
         self._issuer = TokenIssuer(lambda: cluster.now.wall)
         cluster.fetch_keys, cluster.push_gateway = self._issuer.fetch_keys, ScriptedGateway(cluster)
+        cluster.mail_gateway = ScriptedMail(cluster)
         self.tokens = {}
         """The latest token or key of each user, bot and webhook."""
         self.succeeded: list[Request] = []

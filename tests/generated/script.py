@@ -304,6 +304,24 @@ def trash(board):
 
 
 @scene
+def mail(board):
+    mails = board.cluster.mail_gateway
+    board.set("root", "pagina", "https://board.invalid")
+    board.do(OPERATOR, "mail_test", email="root@school.invalid")
+    board.do(OPERATOR, "mail_set", on=True, times="07:00", zone="America/Sao_Paulo", sso_addresses="verified")
+    board.do("bia", "set_email", email="bia@school.invalid", password=PASSWORD, resets=True)
+    board.do("bia", "confirm_email", code=mails.take()[-1].content.code)
+    board.do("bia", "email_options", language="pt")
+    board.do("bia", "email")
+    board.do("caio", "message", dst="bia", message="Viu?")
+    board.do(OPERATOR, "mail_send")
+    board.do("davi", "stop_summaries", key=mails.take()[-1].content.key)
+    board.do("davi", "request_reset", which="bia")
+    board.do("davi", "check_link", key=mails.take()[-1].content.key)
+    board.do(OPERATOR, "mail_status")
+
+
+@scene
 def imports(board):
     board.do(OPERATOR, "import_user", user="antiga", source="slack", verifier="01")
     board.do(OPERATOR, "import_channel", channel="acervo", source="slack", total=3, topic="2019")

@@ -206,6 +206,13 @@ class AccessControlTests(BoardTestCase):
             "terminal_token": ({"user": ana, "key": "bib_" + "t" * 32},),
             "check_contact": ({"user": ana, "channel": private}, {"user": ana, "with": ana}),
             "preview_contact": ({"contact": "colegas"},),
+            **dict.fromkeys(
+                ("email", "email_options", "mail_status", "mail_set", "mail_send"), ({"user": ana},)
+            ),
+            **dict.fromkeys(("set_email", "mail_test"), ({"user": ana, "email": "a@b.invalid"},)),
+            "confirm_email": ({"user": ana, "code": "1"},),
+            "request_reset": ({"which": ana},),
+            "stop_summaries": ({"key": key},),
             "busiest": ({},),
             **dict.fromkeys(("lockouts", "grants", "extend_login", "end_logins"), ({"user": ana},)),
             "check_webhook": ({"channel": public, "key": key},),

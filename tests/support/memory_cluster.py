@@ -96,6 +96,7 @@ class MemoryServer:
             derive=self._derive,
             etcd=self.etcd(),
             push=self.cluster.push_gateway,
+            mail=self.cluster.mail_gateway,
             fetch_keys=self.fetch_keys,
         )
         self._tick(self.life)
@@ -264,6 +265,7 @@ class MemoryCluster:
     trace = False
     fetch_keys: Any = staticmethod(without_network)
     push_gateway: Any = None
+    mail_gateway: Any = None
 
     def __init__(
         self,

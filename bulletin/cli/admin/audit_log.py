@@ -100,6 +100,7 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.LINK, LinkKind.RESET): N_("{by} issued a password reset link for {whom}"),
     (settings.LINK, False): N_("{by} revoked a link"),
     (settings.PASSWORD_RESET, True): N_("the password of {whom} was reset with a link from {by}"),
+    (settings.MAILED_LINK, True): N_("the password of {whom} was reset with a link mailed to {by}"),
     (settings.PINNED, True): N_("{by} pinned message {whom} in {channel}"),
     (settings.PINNED, False): N_("{by} unpinned message {whom} in {channel}"),
     (settings.ANNOUNCEMENTS, True): N_("{by} made {channel} an announcement channel"),

@@ -24,6 +24,7 @@ from bulletin.core.board.subjects.channels import Channels
 from bulletin.core.board.subjects.files import Files
 from bulletin.core.board.subjects.groups import Groups
 from bulletin.core.board.subjects.logins import Logins
+from bulletin.core.board.subjects.mail import Mail
 from bulletin.core.board.subjects.posts import Posts
 from bulletin.core.board.subjects.reactions import ReactionIndex
 from bulletin.core.board.subjects.reports import ReportIndex
@@ -59,6 +60,7 @@ class BoardSettings(SettingsStore):
         self.groups: Final = Groups(self, self.users, self.roles)
         self.posts: Final = Posts(self)
         self.anonymous: Final = AnonymousPosts(self)
+        self.mail: Final = Mail(self)
         self.files: Final = Files(self)
         self.reactions: Final = ReactionIndex(self)
         self.attention: Final = AttentionIndex(self)

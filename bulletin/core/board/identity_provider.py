@@ -3,7 +3,7 @@
 from typing import Final, NamedTuple
 
 DEFAULT_SCOPE: Final = "openid profile email"
-"""Google sends the claim ``hd`` only with ``email``. No address is stored, except as a name claim."""
+"""Google sends the claim ``hd`` only with ``email``."""
 
 GOOGLE_ISSUER: Final = "https://accounts.google.com"
 

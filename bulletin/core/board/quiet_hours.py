@@ -12,8 +12,8 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
 from bulletin.core.errors import Code, Reason, Refusal
 
-_TIME: Final = "([01]?[0-9]|2[0-3]|24(?![:h.](?!00)[0-9]))(?:[:h.]([0-5][0-9])|h)?"
-_HOURS: Final = re.compile(rf"{_TIME} ?[-\u2013] ?{_TIME} (.+)", re.IGNORECASE)
+TIME_PATTERN: Final = "([01]?[0-9]|2[0-3]|24(?![:h.](?!00)[0-9]))(?:[:h.]([0-5][0-9])|h)?"
+_HOURS: Final = re.compile(rf"{TIME_PATTERN} ?[-\u2013] ?{TIME_PATTERN} (.+)", re.IGNORECASE)
 
 
 @cache
@@ -36,7 +36,7 @@ def normalize_quiet_hours(text: object, field: str) -> str:
 
 
 @cache
-def _zone(name: str) -> tzinfo:
+def load_zone(name: str) -> tzinfo:
     try:
         return ZoneInfo(name)
     except ZoneInfoNotFoundError:
@@ -48,5 +48,5 @@ def covers(hours: str, minute: int) -> bool:
     """Return whether stored quiet hours include a minute since the epoch. They exclude their end."""
     interval, zone = hours.split(" ")
     start, end = interval.split("-")
-    local = f"{datetime.fromtimestamp(minute * 60, _zone(zone)):%H:%M}"
+    local = f"{datetime.fromtimestamp(minute * 60, load_zone(zone)):%H:%M}"
     return start <= local < end if start < end else not end <= local < start

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any, Final, Generic, TypeVar, cast
 
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
+from bulletin.core.board.mail_values import MailConfig, MailedLink, MailRound, StoredEmail
 from bulletin.core.board.setting_rules import (
     SECONDS,
     TRUE,
@@ -605,6 +606,28 @@ MARKED_UNREAD: Final = declare("fio_nao_lido", Scope.OWN, Key.POST, record(Threa
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD | Ends.WITH_POST, restricts=False,
     first_level=21, personal=[Personal(Place.SUBJECT, export={})])
 """The user has marked a thread as unread, so its first post counts whatever the read positions say."""
+
+# E-mail; see `bulletin.core.server.mail`
+
+MAIL_ON: Final = declare("correio", Scope.BOARD, Key.NONE, TRUE,
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22)
+"""The operator has switched e-mail on, so pages offer it."""
+
+MAIL_CONFIG: Final = declare("correio_config", Scope.BOARD, Key.NONE, record(MailConfig),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+
+MAIL_ROUND: Final = declare("correio_rodada", Scope.BOARD, Key.NONE, record(MailRound),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+
+EMAIL: Final = declare("email", Scope.USER, Key.NONE, record(StoredEmail),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, first_level=22,
+    personal=[Personal(Place.SUBJECT, export={"address": "address", "is_confirmed": "confirmed",
+            "language": "language", "summaries": "summaries", "resets": "resets"})])
+
+MAILED_LINK: Final = declare("link_email", Scope.USER, Key.OTHER, record(MailedLink),
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False, first_level=22,
+    personal=[Personal(Place.SUBJECT, export={"issued_at": "time", "expires_at": "expires"})])
+"""A `MailedLink` for the :func:`token_id` of each key."""
 
 # Single sign-on; see `bulletin.core.board.access.identities`
 

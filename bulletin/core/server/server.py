@@ -50,6 +50,8 @@ from bulletin.core.server.deletions import Deletions
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.operations import FeedOperations
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
+from bulletin.core.server.mail.gateway import MailGateway
+from bulletin.core.server.mail.mailer import Mailer
 from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.operations import DisabledPush
 from bulletin.core.server.push.pusher import Pusher
@@ -131,6 +133,7 @@ class ServerCore:
     :param derive: derives keys from passwords. The default is only suitable for simulations.
     :param etcd: the etcd backend that holds the log, or None if the servers replicate it with Raft.
     :param push: sends Web Push messages, or None to refuse subscriptions.
+    :param mail: sends e-mail, or None if there is no mail server.
     :param fetch_keys: downloads the keys of the single sign-on provider.
     """
 
@@ -149,6 +152,7 @@ class ServerCore:
         derive: DeriveKey = derive_at_once,
         etcd: "EtcdBackend | None" = None,
         push: PushGateway | None = None,
+        mail: MailGateway | None = None,
         fetch_keys: FetchKeys = without_network,
     ) -> None:
         self.settings: Final = settings
@@ -233,7 +237,13 @@ class ServerCore:
         self._deletions: Deletions = Deletions(
             self.requests, self._context, lambda: self._run_job(self._deletions.tick)
         )
-        self._register_features(provider_keys, password_salt)
+        passwords = PasswordLogins(
+            self.time, now, password_salt, self.requests.command, self.security_log.record_lockout
+        )
+        self.mailer: Final = Mailer(
+            self._context, self.time, self.requests, passwords, lambda: self.replica, mail
+        )
+        self._register_features(provider_keys, passwords)
         self._jobs: Final[Sequence[Job]] = (
             lambda replica, _: provider_keys.tick(replica.board.settings.logins.provider),
             DateRecorder(self.requests, self.time, self.notices).tick,
@@ -241,6 +251,7 @@ class ServerCore:
             self._deletions.tick,
             self._upgrades.tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),
+            *(() if mail is None else (self.mailer.tick_resets, self.mailer.tick)),
             self.blobs.claim.tick,
         )
         self.replica: Replica | None = None
@@ -251,14 +262,14 @@ class ServerCore:
         if opened.board is not None:
             self._open_replica(opened)
 
-    def _register_features(self, provider_keys: ProviderKeys, salt: bytes) -> None:
+    def _register_features(self, provider_keys: ProviderKeys, passwords: PasswordLogins) -> None:
         features, command = self.requests.features, self.requests.command
-        passwords = PasswordLogins(self.time, self._now, salt, command, self.security_log.record_lockout)
         passwords.register(features)
         provider_keys.register(features)
         SsoLogins(provider_keys, passwords, command, self.notices).register(features)
         self.security_log.register(features)
         self._deletions.register(features)
+        self.mailer.register(features)
         post_inspection.register(features)
         file_requests.register(features, lambda: self._journal().board_id)
         FeedOperations(self.publisher, self._journal).register(features)

@@ -69,9 +69,10 @@ SETTINGS: Final = {
     "fios_moderados": "moderated_threads", "minhas_anonimas": "own_anonymous_posts",
     "silencio_oculto": "hidden_mutes",
     "denuncias": "open_reports", "provas": "kept_reports",
+    "correio": "mail",
     "provedor": "provider",
     # only in a personal export
-    "vinculo": "linked_identity",
+    "vinculo": "linked_identity", "email": "email", "link_email": "mailed_reset_link",
     "criador_gancho": "created_webhook", "prova": "kept_report",
     "denuncia": "report", "autor_anonimo": "anonymous_post", "fio_nao_lido": "marked_unread",
     "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",

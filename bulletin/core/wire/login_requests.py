@@ -46,8 +46,8 @@ class ExtendLogin(Write):
 class EndLogins(Write):
     """A request to end the user's other logins.
 
-    :param revokes: whether to revoke the user's bots, webhooks and links too.
-    :param kept: the ids of those that are not revoked.
+    :param revokes: whether to revoke the user's bots, webhooks and links too, and to forbid resets by mail.
+    :param kept: the ids of those that are not revoked. ``email`` keeps resets by mail.
     :param unlink_password: the user's password, to unlink their single sign-on identity as well.
     """
 
@@ -89,6 +89,7 @@ class GrantList(Reply):
     :param more: whether the list was truncated.
     :param provider: the label of the provider at which the user has a linked identity, or empty.
     :param may_unlink: whether the user's password can unlink that identity.
+    :param email: the user's e-mail address, or empty.
     """
 
     grants: Annotated[tuple[Grant, ...], objects_field("acessos grants", Grant)]
@@ -96,6 +97,7 @@ class GrantList(Reply):
     provider: Annotated[str, Field("provedor provider", string, "")] = ""
     linked_at: Annotated[float, Field("vinculado linked", _TIME, 0.0)] = 0.0
     may_unlink: Annotated[bool, Field("pode_desvincular may_unlink", FLAG, default=False)] = False
+    email: Annotated[str, Field("email", string, "")] = ""
 
 
 @operation("listar acessos", "grants", result=GrantList, budget=budgets.NAMES, first_level=20)

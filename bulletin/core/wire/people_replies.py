@@ -48,6 +48,7 @@ class About(Reply):
 
     :param sso: the name of its single sign-on provider, or empty.
     :param page_url: the URL of its web UI, or empty if that is not set or the server is older than 1.1.
+    :param has_mail: whether e-mail is switched on.
     :param privacy_url: the URL of the institution's privacy notice, or empty.
     """
 
@@ -58,6 +59,7 @@ class About(Reply):
     is_sso_required: Annotated[bool, Field("sso_required", FLAG, default=False)] = False
     page_url: Annotated[str, Field("pagina page_url", string, "")] = ""
     privacy_url: Annotated[str, Field("privacidade privacy_url", string, "")] = ""
+    has_mail: Annotated[bool, Field("correio mail", FLAG, default=False)] = False
 
     @property
     def access(self) -> str:
@@ -140,6 +142,7 @@ class LinkChecked(Reply):
     :param expires: when it expires, in seconds since the epoch.
     :param title: the title or name of that space.
     :param creates_accounts: whether a join link also works for somebody without an account.
+    :param is_mailed: whether it is a reset link from a mail, which cannot link an identity.
     :param for_teacher: whether it is a teacher's invitation.
     """
 
@@ -149,6 +152,7 @@ class LinkChecked(Reply):
     title: Annotated[str, Field("titulo title", validation.name, "")] = ""
     creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
     for_teacher: Annotated[bool, _FOR_TEACHER] = False
+    is_mailed: Annotated[bool, Field("mailed", FLAG, default=False)] = False
 
 
 @value

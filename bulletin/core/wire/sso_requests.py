@@ -16,6 +16,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
+from bulletin.core.wire.email_requests import MAIL_LANGUAGE
 from bulletin.core.wire.fields import FLAG, Field, Fields, from_fields, list_of, string
 from bulletin.core.wire.operations import Credential, Query, Tariff, Write, operation
 from bulletin.core.wire.replies import MORE, LoggedIn, Noted, Reply
@@ -26,7 +27,9 @@ ID_TOKEN_BYTES_MAX: Final = 32 * KIB
 SECRET_LENGTH_MIN: Final = 32
 
 
-def derive(secret: str, purpose: Literal["state", "pkce", "nonce", "token", "verifier"]) -> str:
+def derive(
+    secret: str, purpose: Literal["state", "pkce", "nonce", "token", "verifier", "unsubscribe"]
+) -> str:
     """Derive one of a login's values from its random secret, in hexadecimal. None reveals another."""
     return blake2b(secret.encode(), person=purpose.encode(), digest_size=24).hexdigest()
 
@@ -78,6 +81,7 @@ class SsoLogin(Write):
     :param creates: whether to create the account ``user``, unless the identity has one.
     :param password: links the identity to the account ``user``, which has this password.
     :param key: links the identity to the account ``user``, by this reset link.
+    :param language: the language of mails, if the board stores the identity's address.
     """
 
     credential = Credential.ID_TOKEN
@@ -93,6 +97,7 @@ class SsoLogin(Write):
     device: Annotated[str, Field("aparelho device", validation.name, "")] = ""
     device_key: Annotated[str | None, Field("chave_aparelho device_key", validation.secret, None)] = None
     shared: Annotated[bool, SHARED] = False
+    language: Annotated[str, MAIL_LANGUAGE] = ""
 
     def result(self, answer: Answer, _board: BoardState) -> Reply:
         return SsoResult(Registered.of(answer).existed, user=self.user)

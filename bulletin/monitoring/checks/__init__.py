@@ -9,5 +9,6 @@ Each finding's code needs a rule in ``deploy/prometheus/alerts.yml``.
     backups         no backup has failed or is overdue
     etcd            etcd's members serve requests, and have room
     limits          no board-wide limit is near
+    mail            e-mail can be sent, and in time
     moderation      reported posts get reviewed
 """

@@ -30,11 +30,13 @@ from bulletin.core.wire.directory_requests import (
     PeopleFound,
     Profile,
 )
+from bulletin.core.wire.email_requests import EmailShown
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
 from bulletin.core.wire.erasure_requests import UserData, UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
 from bulletin.core.wire.import_requests import ImportProgress
 from bulletin.core.wire.login_requests import Grant, GrantList, Lockout, LockoutList
+from bulletin.core.wire.mail_requests import MailState, MailStatus
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from bulletin.core.wire.people_replies import (
     About,
@@ -153,6 +155,8 @@ EXAMPLES = {
     ContactPreview: ContactPreview(2, (Unsupervised("7a", "7º A", True, 30, True, False, True),)),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),
+    EmailShown: EmailShown("ana@example.org", "pt", True, False, True, False, True, True),
+    MailStatus: MailStatus(MailState.ON, "s1", "mail.example.org:587", addresses=3),
     LockoutList: LockoutList((Lockout("ana", 2),), 1),
     SsoResult: SsoResult(False, user="ra1", display_name="Ana", is_name_fixed=True, obstacle="name_taken"),
     ProviderShown: ProviderShown("https://login.example.edu", "board", "Escola", is_required=True),

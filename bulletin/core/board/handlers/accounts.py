@@ -13,6 +13,7 @@ import attrs
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.contact import approve_if_teacher, check_policy_fits
 from bulletin.core.board.access.identities import (
+    UNUSABLE_VERIFIER_PREFIX,
     check_access_policy,
     check_password_login,
     revoke_id_tokens,
@@ -27,6 +28,7 @@ from bulletin.core.board.access.links import (
     find_link,
     stored_links,
 )
+from bulletin.core.board.access.mailed_links import drop_mailed_links, find_mailed_link
 from bulletin.core.board.access.permissions import check_channel_kind, has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -47,9 +49,11 @@ from bulletin.core.board.settings import (
     CHANNEL_POLICY,
     CHANNEL_SHARE,
     CREATED,
+    EMAIL,
     INVITE,
     INVITE_ONLY,
     LINK,
+    MAILED_LINK,
     OWNER,
     PASSWORD,
     PASSWORD_RESET,
@@ -238,19 +242,29 @@ def _issue_token(
                 holder=_share_holder(settings, new_token.invite, actor.time),
             )
     if link is not None:
-        settings.set(LINK, "", new_token.link, link._replace(used_by=new_token.request))
-        if link.kind == LinkKind.RESET:
-            audit(settings, attrs.evolve(actor, user=link.creator), PASSWORD_RESET, "", user, True)
+        _use_link(settings, actor, new_token, link)
     _store_token(settings, actor, new_token)
     if new_token.verifier and (is_administrator or link is not None):
-        _undo_intrusion(settings, user)
+        _undo_intrusion(settings, user, is_by_mail=new_token.link in settings.get_all(MAILED_LINK, user))
     if is_administrator and new_token.verifier:
         audit(settings, actor, PASSWORD, "", user, True)
 
 
-def _undo_intrusion(settings: BoardSettings, user: str) -> None:
+def _use_link(settings: BoardSettings, actor: Actor, new_token: NewToken, link: StoredLink) -> None:
+    if mailed := settings.get(MAILED_LINK, actor.user, new_token.link):
+        settings.set(MAILED_LINK, actor.user, new_token.link, mailed._replace(used_by=new_token.request))
+        audit(settings, actor, MAILED_LINK, "", actor.user, True)
+        return
+    settings.set(LINK, "", new_token.link, link._replace(used_by=new_token.request))
+    if link.kind == LinkKind.RESET:
+        audit(settings, attrs.evolve(actor, user=link.creator), PASSWORD_RESET, "", actor.user, True)
+
+
+def _undo_intrusion(settings: BoardSettings, user: str, *, is_by_mail: bool) -> None:
     """After a reset, remove the ways in that an intruder may have added."""
     unlink(settings, user)
+    if not is_by_mail and settings.mail.email_of(user).is_confirmed:
+        settings.set(EMAIL, user, "", None)
     for bot in settings.bots.bots_of(user):
         revoke_tokens(settings, bot)
 
@@ -270,6 +284,9 @@ def link_of_login(settings: BoardSettings, actor: Actor, new_token: NewToken) ->
     if not new_token.link:
         return None
     link = find_link(settings, new_token.link, actor.time, new_token.request)
+    # A mailed link only sets a password. Linking an identity with it would skip the provider's join rule.
+    if link is None and not new_token.verifier.startswith(UNUSABLE_VERIFIER_PREFIX):
+        link = find_mailed_link(settings, new_token.link, actor.time, new_token.request)
     expected = (LinkKind.SETUP, "") if new_token.setup else (LinkKind.RESET, actor.user)
     if link is None or (link.kind, link.user) != expected:
         raise Refusal(Code.INVALID_LINK, "chave")
@@ -307,6 +324,7 @@ def _store_token(settings: BoardSettings, actor: Actor, new_token: NewToken) -> 
     if new_token.verifier:
         settings.set(PASSWORD, user, "", new_token.verifier)
         drop_unused_links(settings, LinkKind.RESET, user)
+        drop_mailed_links(settings, user, kept=new_token.link)
         revoke_id_tokens(settings, user, actor.time)
     settings.set(
         TOKEN, user, new_token.token, StoredToken(new_token.device, actor.time, new_token.expires_at)

@@ -15,7 +15,8 @@ from bulletin.core.board.access.identities import (
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
-from bulletin.core.board.settings import TERMINAL_TOKEN, TOKEN
+from bulletin.core.board.handlers.email_addresses import forbid_resets
+from bulletin.core.board.settings import EMAIL, TERMINAL_TOKEN, TOKEN
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
@@ -63,7 +64,7 @@ EXTEND_LOGIN: Final[CommandRule[None]] = CommandRule(
 class Revocation(Payload):
     """The payload of a command that ends all logins but its own.
 
-    :param revokes: whether it also revokes the user's grants.
+    :param revokes: whether it also revokes the user's grants, and resets by mail, whose id is ``email``.
     :param kept: the ids of the exceptions. A list of what to revoke would miss an intruder's latest grant.
     :param unlinks: whether it unlinks the user's identity. The proposing server has checked the password.
     """
@@ -82,6 +83,8 @@ def _end_logins(board: BoardState, actor: Actor, command: Command, revocation: R
     for id_ in sorted(settings.get_all(TOKEN, actor.user).keys() - {_token_id_of(command)}):
         settings.set(TOKEN, actor.user, id_, None)
     revoke_id_tokens(settings, actor.user, actor.time)
+    if revocation.revokes and EMAIL not in kept:
+        forbid_resets(settings, actor.user)
     grants = grants_of(settings, actor.user, actor.time) if revocation.revokes else []
     revoked = [grant for grant in grants if grant.id not in kept]
     for grant in revoked:

@@ -19,6 +19,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, accept_login, link_of_login
+from bulletin.core.board.handlers.email_addresses import store_provider_address
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.results import Registered
@@ -67,6 +68,7 @@ class IdentityLogin(Payload):
     :param claimed_name: its value, or empty.
     :param display_name: for a new account, or empty.
     :param replaces: the id of the token that this login renews, or empty.
+    :param email: the address to store, its language and a new unsubscribe key; or empty.
     """
 
     new_token: bytes
@@ -80,6 +82,7 @@ class IdentityLogin(Payload):
     claimed_name: str = ""
     display_name: str = ""
     replaces: str = ""
+    email: tuple[str, ...] | list[str] = ()
 
 
 def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityLogin) -> Registered:
@@ -112,9 +115,17 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityL
     if current is None or not holder:
         settings.set(IDENTITY_OWNER, "", login.identity, user)
     _end_renewed_login(settings, user, login.replaces, new_token.token, subscription)
+    return _register(board, actor, login)
+
+
+def _register(board: BoardState, actor: Actor, login: IdentityLogin) -> Registered:
+    """Create the user if needed, and store the profile from the ID token."""
+    settings, user = board.settings, actor.user
     existed, name = board.create_stream(StreamKind.INBOX, user, actor.position), login.display_name
     if name and not (existed or settings.users.by_display_name(name) or board.has_inbox(name)):
         settings.set(DISPLAY_NAME, user, "", name)
+    if login.email:
+        store_provider_address(settings, user, *login.email)
     return Registered(existed=existed)
 
 

@@ -7,11 +7,13 @@ from itertools import chain, count, filterfalse
 from typing import Final
 
 from bulletin.core.board.identity_provider import Provider, split_join_rule
+from bulletin.core.board.mail_values import VERIFIED_BY_PROVIDER, MailConfig
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import DISPLAY_NAME
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text import validation
 from bulletin.core.board.text.chosen_text import check_name, is_board_voice
+from bulletin.core.board.text.email_addresses import normalize_address
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.server.auth.provider_keys import Claims
@@ -81,6 +83,15 @@ def claimed_name(provider: Provider, claims: Claims) -> str:
     """Return the value of the name claim, or an empty string if that is no valid user name."""
     name = _single_value(claims, provider.name_claim) if provider.name_claim else ""
     return name if _is_valid_name(name) else ""
+
+
+def claimed_address(config: MailConfig, claims: Claims) -> str:
+    """Return the e-mail address if the operator trusts it, or an empty string. Entra never verifies one."""
+    trusted, claim = config.sso_addresses.split(","), claims.get("email")
+    if not isinstance(claim, str) or (address := normalize_address(claim)) is None:
+        return ""
+    is_verified = VERIFIED_BY_PROVIDER in trusted and _values(claims, "email")
+    return address if is_verified or address.partition("@")[2] in trusted else ""
 
 
 def claim_problems(provider: Provider, claims: Claims) -> Iterator[str]:

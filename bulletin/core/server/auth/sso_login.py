@@ -25,12 +25,13 @@ from bulletin.core.board.handlers.sso import SSO_LOGIN, IdentityLogin
 from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.settings import INVITE_ONLY, MAY_INVITE
 from bulletin.core.board.text.chosen_text import check_label
-from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.errors import ENGLISH, Code, Reason, Refusal
 from bulletin.core.server.auth.login import PasswordLogins, invite_hash_for
 from bulletin.core.server.auth.provider_keys import Claims, ProviderKeys
 from bulletin.core.server.auth.sso_claims import (
     check_fresh_login,
     claim_problems,
+    claimed_address,
     claimed_name,
     colliding_account,
     display_name_refusal,
@@ -125,6 +126,7 @@ class SsoLogins:
         )
         # The state machine checks the name before the link, which would reveal private channels' names.
         link_of_login(board.settings, Actor(user, request.auth_method, context.time(), 0), new_token)
+        address = claimed_address(board.settings.mail.config, claims) if board.settings.mail.is_on else ""
         payload = IdentityLogin(
             new_token.pack(),
             provider.identity_namespace,
@@ -137,6 +139,9 @@ class SsoLogins:
             claimed_name=claimed_name(provider, claims),
             display_name=login.display_name if login.creates else "",
             replaces=token_id(request.incoming.token) if request.incoming.token else "",
+            email=(address, login.language or ENGLISH, token_id(derive(seed, "unsubscribe")))
+            if address
+            else (),
         )
         # Bypass deduplication, as a password login does: a retry has a later expiry.
         result = await self._command(request, context.now(), SSO_LOGIN.draft("", payload), deduplicate=False)

@@ -24,7 +24,8 @@ def _list_grants(board: StateMachine, request: Request, _query: ListGrants) -> G
         settings.get(LINKED_IDENTITY, user),
         settings.logins.provider,
     )
+    email = settings.mail.email_of(user).address
     if identity is None:
-        return GrantList(listed, more)
+        return GrantList(listed, more, email=email)
     label = provider.label if provider and linked_identity(settings, user) else identity.namespace
-    return GrantList(listed, more, label, identity.linked_at, can_log_in_with_password(settings, user))
+    return GrantList(listed, more, label, identity.linked_at, can_log_in_with_password(settings, user), email)

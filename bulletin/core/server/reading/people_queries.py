@@ -5,6 +5,7 @@ from typing import Final
 from bulletin.core.board.access.identities import is_sso_only
 from bulletin.core.board.access.join_links import find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
+from bulletin.core.board.access.mailed_links import find_mailed_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
 from bulletin.core.board.capacity import quota_usage
 from bulletin.core.board.commands import token_id
@@ -50,6 +51,7 @@ def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
         bool(provider and provider.required_since),
         settings.get(PAGE_URL) or "",
         settings.get(PRIVACY_URL) or "",
+        has_mail=settings.mail.is_on,
     )
 
 
@@ -59,6 +61,8 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
     if join := find_join_link(settings, id_, request.time):
         label = settings.spaces.space_label(join.space)
         return LinkChecked(LinkKind.JOIN, join.space, join.expires_at, label, join.creates_accounts(settings))
+    if mailed := find_mailed_link(settings, id_, request.time):
+        return LinkChecked(LinkKind.RESET, mailed.user, mailed.expires_at, is_mailed=True)
     link = find_link(settings, id_, request.time)
     if link is None:
         raise Refusal(Code.INVALID_LINK, "chave")

@@ -191,6 +191,13 @@ TABLE = (
     Row("terminal_token", {"key": "bib_" + "t" * 32}, allow(ACCOUNTS)),
     Row("preview_contact", {"contact": "colegas"}, ADMINISTER),
     Row("check_contact", HERE, {state: callers & ACCOUNTS for state, callers in READ.items()}),
+    *(Row(name, {"remove": True}, allow(ACCOUNTS)) for name in ("email", "email_options")),
+    # E-mail is off here. `tests.core.server.mail` switches it on, and has valid codes and keys.
+    *(
+        Row(name, {"email": "a@b.invalid", "code": "1", "which": "member", "key": KEY}, allow(NOBODY))
+        for name in ("set_email", "confirm_email", "request_reset", "stop_summaries", "mail_test")
+    ),
+    *(Row(name, {}, allow(NOBODY)) for name in ("mail_status", "mail_set", "mail_send")),
     Row("busiest", {}, ADMINISTER),
     Row("lockouts", {}, ADMINISTER),
     *(Row(name, {}, allow(ACCOUNTS)) for name in ("grants", "extend_login", "end_logins")),

@@ -8,6 +8,7 @@ from bulletin.core.server.auth import provider_keys
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.support.id_tokens import ISSUER, PROVIDER, TokenIssuer
+from tests.support.mail_gateway import ScriptedMail
 from tests.support.memory_cluster import WALL, MemoryCluster
 
 LINK, TERMINAL, DAY = "l" * 22, "bib_" + "t" * 32, 86_400
@@ -20,6 +21,7 @@ class SsoTestCase(AccountsTestCase):
         self.cluster = cluster = MemoryCluster(7, size=self.size)
         self.provider = TokenIssuer(lambda: WALL + cluster.time + cluster.ahead)
         cluster.fetch_keys, cluster.push_gateway = self.provider.fetch_keys, ScriptedGateway(cluster)
+        cluster.mail_gateway = ScriptedMail(cluster)
         cluster.form()
         self.done("login", user="imported")
         self.ana, self.root = self.token("ana"), self.token("root")

@@ -11,6 +11,7 @@ from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.core.server.set_up_case import SETUP, SETUP_KEY, SetUpBoardTestCase
 from tests.support.cost_meter import CostMeter
 from tests.support.id_tokens import ISSUER, PROVIDER, TokenIssuer
+from tests.support.mail_gateway import ScriptedMail
 from tests.support.memory_cluster import WALL, MemoryCluster
 
 KEY, LINK = "bib_" + "k" * 32, "l" * 22
@@ -19,6 +20,7 @@ CLASS = {"space": "calc"}
 FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
 BY_OPERATOR |= {"user_posts", "user_data", "audit_export", "erase_user"}
+BY_OPERATOR |= {"mail_set", "mail_send", "mail_test", "mail_status"}
 BY_OPERATOR |= {"sso_set", "sso_check", "accounts"}
 
 WHOLE_BOARD = [
@@ -135,6 +137,13 @@ REQUESTS = (
     ("import_channel", {"channel": "antigo", "source": "s", "total": 1}),
     ("import_post", {"user": "eva", "channel": "antigo", "source": "s", "number": 1, "message": "oi"}),
     ("imports", {"source": "s"}),
+    ("set", {"setting": "pagina", "value": "https://board.invalid"}),
+    ("mail_set", {"on": True}),
+    ("mail_test", {"email": "ana@school.invalid"}),
+    ("set_email", {"email": "ana@school.invalid", "password": SETUP["password"]}),
+    *((name, {}) for name in ("confirm_email", "email", "email_options", "stop_summaries")),
+    *((name, {}) for name in ("mail_send", "mail_status")),
+    ("request_reset", {"which": "ana"}),
     ("sso_set", PROVIDER),
     ("sso_check", {"issuer": ISSUER}),
     ("sso", {}),
@@ -178,6 +187,7 @@ class BudgetTests(SetUpBoardTestCase):
     def start_board(self):
         self.cluster = MemoryCluster(7, size=1)
         self.cluster.push_gateway = ScriptedGateway(self.cluster)
+        self.cluster.mail_gateway = ScriptedMail(self.cluster)
         self.provider = TokenIssuer(lambda: WALL + self.cluster.time)
         self.cluster.fetch_keys = self.provider.fetch_keys
         self.cluster.form()
@@ -241,6 +251,10 @@ class BudgetTests(SetUpBoardTestCase):
             fields = {key: self.cursors[name] if value is ... else value for key, value in given.items()}
             fields |= self.provider.proof("1") if name == "sso_login" else {}
             fields |= self.bia if name == "ask_anonymously" else {}
+            if name == "confirm_email":
+                fields["code"] = self.cluster.mail_gateway.accepted[-1].content.code
+            elif name == "stop_summaries":
+                fields["key"] = self.cluster.leader.replica.board.settings.mail.email_of("ana").key
             with self.meter.measure(self.cluster.leader.disk.database) as cost:
                 if name in BY_OPERATOR:
                     reply = self.administer(name, **fields)

@@ -1,0 +1,152 @@
+"""Joins the parts of e-mail, and handles the operator's requests."""
+
+from collections.abc import Callable
+from math import inf
+from typing import Final
+
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.handlers.mail_rounds import CONFIGURE_MAIL, OPEN_MAIL_ROUND, MailChange, NewRound
+from bulletin.core.board.mail_schedule import next_time
+from bulletin.core.board.settings import EMAIL, MAIL_ROUND, PAGE_URL
+from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.auth.login import PasswordLogins
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.features import Features, RequestContext
+from bulletin.core.server.mail.addresses import Addresses
+from bulletin.core.server.mail.context import MailContext
+from bulletin.core.server.mail.gateway import Delivery, MailGateway, Trial
+from bulletin.core.server.mail.outbox import Outbox
+from bulletin.core.server.mail.resets import Resets
+from bulletin.core.server.mail.rounds import READING_SECONDS, Rounds
+from bulletin.core.server.reading.read_access import forbidden
+from bulletin.core.server.replica import Replica
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.requests import Requests
+from bulletin.core.wire.mail_requests import (
+    TEST_PENDING,
+    ConfigureMail,
+    MailStatus,
+    SendSummaries,
+    SendTestMail,
+    ShowMailStatus,
+)
+from bulletin.core.wire.replies import Noted, Result
+
+
+class Mailer:
+    """A server's e-mail. Without a gateway it sends nothing, but users can still unsubscribe."""
+
+    def __init__(
+        self,
+        context: ServerContext,
+        time: CorrectedClock,
+        requests: Requests,
+        passwords: PasswordLogins,
+        replica: Callable[[], Replica | None],
+        gateway: MailGateway | None,
+    ) -> None:
+        self.outbox: Final = None if gateway is None else Outbox(context, gateway)
+        self._mail: Final = MailContext(context, time, requests, replica, self.outbox)
+        self._addresses: Final = Addresses(self._mail, passwords)
+        self._resets: Final = Resets(self._mail)
+        self._rounds: Final = None if self.outbox is None else Rounds(self._mail, self.outbox)
+        self._test = "", ""
+        """The result of the latest test, and its detail."""
+        self._tested_by = ""
+
+    def tick(self, replica: Replica, _now: Instant) -> Request | None:
+        if self.outbox is None or self._rounds is None:
+            return None
+        if not replica.log.is_leader:
+            self.outbox.failure = None  # No later mail would clear it.
+        self._addresses.forget_old_codes()
+        self.outbox.send_queued()
+        return self._rounds.tick()
+
+    def tick_resets(self, _replica: Replica, _now: Instant) -> Request | None:
+        return self._resets.tick()
+
+    @property
+    def waiting(self) -> int:
+        """The number of users who have had no attempt in the current round."""
+        return 0 if self._rounds is None else self._rounds.waiting
+
+    def status(self) -> MailStatus:
+        """Describe e-mail at this server, which must have a replica."""
+        settings, failure = self._mail.settings, self.outbox.failure if self.outbox else None
+        config, round_ = settings.mail.config, settings.get(MAIL_ROUND)
+        next_at = inf if round_ is None else next_time(config.times, config.zone, round_.send_at)
+        is_sending = round_ is not None and not round_.is_finished
+        emails = (each[""] for each in settings.by_subject(EMAIL).values())
+        return MailStatus(
+            state=self._mail.state,
+            server=self._mail.server.settings.name,
+            smtp=self.outbox.gateway.location if self.outbox else "",
+            times=config.times,
+            zone=config.zone,
+            sso_addresses=config.sso_addresses,
+            addresses=len(settings.mail.user_by_key),
+            suspended=sum(settings.mail.is_suspended(each) for each in emails if each.suspended_clock),
+            next_at=0.0 if next_at == inf else next_at,
+            is_sending=is_sending,
+            is_overrun=is_sending and next_at + READING_SECONDS < self._mail.time(),
+            waiting=self.waiting,
+            deferred=len(round_.deferred) if round_ else 0,
+            failure=str(failure.status) if failure else "",
+            failure_detail=failure.detail if failure else "",
+            test=self._test[0],
+            test_detail=self._test[1],
+        )
+
+    async def _show_status(self, context: RequestContext, _operation: ShowMailStatus) -> Result:
+        _check_operator(context)
+        return self.status()
+
+    async def _configure(self, context: RequestContext, operation: ConfigureMail) -> Result:
+        _check_operator(context)
+        change = MailChange()
+        if operation.is_on:
+            self._require_server()
+            if not context.board.settings.get(PAGE_URL):
+                raise Refusal(Code.FORBIDDEN, reason=Reason.MAIL_NEEDS_PAGE)
+            cluster = self._mail.replica.cluster
+            change = MailChange(cluster, operation.times, operation.zone, operation.sso_addresses)
+        return await context.propose(CONFIGURE_MAIL.draft("", change))
+
+    async def _send_test(self, context: RequestContext, operation: SendTestMail) -> Result:
+        """Begin a test. A mail server can take longer than a request may, so the status has the result."""
+        _check_operator(context)
+        outbox, id_ = self._require_server(), context.request.retry_id
+
+        def done(delivery: Delivery) -> None:
+            if self._tested_by == id_:
+                self._test = str(delivery.status), delivery.detail
+
+        if self._tested_by != id_:
+            self._tested_by, self._test = id_, (TEST_PENDING, "")
+            outbox.send(self._mail.new_mail(operation.address, operation.language, Trial()), done)
+        return Noted()
+
+    async def _send_summaries(self, context: RequestContext, _operation: SendSummaries) -> Result:
+        _check_operator(context)
+        self._mail.require_on()
+        return await context.propose(OPEN_MAIL_ROUND.draft("", NewRound(0.0)))
+
+    def _require_server(self) -> Outbox:
+        if self.outbox is None:
+            raise Refusal(Code.FORBIDDEN, reason=Reason.NO_MAIL_SERVER)
+        return self.outbox
+
+    def register(self, features: Features) -> None:
+        self._addresses.register(features)
+        self._resets.register(features)
+        features.handle(ShowMailStatus, self._show_status)
+        features.handle(ConfigureMail, self._configure)
+        features.handle(SendTestMail, self._send_test)
+        features.handle(SendSummaries, self._send_summaries)
+
+
+def _check_operator(context: RequestContext) -> None:
+    if context.request.auth_method is not AuthMethod.ADMINISTRATOR:
+        raise forbidden(context.request)

@@ -1,0 +1,109 @@
+"""Paces the mails, backs off while the mail server fails, and queues the mails that somebody is waiting for."""
+
+from collections import Counter
+from collections.abc import Callable, Hashable
+from functools import partial
+from math import inf
+from typing import Final
+
+import attrs
+
+from bulletin.core.raft.node import TICK_SECONDS
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.mail.gateway import Delivery, Mail, MailGateway, Status
+
+RESULTS: Final = ("accepted", "unknown_address", "refused", "failed")
+"""The label values of the metric ``bulletin_mail_total``."""
+
+BACKOFF_SECONDS_MAX: Final = 60.0
+REFUSAL_RETRY_SECONDS: Final = 300.0
+
+REFUSALS_REPORTED: Final = 3
+"""Refusals count as a failure once this many addresses in a row had one. One member's typo raises no alert."""
+
+
+def backoff_seconds(failures: int) -> float:
+    return min(BACKOFF_SECONDS_MAX, 2.0 ** (min(failures, 16) - 1))
+
+
+@attrs.define
+class _Queued:
+    """A code or a reset link, which is retried for as long as it is valid."""
+
+    mail: Mail
+    is_valid: Callable[[], bool]
+    due_at: float = -inf
+
+
+class Outbox:
+    """Sends mails through the gateway. Queued mails go ahead of summaries, which wait for `is_idle`."""
+
+    def __init__(self, context: ServerContext, gateway: MailGateway) -> None:
+        self._context = context
+        self.gateway: Final = gateway
+        self.counts: Final = Counter(dict.fromkeys(RESULTS, 0))
+        self.failure: Delivery | None = None
+        """The latest failure, until the mail server accepts a mail."""
+        self.queued: Final[dict[Hashable, _Queued]] = {}
+        self._in_flight = 0
+        self._paced_until = self._paused_until = -inf
+        self._outages = 0
+        self._refused: Final[set[str]] = set()
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the next mail may be sent now."""
+        now = self._context.clock().monotonic
+        return not self._in_flight and now >= max(self._paced_until, self._paused_until)
+
+    def enqueue(self, key: Hashable, mail: Mail, is_valid: Callable[[], bool]) -> None:
+        """Queue a mail in place of any with the same key. One key per user and kind bounds the queue."""
+        self.queued[key] = _Queued(mail, is_valid)
+        self.send_queued()
+
+    def send_queued(self) -> None:
+        """Send the oldest queued mail that is due, if the rate allows it."""
+        now = self._context.clock().monotonic
+        for key, queued in list(self.queued.items()) if self.is_idle else ():
+            if queued.due_at > now:
+                continue
+            if queued.is_valid():
+                self.send(queued.mail, partial(self._finish_queued, key, queued))
+                return
+            del self.queued[key]
+
+    def send(self, mail: Mail, done: Callable[[Delivery], object]) -> None:
+        """Make one attempt now."""
+        # A waiting mail starts only at a tick, so a high rate needs the credit of the time since the last one.
+        start = max(self._paced_until, self._context.clock().monotonic - TICK_SECONDS)
+        self._paced_until = start + 60 / self.gateway.mails_per_minute
+        self._in_flight += 1
+        self.gateway.send(mail, partial(self._context.dispatch, self._on_delivery, mail, done))
+
+    def _finish_queued(self, key: Hashable, queued: _Queued, delivery: Delivery) -> None:
+        if self.queued.get(key) is not queued:
+            return
+        if delivery.status in (Status.ACCEPTED, Status.UNKNOWN_ADDRESS):
+            del self.queued[key]
+            return
+        # Due only after the backoff, so that a mail which itself causes the failure lets others pass.
+        is_refused = delivery.status is Status.REFUSED
+        delay = REFUSAL_RETRY_SECONDS if is_refused else 2 * backoff_seconds(self._outages)
+        queued.due_at = self._context.clock().monotonic + delay
+
+    def _on_delivery(self, mail: Mail, done: Callable[[Delivery], object], delivery: Delivery) -> None:
+        now, status = self._context.clock(), delivery.status
+        self._in_flight -= 1
+        self.counts["failed" if status.is_outage else status] += 1
+        self._outages = self._outages + 1 if status.is_outage else 0
+        self._paused_until = now.monotonic + backoff_seconds(self._outages) if self._outages else -inf
+        if status is Status.ACCEPTED:
+            self._refused.clear()
+        else:
+            notice = f"A mail through {self.gateway.location} failed ({status}): {delivery.detail}"
+            self._context.notices.add_rate_limited(f"mail {status}", notice, now, urgent=status.is_outage)
+            if not status.is_outage and len(self._refused) < REFUSALS_REPORTED:
+                self._refused.add(mail.address)
+        self.failure = delivery if status.is_outage or len(self._refused) >= REFUSALS_REPORTED else None
+        done(delivery)
+        self.send_queued()

@@ -1,0 +1,1 @@
+"""E-mail at the servers, with a scripted mail server."""

@@ -1,0 +1,143 @@
+"""Adding and removing an address, and resetting a password through it."""
+
+from bulletin.core.board.settings import AUDIT_LOG, EMAIL, MAILED_LINK
+from bulletin.core.errors import Reason
+from bulletin.core.server.mail.gateway import Status
+from tests.core.server.mail.case import MailCase
+
+ANA = "ana@school.invalid"
+HOUR = 1 / 24
+
+
+class AddressTests(MailCase):
+    def test_address_needs_the_password_and_the_code_from_the_same_login(self):
+        for password, code in ("", "campo_invalido"), ("wrong", "senha_errada"):
+            self.assertEqual(self.ask_for_code(self.ana, ANA, password=password)["erro"], code)
+        for _retry in range(2):
+            self.ask_for_code(self.ana, " <ana@School.INVALID>\r\n", language="pt-BR", id="once")
+        [mail] = self.mail.take()
+        code, other = mail.content.code, self.token("ana", device="laptop")
+        self.assertEqual((mail.address, mail.language, self.email(self.ana)["email"]), (ANA, "pt", ""))
+        self.assert_reason(self.ask("confirm_email", token=other, code=code), Reason.EXPIRED_CODE)
+        for guess in range(10):
+            self.ask("confirm_email", token=self.ana, code=str(guess))
+        self.refused("muitas_tentativas", "confirm_email", token=self.ana, codigo=code)
+        self.cluster.run(60)
+        self.done("confirm_email", token=self.ana, code=f" {code[:4]} {code[4:]}")
+        self.assertEqual(
+            [self.email(other)[key] for key in ("email", "summaries", "resets")], [ANA, True, False]
+        )
+
+    def test_codes_go_to_one_recipient_and_are_limited_by_account_and_mailbox(self):
+        for text in (
+            f"{ANA}\r\nBcc: b@x.invalid", f"{ANA},b@x.invalid", f"b@x.invalid <{ANA}>", f"b%x.invalid{ANA}",
+            f"=?utf-8?q?b=0A?={ANA}", f"a\u2028{ANA}", "ana", "root@localhost", "a" * 250 + ANA,
+        ):  # fmt: skip
+            self.assert_reason(self.ask_for_code(self.ana, text), Reason.INVALID_EMAIL)
+        for token, expected in (self.ana, 5), (self.root, 5), (self.token("bia"), 0):
+            replies = [self.ask_for_code(token, f"Ana+{number}@school.invalid") for number in range(6)]
+            self.assert_reason(replies[-1], Reason.TOO_MANY_CODES)
+            self.assertEqual(len(self.mail.take()), expected)
+
+    def test_only_its_user_and_the_export_show_an_address_and_erasure_removes_it(self):
+        self.add_address(self.ana, ANA, resets=True)
+        self.done("request_reset", which="ana")
+        self.assertEqual(self.done("grants", token=self.ana)["email"], ANA)
+        for operation in "email", "settings", "people", "grants":
+            for fields in {"token": self.root}, {"token": self.root, "user": "ana"}, {"user": "ana"}:
+                self.assertNotIn(ANA, str(self.ask(operation, **fields)))
+        export = str(self.operate("user_data", which="ana"))
+        self.assertIn(ANA, export)
+        self.assertNotIn(self.settings.mail.email_of("ana").key, export)
+        while self.operate("erase_user", which="ana").get("more"):
+            pass
+        self.assertEqual([self.settings.by_subject(each) for each in (EMAIL, MAILED_LINK)], [{}, {}])
+
+    def test_provider_supplies_only_trusted_addresses_and_undoes_no_choice(self):
+        for number, (trusted, is_verified, expected) in enumerate((
+            ("", True, ""), ("verified", False, ""), ("hool.invalid", True, ""),
+            ("verified", True, ANA), ("x.invalid, @School.invalid", False, ANA),
+        )):  # fmt: skip
+            self.operate("mail_set", on=True, sso_addresses=trusted)
+            token = self.join(str(number), f"user{number}", {"email": ANA, "email_verified": is_verified})
+            self.assertEqual(self.email(token)["email"], expected, trusted)
+        self.assert_reason(self.ask("email_options", token=token, resets=True), Reason.NO_RESET_BY_MAIL)
+        for choice, expected in ({"summaries": False}, "new@school.invalid"), ({"remove": True}, ""):
+            self.done("email_options", token=token, **choice)
+            shown = self.email(self.sso("4", {"email": "new@school.invalid"})["token"])
+            self.assertEqual((shown["email"], shown["summaries"]), (expected, False))
+
+
+class ResetTests(MailCase):
+    def setUp(self):
+        super().setUp()
+        self.add_address(self.ana, ANA, resets=True)
+
+    def keys(self, name="ana"):
+        self.done("request_reset", which=name)
+        return [mail.content.key for mail in self.mail.take()]
+
+    def is_valid(self, key):
+        return "erro" not in self.ask("check_link", key=key)
+
+    def test_link_sets_a_password_once_and_keeps_the_address(self):
+        [key] = self.keys("Ana")
+        self.assertTrue(self.is_valid(key))
+        self.assertEqual(self.holder(self.ana), "ana")
+        self.assertEqual(self.sso("1", user="ana", key=key)["erro"], "link_invalido")
+        self.refused("link_invalido", "reset_password", user="root", key=key, password="nova senha")
+        for _retry in range(2):
+            token = self.done("reset_password", user="ana", key=key, password="nova senha", id="once")[
+                "token"
+            ]
+        self.refused("link_invalido", "reset_password", user="ana", key=key, password="outra senha")
+        self.assertEqual((self.holder(self.ana), self.email(token)["email"]), (None, ANA))
+        self.assertEqual(max(self.settings.get_all(AUDIT_LOG).items())[1].by, "ana")
+        token = self.done("reset_password", **self.reset_link("ana"), password="terceira")["token"]
+        self.assertEqual(self.email(token)["email"], "", "an intruder may have added the address")
+
+    def test_answer_is_the_same_for_everybody_and_only_consent_sends_a_mail(self):
+        bia = self.token("bia")
+        self.add_address(bia, "bia@school.invalid")
+        self.refused("senha_errada", "email_options", token=bia, resets=True, password="wrong")
+        self.assert_reason(self.ask_for_code(self.root, ANA, resets=True), Reason.NO_RESET_BY_MAIL)
+        self.operate("set", setting="politica", value="convite")
+        replies = [self.ask("request_reset", which=name) for name in ("ana", "bia", "root", "nobody")]
+        self.assertEqual(len({str(reply | {"clock": 0, "timestamp": 0}) for reply in replies}), 1, replies)
+        self.assertEqual([mail.address for mail in self.mail.take()], [ANA])
+
+    def test_link_stops_working_when_the_account_changes(self):
+        for number, change in enumerate((
+            lambda user, _: self.operate("set", setting="administrador", which=user, value=True),
+            lambda user, _: self.operate("set", setting="banido", which=user, value=True),
+            lambda user, _: self.sso("1", user=user, password="segredo"),
+            lambda user, _: self.token(user, new_password="nova senha"),
+            lambda _, token: self.add_address(token, "new@school.invalid", resets=True),
+            lambda _, token: self.done("email_options", token=token, resets=False),
+            lambda _, token: self.done("end_logins", token=token, revoke=True),
+            lambda *_: self.skip_days(HOUR),
+            lambda *_: self.configure(required=True),
+        )):  # fmt: skip
+            token = self.token(user := f"user{number}")
+            self.add_address(token, f"{user}@school.invalid", resets=True)
+            [key] = self.keys(user)
+            change(user, token)
+            self.refused("link_invalido", "reset_password", user=user, key=key, password="roubada")
+
+    def test_strangers_neither_flood_a_mailbox_nor_leave_it_without_a_valid_link(self):
+        administrators, keys = self.reset_link("ana")["key"], []
+        for _ in range(5):
+            keys += self.keys() + self.keys()
+            self.skip_days(4 * HOUR)
+        self.assertEqual([*map(self.is_valid, (*keys, administrators))], [False, False, True, True])
+        self.skip_days(4 * HOUR)
+        self.assertEqual((self.is_valid(keys[-1]), len(self.keys())), (False, 1))
+
+    def test_clicks_during_an_outage_give_one_mail_after_it(self):
+        self.mail.status = Status.UNREACHABLE
+        for _ in range(4):
+            self.assertEqual(self.keys(), [])
+            self.skip_days(HOUR / 30)
+        self.mail.status = Status.ACCEPTED
+        self.assertEqual([self.is_valid(mail.content.key) for mail in self.mail.take(30)], [True])
+        self.assertEqual(len(self.keys()), 1)

@@ -1,0 +1,190 @@
+"""The content and the times of summaries, and rounds under faults."""
+
+from collections import Counter
+from datetime import UTC, datetime
+
+from bulletin.core.board.mail_schedule import next_time, normalize_times
+from bulletin.core.board.mail_values import MailRound
+from bulletin.core.board.settings import MAIL_ROUND
+from bulletin.core.errors import Reason
+from bulletin.core.server import dates
+from bulletin.core.server.mail.gateway import Quote, ResetOffer, Section, Status
+from bulletin.monitoring.checks.mail import check_mail
+from tests.core.server.mail.case import MailCase
+
+MINUTE = 1 / (24 * 60)
+
+
+class SummaryCase(MailCase):
+    def setUp(self):
+        super().setUp()
+        self.add_address(self.ana, "ana@school.invalid", resets=True)
+        self.done("channel", token=self.root, channel="avisos", announcements=True)
+
+    def post(self, text, channel="avisos", token=None, **fields):
+        token = token or self.root
+        return self.done(
+            "publish", user=self.holder(token), token=token, channel=channel, message=text, **fields
+        )
+
+    def add_people(self, count):
+        tokens = [self.token(f"p{number}") for number in range(count)]
+        for number, token in enumerate(tokens):
+            self.add_address(token, f"p{number}@school.invalid")
+        return tokens
+
+    def round(self):
+        self.operate("mail_send")
+        return self.mail.take()
+
+    def quoted(self, mails):
+        return [quote.text for mail in mails for each in mail.content.sections for quote in each.quotes]
+
+    def problems(self):
+        return [each.code for each in check_mail(self.cluster.leader.core.mailer.status())]
+
+
+class ContentTests(SummaryCase):
+    def test_teachers_announcements_are_quoted_and_other_notifying_posts_are_counted(self):
+        bia, caio = self.token("bia"), self.token("caio")
+        self.done("channel", token=bia, channel="festa", announcements=True)
+        self.done("channel", token=bia, channel="geral")
+        self.done("channel", token=self.root, channel="staff", private=True, announcements=True)
+        self.done("set", token=self.ana, setting="bloqueado", which="caio", value=True)
+        self.done("set", token=self.ana, setting="pausa", value=3600)
+        self.done("set", token=self.ana, setting="lido", which="avisos", value=self.post("read")["seq"])
+        self.post("The exam has moved")
+        self.post("@ana is no member", "staff")
+        self.done("channel", token=self.root, channel="old", announcements=True)
+        self.post("in the trash", "old")
+        self.done("trash", token=self.root, channel="old")
+        self.post("a pupil's announcement", "festa", bia)
+        self.post("a reply", "geral", bia, reply=self.post("her own", "geral", self.ana)["seq"])
+        for text, token in ("for nobody", bia), ("@ana blocked", caio), ("@ana a mention", self.root):
+            self.post(text, "geral", token)
+        self.done("message", user="root", token=self.root, dst="ana", message="private")
+        [mail] = self.round()
+        announcements = Section("avisos", "#avisos", 1, quotes=(Quote("root", "The exam has moved"),))
+        counts = Section("", "", 1), Section("festa", "#festa", 1), Section("geral", "#geral", 2)
+        self.assertEqual(mail.content.sections, (announcements, *counts))
+        self.assertEqual(self.round(), [])
+
+    def test_flood_is_capped_and_the_key_unsubscribes_without_a_login(self):
+        for number in range(60):
+            self.post(f"{number} " + "x" * 15_000)  # The posts of one summary exceed a page.
+        [mail] = self.round()
+        [section] = mail.content.sections
+        self.assertEqual((section.count, section.is_capped, len(section.quotes)), (50, True, 10))
+        self.assertEqual((section.quotes[-1].text[:2], len(section.quotes[-1].text)), ("59", 2001))
+        self.refused("link_invalido", "stop_summaries", key="other")
+        self.done("stop_summaries", key=mail.content.key)
+        self.post("after")
+        self.assertEqual(self.round(), [])
+
+    def test_slow_round_rechecks_each_mail_and_lets_a_reset_pass(self):
+        reader, leaver, _ = self.add_people(3)
+        self.mail.mails_per_minute = 20
+        self.post("Monday")
+        self.post("a mistake")
+        self.assertEqual(self.quoted(self.round()), ["Monday", "a mistake"])
+        self.done("edit", user="root", token=self.root, channel="avisos", seq=1, message="Tuesday")
+        self.done("delete", user="root", token=self.root, channel="avisos", seq=2)
+        self.done("set", token=reader, setting="lido", which="avisos", value=2)
+        self.done("email_options", token=leaver, remove=True)
+        self.done("request_reset", which="ana")
+        reset, summary = self.mail.take(15)
+        self.assertIsInstance(reset.content, ResetOffer)
+        self.assertEqual((summary.content.user, self.quoted([summary])), ("p2", ["Tuesday"]))
+
+
+class ScheduleTests(SummaryCase):
+    def advance(self, days):
+        self.skip_days(days)
+        return self.quoted(self.mail.take(12))
+
+    def test_rounds_follow_the_schedule_and_leave_time_to_read(self):
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
+        self.operate(
+            "mail_set", on=True, times=f"{datetime.fromtimestamp(self.provider.now() + 3600, UTC):%H:%M}"
+        )
+        self.post("early")
+        self.assertEqual(self.advance(30 * MINUTE) + self.advance(20 * MINUTE), [])
+        self.post("late")
+        self.assertEqual([self.advance(8 * MINUTE), self.advance(3 * MINUTE)], [[], ["early"]])
+        self.assertEqual(self.advance(0.5) + self.advance(11 * MINUTE), [])
+        self.assertEqual(self.advance(0.5) + self.advance(11 * MINUTE), ["late"])
+        self.post("too old")
+        self.assertEqual(self.advance(4) + self.advance(11 * MINUTE), [])
+        # A round that was opened under a wrong date must not stop the next ones until that date comes.
+        clock = self.cluster.leader.replica.board.applied_state().clock
+        self.settings.set(
+            MAIL_ROUND, "", "", MailRound(clock, clock, self.provider.now() + 1e8, 0, [], False)
+        )
+        self.post("corrected")
+        self.assertEqual(self.advance(1) + self.advance(11 * MINUTE), ["corrected"])
+
+    def test_times_follow_the_wall_clock_of_their_zone(self):
+        self.assertEqual(
+            [*map(normalize_times, ("18h; 7.30,18:00", "25:00", " "))], ["07:30,18:00", None, None]
+        )
+        for after, expected in (
+            ("2027-03-27T18:00+01:00", "2027-03-28T03:30+02:00"),  # 02:30 is skipped
+            ("2027-10-31T02:30+02:00", "2027-10-31T18:00+01:00"),  # 02:30 is repeated
+        ):
+            found = next_time("02:30,18:00", "Europe/Berlin", datetime.fromisoformat(after).timestamp())
+            self.assertEqual(found, datetime.fromisoformat(expected).timestamp())
+
+
+class FaultTests(SummaryCase):
+    def test_unknown_address_is_suspended_and_a_refused_mail_is_retried_later(self):
+        self.add_people(2)
+        self.mail.statuses = {
+            "ana@school.invalid": Status.UNKNOWN_ADDRESS,
+            "p0@school.invalid": Status.REFUSED,
+        }
+        self.post("first")
+        self.assertEqual([mail.content.user for mail in self.round()], ["p1"])
+        self.assertEqual((self.email(self.ana)["suspended"], self.problems()), (True, []))
+        self.mail.statuses = {}
+        self.assertEqual([mail.content.user for mail in self.mail.take(65)], ["p0"])
+        self.post("second")
+        self.assertEqual(len(self.round()), 2)
+        for is_on in False, True:
+            self.operate("mail_set", on=is_on)
+            self.assertEqual(self.done("about").get("mail", False), is_on)
+        self.assertFalse(self.email(self.ana)["suspended"])
+
+    def test_overrun_is_reported_and_another_cluster_sends_nothing_until_it_is_switched_on(self):
+        self.add_people(1)
+        self.operate("mail_set", on=True, times="07:00")
+        self.mail.mails_per_minute = 6
+        self.post("before")
+        self.assertEqual(len(self.round()), 1)
+        self.skip_days(1.1)
+        self.assertEqual(self.problems(), ["mail_overrun"])
+        self.patch(self.cluster.leader.replica, "cluster", bytes(16))
+        self.assertEqual((self.mail.take(15), self.problems()), ([], ["mail_held"]))
+        self.assert_reason(self.administer("request_reset", which="ana"), Reason.MAIL_OFF)
+        self.operate("mail_set", on=True)
+        self.assertEqual((self.round(), self.problems()), ([], []))
+
+
+class FailoverTests(SummaryCase):
+    size = 3
+
+    def test_failover_and_outage_leave_nobody_out(self):
+        self.add_people(44)
+        self.post("The exam has moved")
+        self.operate("mail_send")
+        self.cluster.until(lambda: len(self.mail.accepted) >= 30)
+        old = self.cluster.leader
+        old.core.close()
+        old.kill()
+        self.mail.status = Status.UNREACHABLE
+        before = self.mail.take(8)
+        self.assertLess(len(before), 45)
+        self.assertEqual(self.problems(), ["mail_failing"])
+        self.mail.status = Status.ACCEPTED
+        mails = Counter((mail.address, mail.id) for mail in before + self.mail.take(12))
+        self.assertEqual((len(mails), self.problems()), (45, []))
+        self.assertLessEqual(mails.total(), 45 + 20)
