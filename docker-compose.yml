@@ -67,6 +67,10 @@ services:
       BULLETIN_PUSH_ORIGINS: ${BULLETIN_PUSH_ORIGINS:-}
       BULLETIN_CLOSED_UNTIL_SETUP: ${BULLETIN_CLOSED_UNTIL_SETUP:-}
       BULLETIN_NO_PUSH: ${BULLETIN_NO_PUSH:-}
+      BULLETIN_SMTP: ${BULLETIN_SMTP:-}
+      BULLETIN_SMTP_PASSWORD: ${BULLETIN_SMTP_PASSWORD:-}
+      BULLETIN_MAIL_FROM: ${BULLETIN_MAIL_FROM:-}
+      BULLETIN_MAIL_RATE: ${BULLETIN_MAIL_RATE:-}
       BULLETIN_HOLD_UPGRADE: ${BULLETIN_HOLD_UPGRADE:-}
       BULLETIN_TRACE: ${BULLETIN_TRACE:-}
       BULLETIN_PREFIX: docker compose exec servidor  # prefix for the commands that messages suggest
@@ -80,12 +84,13 @@ services:
       proxy: {condition: service_started}
       referencia: {condition: service_started}
 
-  # The servers' only way out: it connects them to the push services and the login provider.
+  # The servers' only way out: it connects them to the push services, the login provider and the mail server.
   push:
     <<: *role
     command: ["bulletin-push", "--listen", "*:5554", "--http", "*:8080"]
     environment:
       BULLETIN_PUSH_ORIGINS: ${BULLETIN_PUSH_ORIGINS:-}
+      BULLETIN_SMTP: ${BULLETIN_SMTP:-}
       BULLETIN_SSO_ORIGINS: ${BULLETIN_SSO_ORIGINS:-}
     networks: [clients, servers]
 

@@ -102,6 +102,7 @@ GROUPS: Final = {
         Entry("contact", "admin.contact", N_("show or set who may write privately")),
         Entry("approve", "admin.contact", N_("approve spaces or private channels for the contact rule")),
         Entry("sso", "admin.sso", N_("show or set up single sign-on with OpenID Connect")),
+        Entry("mail", "admin.mail", N_("test e-mail, or switch it on or off")),
         Entry("rename", "admin.settings", N_("change the board's name")),
         Entry("privacy-notice", "admin.institution", N_("show or set the URL of the privacy notice")),
         Entry("page", "admin.settings", N_("show or set the URL of the web UI")),

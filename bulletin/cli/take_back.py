@@ -29,6 +29,10 @@ _UNLINK_ADVICE: Final = N_(
     "An identity at {provider} can log in to your account since {time}. If it is not yours, use the "
     "login command with --new-password --unlink, or ask for a reset link."
 )
+_EMAIL_ADVICE: Final = N_(
+    "Your account has the e-mail address {address}. If it is not yours, remove it in the web UI. Revoking "
+    "switches off password resets through it."
+)
 _RESET_ADVICE: Final = N_(
     "An identity at {provider} can log in to your account since {time}. If it is not yours, ask an "
     "administrator for a reset link."
@@ -47,6 +51,8 @@ async def list_grants(host: CommandContext) -> Sequence[Grant]:
     if listing.provider:
         template = _UNLINK_ADVICE if listing.may_unlink else _RESET_ADVICE
         show.notice(template, provider=escape_controls(listing.provider), time=format_time(listing.linked_at))
+    if listing.email:
+        show.notice(_EMAIL_ADVICE, address=escape_controls(listing.email))
     if listing.grants:
         show.notice(N_("These were created with your account, and work without your password:"))
     for grant in listing.grants:

@@ -1,4 +1,4 @@
-"""``bulletin-push``: lets servers that are kept off the internet reach push services and the login provider.
+"""``bulletin-push``: lets isolated servers reach push services, the login provider and the mail server.
 
 It is an HTTP proxy that supports only ``CONNECT``. TLS runs from the server to the service, so the relay sees
 neither endpoints nor messages.
@@ -19,6 +19,7 @@ from twisted.python.failure import Failure
 from bulletin.core.server.push.services import Origin, PushServices, split_url
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter
+from bulletin.roles.mail.options import SMTP
 from bulletin.runtime.http_proxy import UnusableProxyError, find_tunnel_proxy
 from bulletin.runtime.option_types import HOST_PORT, Option
 from bulletin.runtime.options import HTTP, ProgramOptions
@@ -52,6 +53,7 @@ class Options(ProgramOptions):
             doc="where the single sign-on provider publishes its discovery document and keys, such as "
             "https://login.example.edu. Not needed for Google and Microsoft",
         ),
+        attrs.evolve(SMTP, doc="the servers' --smtp, whose host and port they may then reach"),
         HTTP,
     )
 
@@ -163,7 +165,8 @@ class PushRelay(Role):
         self._port: Any = None
         self.services: Final = PushServices(options["push-origins"] or ())
         known = (Origin("https", host, 443) for host in KNOWN_PROVIDER_HOSTS)
-        self._providers: Final = frozenset((*known, *(options["sso-origins"] or ())))
+        mail_servers = [options["smtp"].origin] if options.get("smtp") else []
+        self._providers: Final = frozenset((*known, *mail_servers, *(options["sso-origins"] or ())))
         self.connections: Final[set[_ServerEnd]] = set()
         self.counts: Final = Counter(opened=0, refused=0, failed=0)
 

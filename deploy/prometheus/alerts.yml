@@ -139,6 +139,10 @@ groups:
         expr: max by (code, about) (bulletin_problem{code=~"reports_unreviewable|reports_overdue"})
         for: 5m
         annotations: {summary: "reported posts have no reviewer, or have waited over a week"}
+      - alert: BulletinMailFailing
+        expr: max by (code, about) (bulletin_problem{code=~"mail_failing|mail_held|mail_overrun"})
+        for: 5m
+        annotations: {summary: "e-mail is not being sent, or too slowly"}
       - alert: BulletinChecksStale
         expr: bulletin_checks_age_seconds > 600
         for: 5m

@@ -129,6 +129,7 @@ class AlertTests(SynchronousTestCase):
             "BulletinEtcdMemberDown": [{"code": "etcd", "about": "a:2379"}],
             "BulletinEtcdNearlyFull": [{"code": "etcd_space", "about": "b:2379"}],
             "BulletinEtcdFull": [{"code": "etcd_full", "about": "etcd"}],
+            "BulletinMailFailing": [{"code": "mail_held", "about": "board"}],
             "BulletinLimitNear": [{"code": "limit", "about": "channels"}],
             "BulletinDateUnconfirmed": [{"code": "date_unconfirmed", "about": "board"}],
             "BulletinReportsNeglected": [{"code": "reports_overdue", "about": "moderators"}],

@@ -10,7 +10,7 @@ The commands::
     users, personal_data, links         accounts; their export and erasure; setup and invitation links
     contact                             who may write privately
     policy, channel_policy, settings    who may join; who may create channels; name, URL and limits
-    sso                                 single sign-on
+    sso, mail                           single sign-on; e-mail
     webhooks, audit_log                 all webhooks; the audit log
     imports, importer/                  ``import``, and its readers for Slack and WhatsApp
 

@@ -23,6 +23,7 @@ from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
 from bulletin.cli.admin.lockouts import say_lockouts
+from bulletin.cli.admin.mail import diagnose_mail
 from bulletin.cli.admin.old_copies import say_old_copies
 from bulletin.cli.admin.sso import diagnose_provider
 from bulletin.cli.admin.tolerance import say_tolerance
@@ -104,6 +105,7 @@ async def _report(admin: Admin, evidence: Evidence, printed: Sequence[Finding]) 
     cluster, (findings, unchecked) = evidence.cluster, diagnose(evidence)
     backups = read_status(admin.options["data"])
     findings += check_backups(backups, admin.now().wall, format_time)
+    findings += await diagnose_mail(admin) if cluster.leader is not None else []
     findings += await diagnose_provider(admin, evidence.reports) if cluster.leader is not None else []
     for finding in findings:
         _print_finding(admin, finding, cluster)

@@ -147,6 +147,12 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
         yield _sample("push_waiting", len(pushes.outbox), "Pushes that wait for a connection or a retry.")
         for result, count in pushes.counts.items():
             yield _sample("push_total", count, "Attempts to push, by result.", result=result)
+    if (outbox := server.mailer.outbox) is not None:
+        yield _sample(
+            "mail_waiting", len(outbox.queued) + server.mailer.waiting, "Mails that wait to be sent."
+        )
+        for result, count in outbox.counts.items():
+            yield _sample("mail_total", count, "Attempts to send a mail, by result.", result=result)
     yield disk_full_sample(full=server.disk.is_full)
     if replica is not None:
         yield from _log_samples(server, replica)

@@ -14,6 +14,7 @@ from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_
 from bulletin.core.server.settings import JOIN_ONLY, JOIN_ONLY_WORD
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES
+from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import (
@@ -245,11 +246,12 @@ class Options(ProgramOptions):
         CLOSED_UNTIL_SETUP,
         PUSH_ORIGINS,
         NO_PUSH,
+        *MAIL_OPTIONS,
         REFUSE_COMMANDS,
         Option(
             "push-relay",
             HOST_PORT,
-            "HOST:PORT of bulletin-push or another HTTP proxy, for push and single sign-on",
+            "HOST:PORT of bulletin-push or another HTTP proxy, for push, single sign-on and e-mail",
         ),
         Option(
             "hold-upgrade",
@@ -273,6 +275,7 @@ class Options(ProgramOptions):
                 "as --advertise tcp://10.0.0.2:5561"
             )
         check_certificates(self["log"])
+        check_mail_options(self)
         if self["files"] is not None:
             check_requirements(self.environment)
         if self["data-pool"] is not None and (self["name"] is not None or self["data"] is not None):

@@ -20,6 +20,7 @@ from bulletin.monitoring.checks.backups import check_backups, read_record
 from bulletin.monitoring.checks.dates import check_date
 from bulletin.monitoring.checks.etcd import check_etcd
 from bulletin.monitoring.checks.limits import check_limits
+from bulletin.monitoring.checks.mail import check_mail
 from bulletin.monitoring.checks.moderation import check_reports
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
 from bulletin.monitoring.metrics import Sample, gauge
@@ -107,6 +108,7 @@ class SelfCheck:
         self._record("date", check_date(probed) if probed else None)
         replica = core.replica
         self._record("limits", check_limits(probed, replica.board.level) if probed and replica else None)
+        self._record("mail", check_mail(core.mailer.status()) if replica else None)
         if self._bucket is not None:
             failure = probed.get("files_failure") or state["files_failure"]
             self._record("s3", check_bucket(self._name, failure) if probed or failure else None)

@@ -57,6 +57,7 @@ from bulletin.transport.endpoints import EndpointError, with_bound_port
 if TYPE_CHECKING:
     from random import Random
 
+    from bulletin.roles.mail.gateway import SmtpGateway
     from bulletin.roles.server.etcd_admin import EtcdAdmin
     from bulletin.roles.server.etcd_client import EtcdClient
 
@@ -123,6 +124,7 @@ class ServerRole(Role):
             options["address"], closed_until_setup=options["closed-until-setup"]
         )
         self._push: WebPushGateway | None = None
+        self._mail: SmtpGateway | None = None
         self._self_check: SelfCheck | None = None
         self._directory_bytes = 0
         self._last_tick = 0.0
@@ -248,6 +250,10 @@ class ServerRole(Role):
             _warn(f"These kinds of command are refused (--refuse-commands): {refused}")
         if not options["no-push"]:
             self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])
+        if options["smtp"] is not None:
+            from bulletin.roles.mail.gateway import SmtpGateway  # noqa: PLC0415 - saves other boards its memory
+
+            self._mail = SmtpGateway(self.reactor, options, options.environment)
         self.core = server = core.ServerCore(
             settings,
             store,
@@ -260,6 +266,7 @@ class ServerRole(Role):
             derive=self._derive_in_thread,
             etcd=etcd,
             push=self._push,
+            mail=self._mail,
             fetch_keys=KeyFetcher(self.reactor, options["push-relay"]),
         )
         self._self_check = SelfCheck(
@@ -309,6 +316,8 @@ class ServerRole(Role):
             self.core.close()
         if self._push is not None:
             self._push.close()
+        if self._mail is not None:
+            self._mail.close()
         self._password_pool.shutdown(wait=False, cancel_futures=True)
         if self._etcd_client is not None:
             self._etcd_client.close()

@@ -19,6 +19,7 @@ from twisted.application.app import startApplication
 from twisted.logger import globalLogPublisher
 
 from bulletin.core.board.text.confusables import load_prototypes
+from bulletin.roles.mail.options import PASSWORD_VARIABLE
 from bulletin.roles.supervisor import logs
 from bulletin.roles.web.service import PAGE_DIRECTORY
 from bulletin.roles.web.static_files import load_page
@@ -76,7 +77,8 @@ def run_role(
     # Do not inherit options from the environment: every server would get the same BULLETIN_ADVERTISE, for
     # example.
     for variable in [name for name in os.environ if name.startswith("BULLETIN_")]:
-        del os.environ[variable]
+        if not (variable == PASSWORD_VARIABLE and name.startswith("server")):
+            del os.environ[variable]
     os.environ[logs.PATH_VARIABLE] = str(log)
     observer = logs.observer()  # while standard output may still be the journal
     log.parent.mkdir(exist_ok=True)

@@ -36,6 +36,9 @@ _SERVER_OPTIONS: Final = (
     "closed-until-setup",
     "push-origins",
     "no-push",
+    "smtp",
+    "mail-from",
+    "mail-rate",
     "files",
 )
 _WEB_OPTIONS: Final = ("address", "hostnames", "origins", "file-cache", "no-previews")

@@ -21,6 +21,7 @@ from bulletin.roles.machine.roster_file import (
     save_shared_options,
     update_roster,
 )
+from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
 from bulletin.roles.server.options import LOG, REFUSE_COMMANDS, Options as ServerOptions, check_certificates
 from bulletin.roles.supervisor import identity, join, layout, logs
 from bulletin.roles.supervisor.layout import (
@@ -98,6 +99,7 @@ class Options(ProgramOptions):
         CLOSED_UNTIL_SETUP,
         PUSH_ORIGINS,
         NO_PUSH,
+        *MAIL_OPTIONS,
         REFUSE_COMMANDS,
         SSO_SECRET,
         FILE_CACHE,
@@ -180,6 +182,7 @@ class Options(ProgramOptions):
         shared = self._complete_shared_options()
         self._check_log()  # it may be a remembered one now
         self._check_files()
+        check_mail_options(self)
         if self["keys"] is None and exists(directory / layout.KEYS_FILE):
             self["keys"] = read_key_file(directory / layout.KEYS_FILE)
         if self["encrypted-only"] and self["keys"] is None:

@@ -22,6 +22,7 @@ what they missed from the history.
     feed, member_events, update_stream      feed the streams of pages, and of clients with a token
     events, presence                        feed the streams of scripts without a token; who is online
     renderings                              formulas and highlighted code, from ``roles/rendering``
+    unsubscribe                             the link that ends summaries by e-mail
     push, qr_codes, health                  Web Push; QR codes; ``/api/health``
     metrics                                 counts responses and their latency
     page/                                   the files that run in browsers

@@ -47,6 +47,7 @@ from bulletin.roles.web.renderings import serve_renderings
 from bulletin.roles.web.sso import SingleSignOn
 from bulletin.roles.web.static_files import Page, without_version
 from bulletin.roles.web.stream_routes import StreamRoutes
+from bulletin.roles.web.unsubscribe import UNSUBSCRIBE_PATH, handle_unsubscribe
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
 
@@ -74,7 +75,7 @@ class Route:
     :param handler: returns the response, or None if it has taken over the connection. A `Refusal` that it
         raises becomes an error response.
     :param public: whether the response is the same for all users, so that any origin may load it.
-    :param skip_origin_check: whether ``Host`` and ``Origin`` are ignored, for paths that only programs use.
+    :param skip_origin_check: whether ``Host`` and ``Origin`` are ignored, for paths that use no cookie.
     :param streams_body: whether the handler reads ``request.body`` itself. Other handlers find the whole body
         in ``request.content``.
     :param text_field: the field with a post's text, which is what makes such a body too large.
@@ -169,6 +170,9 @@ class RootResource(Resource):
             "/api/file/": Route(READ_METHODS, downloads.serve, kind="download"),
             "/api/files/": Route(
                 ("PUT",), Uploads(link, lambda: now().wall).put, streams_body=True, kind="upload"
+            ),
+            UNSUBSCRIBE_PATH: Route(
+                READ_METHODS + WRITE_METHODS, partial(handle_unsubscribe, link), skip_origin_check=True
             ),
             "/hooks/": Route(
                 WRITE_METHODS, partial(handle_webhook, link), skip_origin_check=True, kind="webhook"

@@ -28,11 +28,13 @@ from bulletin.core.limits import KIB
 from bulletin.core.server.push.services import split_url
 from bulletin.core.wire.fields import Field
 from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import About
+from bulletin.core.wire.people_requests import ShowAbout
 from bulletin.core.wire.sso_requests import ProviderShown, ShowProvider, derive
 from bulletin.roles.oidc.workers import ProviderError
 from bulletin.roles.web.api import call_operation, request_fields
 from bulletin.roles.web.cookies import cookie_sso_secret, set_sso_secret_cookie
-from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
+from bulletin.roles.web.errors import HttpResponse, json_body, preferred_language, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.runtime.escape import escape_controls
 
@@ -111,7 +113,9 @@ class SingleSignOn:
             query.setdefault("max_age", str(365 * 86_400))
         if discovery.accepts_claims_parameter:
             # In the code flow, a scope need only release its claims at the UserInfo endpoint.
-            names = ("name", "preferred_username") if "profile" in provider.scope.split() else ()
+            names = ["name", "preferred_username"] if "profile" in provider.scope.split() else []
+            if "email" in provider.scope.split() and await self._has_mail():
+                names += "email", "email_verified"
             # A dot may be part of a claim's name, or lead into a nested one, so both are requested.
             outer = (claim.partition(".")[0] for claim in provider.claims)
             query["claims"] = json.dumps({"id_token": dict.fromkeys((*names, *provider.claims, *outer))})
@@ -140,8 +144,12 @@ class SingleSignOn:
         """Send ``sso_login`` with the attempt's secret, and delete that once the user is logged in."""
         fields = request_fields(request, _OPERATION)
         fields["segredo"] = _secret_of(request, fields)
+        fields.setdefault("language", preferred_language(request))
         forget_secret = partial(set_sso_secret_cookie, request, fields.pop("state"), "")
         return await call_operation(self._link, _OPERATION, request, fields, on_login=forget_secret)
+
+    async def _has_mail(self) -> bool:
+        return (await self._link.ask(ShowAbout(ReadLevel.LOCAL), About)).has_mail
 
     async def _provider(self) -> tuple[ProviderShown, "Discovery"]:
         provider = await self._link.ask(ShowProvider(ReadLevel.LINEARIZABLE), ProviderShown)

@@ -18,7 +18,7 @@ import { say as sayAccount } from './sentences.js';
  * @property {number} expires
  *
  * @typedef {{grants: Grant[], more: boolean, provider?: string, linked?: number,
- *   may_unlink?: boolean}} GrantList
+ *   may_unlink?: boolean, email?: string}} GrantList
  */
 
 const say = sentenceTable({
@@ -39,6 +39,9 @@ const say = sentenceTable({
   expires: 'Valid until {time}',
   identity: 'Linked login: {provider}, since {time}.',
   askToUnlink: 'If it is not yours, ask an administrator for a reset link.',
+  email: 'E-mail address: {email}',
+  removeEmail: 'Remove it',
+  removeEmailHelp: 'Choose this if it is not yours, or if somebody else can read it.',
   unlink: 'Unlink it',
   unlinkHelp: 'Choose this if you did not link it yourself.',
 }, {
@@ -59,6 +62,9 @@ const say = sentenceTable({
   expires: 'Válido até {time}',
   identity: 'Login vinculado: {provider}, desde {time}.',
   askToUnlink: 'Se não for seu, peça a um administrador um link de redefinição.',
+  email: 'Endereço de e-mail: {email}',
+  removeEmail: 'Remover',
+  removeEmailHelp: 'Escolha isto se ele não é seu, ou se outra pessoa pode lê-lo.',
   unlink: 'Desvincular',
   unlinkHelp: 'Escolha isto se não foi você quem o vinculou.',
 });
@@ -107,8 +113,16 @@ function checklist(user, list) {
   const details = rows.length ? [element('fieldset', { className: 'choice' }, legend, ...rows)] : [];
   const password = element('input', { type: 'password', autocomplete: 'current-password' });
   details.push(...identityChoice(list, password));
+  const removal = element('input', { type: 'checkbox', id: 'remove-email' });
+  if (list.email) {
+    details.push(element('fieldset', { className: 'choice' },
+      element('legend', {}, say('email', { email: list.email })),
+      option(removal, say('removeEmail'), say('removeEmailHelp'))));
+  }
   const apply = async () => {
     const keep = boxes.filter((box) => !box.checked).map((box) => box.value);
+    if (removal.checked) await write('email_options', { user, remove: true });
+    else if (list.email) keep.push('email');
     const unlinking = password.required && { unlink_password: password.value };
     await write('end_logins', { user, revoke: true, keep, ...unlinking });
   };

@@ -1,0 +1,195 @@
+"""A blocking connection to the mail server, directly or through the push relay."""
+
+import re
+import smtplib
+import socket
+import ssl
+from base64 import b64encode
+from contextlib import suppress
+from typing import Final
+
+from bulletin.core.server.mail.gateway import Delivery, Status
+from bulletin.roles.mail.options import PASSWORD_VARIABLE, SmtpAddress
+from bulletin.runtime.option_types import HostPort
+
+CONNECT_TIMEOUT_SECONDS: Final = 15.0
+REPLY_TIMEOUT_SECONDS: Final = 50.0
+"""A mail server may scan a mail before it replies. The relay closes a tunnel after 60 s."""
+
+_RELAY_HEAD_BYTES_MAX: Final = 4096
+_DETAIL_LENGTH_MAX: Final = 300
+
+_ADDRESS: Final = re.compile(r"[^\s<]+@[^\s>]+")
+
+_REPLIES: Final = (
+    (re.compile(r"530"), Status.LOGIN),
+    # Google and Microsoft report an exhausted quota as a permanent error.
+    (re.compile(r"421|... \d\.4\.5 |.*SubmissionQuotaExceeded"), Status.BUSY),
+    # Postfix and Exchange refuse a sender only after the recipient or the text.
+    (re.compile(r"... \d\.1\.[78] |.*(Sender address rejected|SendAsDenied)"), Status.SENDER),
+)
+"""The replies that concern every mail, whichever command they answer."""
+
+
+class _Failed(Exception):
+    """A step has failed, for a known cause."""
+
+    def __init__(self, status: Status, detail: str) -> None:
+        super().__init__(detail)
+        self.status: Final = status
+
+
+def _reply_text(code: int, text: bytes | str) -> str:
+    return f"{code} {text.decode(errors='replace') if isinstance(text, bytes) else text}"
+
+
+def _describe(error: OSError | ValueError) -> str:
+    if isinstance(error, smtplib.SMTPResponseException):
+        return _reply_text(error.smtp_code, error.smtp_error)
+    return str(getattr(error, "verify_message", None) or getattr(error, "strerror", None) or error)
+
+
+def _check(reply: tuple[int, bytes | str], otherwise: Status) -> None:
+    if not 200 <= reply[0] < 300:
+        text = _reply_text(*reply)
+        raise _Failed(next((status for pattern, status in _REPLIES if pattern.match(text)), otherwise), text)
+
+
+def _open_tunnel(connection: socket.socket, location: str) -> None:
+    connection.sendall(f"CONNECT {location} HTTP/1.1\r\nHost: {location}\r\n\r\n".encode())
+    head = b""
+    # Byte by byte, because a buffer would swallow the mail server's greeting, which follows at once.
+    while (
+        not head.endswith(b"\r\n\r\n") and len(head) < _RELAY_HEAD_BYTES_MAX and (byte := connection.recv(1))
+    ):
+        head += byte
+    code = b"".join(head.split()[1:2]).decode(errors="replace")
+    if code != "200":
+        raise _Failed(
+            Status.UNREACHABLE if code == "502" else Status.RELAY, f"the relay answered HTTP {code}"
+        )
+
+
+class SmtpConnection:
+    """Connects when a mail needs it. Use it from one thread.
+
+    :param sender: the address that bounces go to.
+    :param relay: the HTTP proxy through which the mail server is reached, or None.
+    """
+
+    def __init__(self, address: SmtpAddress, password: str, sender: str, relay: HostPort | None) -> None:
+        self._address, self._password, self._sender, self._relay = address, password, sender, relay
+        self._client: smtplib.SMTP | None = None
+
+    def send(self, recipient: str, message: bytes) -> Delivery:
+        is_reused = self._client is not None
+        try:
+            self._transfer(self._client or self._connect(), recipient, message, is_reused=is_reused)
+        except _Failed as failure:
+            self.close()  # Postfix slows a connection down after ten refusals, and closes it after twenty.
+            if is_reused and failure.status.is_outage:  # Servers also limit the mails per connection.
+                return self.send(recipient, message)
+            return Delivery(failure.status, self._redacted(str(failure), recipient))
+        return Delivery(Status.ACCEPTED)
+
+    def close(self) -> None:
+        client, self._client = self._client, None
+        if client is not None:
+            with suppress(OSError):  # The connection may be broken already.
+                client.putcmd("QUIT")
+            client.close()
+
+    def _transfer(self, client: smtplib.SMTP, recipient: str, message: bytes, *, is_reused: bool) -> None:
+        if_broken = Status.UNREACHABLE
+        try:
+            reply = client.mail(self._sender)
+            _check(reply, Status.SENDER if reply[0] >= 500 else Status.BUSY)
+            if not is_reused:
+                if_broken = Status.REFUSED  # A mail that always breaks its connection must not stop a round.
+            reply = client.rcpt(recipient)
+            _check(reply, Status.UNKNOWN_ADDRESS if reply[1].startswith(b"5.1.1 ") else Status.REFUSED)
+            _check(client.data(message), Status.REFUSED)
+        except smtplib.SMTPResponseException as error:
+            _check((error.smtp_code, error.smtp_error), Status.REFUSED)
+            raise _Failed(Status.REFUSED, _describe(error)) from None
+        except OSError as error:
+            raise _Failed(if_broken, _describe(error)) from None
+
+    def _connect(self) -> smtplib.SMTP:
+        address = self._address
+        # Without a name of its own, smtplib would look up this machine's, which can take long.
+        client = self._client = smtplib.SMTP(local_hostname=self._sender.partition("@")[2])
+        try:
+            self._open_socket(client)
+            if address.has_implicit_tls:
+                self._start_tls(client)
+            _check(client.getreply(), Status.BUSY)
+            _check(client.ehlo(), Status.BUSY)
+            if self._needs_starttls(client):
+                _check(client.docmd("STARTTLS"), Status.TLS)
+                self._start_tls(client)
+                _check(client.ehlo(), Status.BUSY)
+            if address.user:
+                self._log_in(client)
+        except ssl.SSLCertVerificationError as error:
+            raise _Failed(Status.CERTIFICATE, _describe(error)) from None
+        except ssl.SSLError as error:
+            raise _Failed(Status.TLS, _describe(error)) from None
+        except (OSError, UnicodeError) as error:  # The latter is for a host name with an overlong label.
+            raise _Failed(Status.UNREACHABLE, _describe(error)) from None
+        assert client.sock is not None
+        client.sock.settimeout(REPLY_TIMEOUT_SECONDS)
+        return client
+
+    def _open_socket(self, client: smtplib.SMTP) -> None:
+        origin, relay = self._address.origin, self._relay
+        if relay is None:
+            client.sock = socket.create_connection((origin.host, origin.port), CONNECT_TIMEOUT_SECONDS)
+            return
+        try:
+            client.sock = socket.create_connection(
+                (relay.host.strip("[]"), relay.port), CONNECT_TIMEOUT_SECONDS
+            )
+            _open_tunnel(client.sock, self._address.location)
+        except OSError as error:
+            raise _Failed(Status.RELAY, _describe(error)) from None
+
+    def _needs_starttls(self, client: smtplib.SMTP) -> bool:
+        """Only loopback may do without. A local mail server often offers a certificate that nobody trusts."""
+        address = self._address
+        is_needed_for_login = bool(address.user) and client.has_extn("starttls")
+        is_needed = not address.origin.is_loopback or address.ca is not None or is_needed_for_login
+        return is_needed and not address.has_implicit_tls
+
+    def _start_tls(self, client: smtplib.SMTP) -> None:
+        """Verify the certificate for the mail server's name. `smtplib` knows that only if it has connected."""
+        try:
+            context = ssl.create_default_context(cafile=self._address.ca)
+        except OSError as error:
+            raise _Failed(Status.CERTIFICATE, f"{self._address.ca}: {_describe(error)}") from None
+        assert client.sock is not None
+        if client.file is not None:
+            client.file.close()
+            client.file = None  # Buffered plain text must not pass for an encrypted reply.
+        client.sock = context.wrap_socket(client.sock, server_hostname=self._address.origin.host)
+
+    def _log_in(self, client: smtplib.SMTP) -> None:
+        user, password = self._address.user, self._password
+        if not password:
+            raise _Failed(Status.LOGIN, f"{PASSWORD_VARIABLE} is not set")
+        try:
+            if (user + password).isascii():
+                client.login(user, password)
+            else:  # smtplib encodes only ASCII.
+                response = b64encode(f"\0{user}\0{password}".encode(errors="surrogateescape")).decode()
+                _check(client.docmd("AUTH", f"PLAIN {response}"), Status.LOGIN)
+        except smtplib.SMTPException as error:
+            raise _Failed(Status.LOGIN, _describe(error)) from None
+
+    def _redacted(self, detail: str, recipient: str) -> str:
+        """Return a text for the log. Mail servers quote the recipient, with or without the domain."""
+        if self._password:
+            detail = detail.replace(self._password, "[password]")
+        detail = _ADDRESS.sub("[address]", " ".join(detail.split())[: 4 * _DETAIL_LENGTH_MAX])
+        local_part = re.escape(recipient.partition("@")[0])
+        return re.sub(rf"(?i)(?<![\w.]){local_part}(?!\w)", "[address]", detail)[:_DETAIL_LENGTH_MAX]
