@@ -29,10 +29,12 @@ class ContactRuleTests(BrowserCase):
         teacher.menu_entry("#open-people").click()
         for selector in "#tab-board", "#contact [value=colegas]", "#contact button", "[value=turma]":
             teacher.find(selector).click()
-        teacher.expect_text("#contact-preview .withoutTeacher").to_contain("clube")
+        teacher.find(".withoutTeacher [value=clube]").click()
         self.check_screen(teacher, "contact-preview")
         teacher.find(CONFIRM).click()
         teacher.wait_until_gone("#contact-preview")
+        club = write("settings", **prof, channel="clube")["settings"]
+        self.assertEqual((club["papel"]["prof"], club["aprovado"]), ("dono", False))
         teacher.find("#contact [value=colegas]:checked")
         teacher.find("#admin header button").click()
         teacher.find("#approve")

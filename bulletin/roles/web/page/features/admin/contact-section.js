@@ -26,7 +26,7 @@ const say = sentenceTable(
     teachers: 'Teachers, including administrators: {count}',
     allFine: 'Every space and private channel has a teacher, and is approved.',
     withoutTeacher: 'Without a teacher: {count}',
-    withoutTeacherHelp: 'Make a teacher an owner or a moderator of those that should stay open.',
+    withoutTeacherHelp: 'Tick a space to join it as an owner, which its members see. Then add its teacher.',
     unapproved: 'Not approved: {count}',
     unapprovedHelp: 'Tick those that a teacher runs. A pupil may have created one, and added a teacher.',
     members: 'Members: {count}',
@@ -49,7 +49,8 @@ const say = sentenceTable(
     teachers: 'Professores, incluindo administradores: {count}',
     allFine: 'Todos os espaços e canais privados têm um professor e estão aprovados.',
     withoutTeacher: 'Sem professor: {count}',
-    withoutTeacherHelp: 'Torne um professor dono ou moderador dos que devem continuar abertos.',
+    withoutTeacherHelp: 'Marque um espaço para entrar nele como dono, à vista dos membros. ' +
+      'Depois, adicione o professor.',
     unapproved: 'Não aprovados: {count}',
     unapprovedHelp: 'Marque os que um professor conduz. Um aluno pode ter criado um e incluído um professor.',
     members: 'Membros: {count}',
@@ -82,7 +83,7 @@ function list(kind, rows) {
     element('ul', { tabIndex: 0, 'aria-label': heading }, ...rows.map((row) => element('li', {}, row))));
 }
 
-/** @param {Rule} contact Returns its effects, with a checkbox for each missing approval. */
+/** @param {Rule} contact Returns its effects, with checkboxes to join and to approve. */
 async function preview(contact) {
   /** @type {Unsupervised[]} */
   const entries = [];
@@ -98,7 +99,8 @@ async function preview(contact) {
   return element('div', { id: 'contact-preview' },
     element('p', {}, say('teachers', { count: page.teachers })),
     element('p', { hidden: entries.length > 0 }, say('allFine')),
-    list('withoutTeacher', entries.filter((each) => !each.has_teacher).map(describe)),
+    list('withoutTeacher', entries.filter((each) => !each.has_teacher)
+      .map((each) => (each.is_space ? choice(each) : describe(each)))),
     list('unapproved', entries.filter((each) => !each.approved).map(choice)));
 }
 
@@ -115,9 +117,15 @@ export async function changeContact(admin, rule) {
   const details = restricts ? [await preview(rule)] : [];
   let isStored = false;
   const send = async () => {
-    // The approvals come first, so that no class is read-only in between.
-    for (const { value: channel } of details[0]?.querySelectorAll(':checked') ?? []) {
-      await write('set', { user: admin.user, channel, setting: 'aprovado', value: true });
+    const remedies = {
+      withoutTeacher: { setting: 'papel', which: admin.user, value: 'dono' },
+      unapproved: { setting: 'aprovado', value: true },
+    };
+    // These come first, so that no class is read-only in between.
+    for (const [kind, change] of Object.entries(remedies)) {
+      for (const { value: channel } of details[0]?.querySelectorAll(`.${kind} :checked`) ?? []) {
+        await write('set', { user: admin.user, channel, ...change });
+      }
     }
     if (rule !== (settings.contato ?? 'todos')) await admin.set('contato', rule);
     isStored = true;

@@ -52,8 +52,8 @@ export async function showMissing(name, board, created) {
   const noPerson = board.isErased(name) ? 'erasedPerson' : 'noPerson';
   const sentence = !name ? 'emptyBoard' : isClosed ? 'privateChannel' : channel ? 'noChannel' : noPerson;
   heading.textContent = isGroup ? sayOfGroups('missing') : say(sentence, { name: name?.slice(1) });
-  help.textContent = name ? '' : say('emptyBoardHelp');
-  button.hidden = isClosed || isGroup || (Boolean(name) && !channel);
+  help.textContent = name || board.isRestricted ? '' : say('emptyBoardHelp');
+  button.hidden = board.isRestricted || isClosed || isGroup || (Boolean(name) && !channel);
   const wanted = channel || say('firstChannel');
   button.textContent = say('createIt', { name: wanted });
   if (document.activeElement === document.body) button.focus();
