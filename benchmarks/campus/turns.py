@@ -20,6 +20,7 @@ from benchmarks.campus import extremes
 from benchmarks.campus.extremes import ANNEX, BUSY_CHANNEL, FACULTY, NOTICES
 from benchmarks.campus.population import ADMINISTRATOR, STUDENT, Population
 from benchmarks.push_burst import start_service
+from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.wire.space_requests import ROLES_PER_REQUEST_MAX
 from bulletin.torture.cluster import TWISTD, ProcessCluster, parse_metrics
 from bulletin.torture.raw_client import RawClient
@@ -75,24 +76,26 @@ class ProbedBoard:
         return [parse_metrics(page)[f"bulletin_{name}"] for page in pages]
 
     def longest_turn(self) -> int:
-        """Return the longest turn since the previous call, once the followers have caught up."""
-        applied = max(self.metric("log_applied"))
-        _wait_until(lambda: min(self.metric("log_applied")) >= applied)
-        self.metric("log_applied")  # A turn is recorded only when the next one begins.
+        """Return the longest turn since the previous call, once all servers have stopped applying entries."""
+        applied = []
+        while len(set(applied)) != 1:
+            applied = self.metric("log_applied")
+            time.sleep(2 * TICK_SECONDS)  # A background job begins at the next tick.
+            applied += self.metric("log_applied")
         turns = (self.cluster.folder / "turns").read_text().split()[self._turns_read :]
         self._turns_read += len(turns)
         return max(map(int, turns), default=0)
 
 
 @contextmanager
-def start_probed(prepared: Path, python: str, push_origin: str) -> Iterator[ProbedBoard]:
+def start_probed(prepared: Path, python: str, environment: dict[str, str]) -> Iterator[ProbedBoard]:
     with tempfile.TemporaryDirectory(prefix="run-", dir=prepared.parent) as folder:
         shutil.copytree(prepared, folder, dirs_exist_ok=True)
         os.sync()  # Otherwise the servers' first fsync would wait for the copy.
         cluster, context = ProcessCluster(Path(folder)), zmq.Context()
         for server in cluster.servers:
             server.command[: TWISTD.index("-n")] = python, "-P", str(PROBE), "turns"
-            server.environment["BULLETIN_PUSH_ORIGINS"] = push_origin
+            server.environment |= environment
         try:
             for role in cluster.roles:
                 role.start()
@@ -226,7 +229,7 @@ def measure_turns(filled: Path, baseline: str | None) -> None:
         extremes.copy_with_extremes(filled, Path(folder), service.origin)
         for python in filter(None, (baseline, sys.executable)):
             print(python)
-            with start_probed(Path(folder), python, service.origin) as board:
+            with start_probed(Path(folder), python, {"BULLETIN_PUSH_ORIGINS": service.origin}) as board:
                 groups = [
                     each(board) for each in (read_lists, change_rosters, handle_personal_data, delete_content)
                 ]
