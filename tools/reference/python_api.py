@@ -3,27 +3,18 @@
 import inspect
 import re
 from collections.abc import Callable, Iterator
+from enum import Enum
 from typing import get_type_hints
 
 import attrs
 
-from bulletin.client import (
-    Board,
-    NewLink,
-    Published,
-    Report,
-    SeenBy,
-    Space,
-    SpaceEntered,
-    SpaceMembers,
-    connect,
-    run,
-)
+from bulletin import client
+from bulletin.client import Board, Published, connect, run
 from bulletin.core.board.model import Post
 from tools.reference.markdown import code, page, table
 
 INTERNAL_METHODS = {"heard", "learn"}
-RESULT_TYPES = (NewLink, Report, SeenBy, Space, SpaceEntered, SpaceMembers)
+DESCRIBED_ELSEWHERE = (Published, client.Code, client.Reason)
 DOCSTRING_FIELD = re.compile(r"^:(?:param )?([^:`\n]+): ", re.MULTILINE)
 
 
@@ -70,25 +61,36 @@ def method_sections() -> Iterator[str]:
             yield from description_blocks(method)
 
 
-def post_rows() -> Iterator[tuple[str, str, str]]:
+def field_table(result: type, meanings: dict[str, str]) -> str:
+    """Return a table of a type's public fields and properties, or nothing if it has none."""
+    types = get_type_hints(result)
+    rows = [(name, types[name], meanings.get(name, "")) for name in attrs.fields_dict(result)]
+    for name, member in inspect.getmembers(result, lambda member: isinstance(member, property)):
+        meaning = parse_docstring(member)[0]
+        rows.append((name, get_type_hints(member.fget)["return"], meaning[:1].lower() + meaning[1:]))
+    public = [(code(name), code(type_name(type_)), text) for name, type_, text in rows if name[0] != "_"]
+    return table(("field", "type", "meaning"), public) if public else ""
+
+
+def post_table() -> str:
     meanings = parse_docstring(Post)[1] | parse_docstring(Published)[1]
-    types = get_type_hints(Published)
     for name in attrs.fields_dict(Published):
         assert name in meanings, f"add ':param {name}:' to the docstring of Published"
-        yield code(name), code(type_name(types[name])), meanings[name]
-    for name, member in inspect.getmembers(Published, lambda member: isinstance(member, property)):
-        meaning, result = parse_docstring(member)[0], get_type_hints(member.fget)["return"]
-        yield code(name), code(type_name(result)), meaning[:1].lower() + meaning[1:]
+    return field_table(Published, meanings)
 
 
 def result_sections() -> Iterator[str]:
-    for result in RESULT_TYPES:
-        (description, meanings), types = parse_docstring(result), get_type_hints(result)
-        rows = (
-            (code(name), code(type_name(types[name])), meanings.get(name, ""))
-            for name in attrs.fields_dict(result)
-        )
-        yield from (f"### Type {result.__name__}", description, table(("field", "type", "meaning"), rows))
+    """Describe each data class and enumeration that `bulletin.client` exports."""
+    for name in sorted(client.__all__):
+        result = getattr(client, name)
+        if not inspect.isclass(result) or result in DESCRIBED_ELSEWHERE:
+            continue
+        description, meanings = parse_docstring(result) if result.__doc__ else ("", {})
+        if attrs.has(result):
+            yield from (f"### Type {name}", description, field_table(result, meanings))
+        elif issubclass(result, Enum):
+            members = ", ".join(code(member.name) for member in result)
+            yield from (f"### Type {name}", description, f"Its members are {members}.")
 
 
 def render() -> str:
@@ -98,7 +100,7 @@ def render() -> str:
         "Import every name from `bulletin.client`.",
         "## A post",
         "Posts have the type `Published`.",
-        table(("field", "type", "meaning"), post_rows()),
+        post_table(),
         "## connect",
         *description_blocks(connect),
         "## run",
@@ -106,5 +108,6 @@ def render() -> str:
         "## Board",
         *method_sections(),
         "## Results",
+        "[Errors](errors.md) lists the values of `Code` and `Reason`.",
         *result_sections(),
     )
