@@ -186,6 +186,7 @@ class ChannelNames(Reply):
     :param archived: the channels that are read-only.
     :param spaces: the space of each channel that has one. Its title is unique only there.
     :param space_titles: the titles of those spaces that have one.
+    :param in_trash: whether the channel that the request names is in the trash.
     """
 
     names: Annotated[tuple[str, ...], Field("channels users lista", _NAMES)]
@@ -197,6 +198,7 @@ class ChannelNames(Reply):
     space_titles: Annotated[dict[str, str], Field("titulos_espacos space_titles", _settings, {})] = (
         attrs.Factory(dict)
     )
+    in_trash: Annotated[bool, Field("in_trash", FLAG, default=False)] = False
 
 
 @value

@@ -243,7 +243,8 @@ def _list_channels(board: StateMachine, request: Request, query: ListChannels) -
     seqs = tuple(map(readable.get, names))
     titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
     archived = tuple(filter(settings.spaces.is_archived, readable))
-    return ChannelNames(names, more, seqs, titles, archived, *_spaces_of(board, readable))
+    in_trash = settings.trash.reason_for(query.which) is Reason.IN_TRASH
+    return ChannelNames(names, more, seqs, titles, archived, *_spaces_of(board, readable), in_trash)
 
 
 def _spaces_of(board: StateMachine, channels: Iterable[str]) -> tuple[dict[str, str], dict[str, str]]:

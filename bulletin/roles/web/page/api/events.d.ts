@@ -13,6 +13,7 @@ interface Profile {
 
 /** The reply of `settings` without a channel. The user's own settings are missing until it has come. */
 interface AccountSettings {
+  senha?: boolean;
   nome?: string;
   pagina?: string;
   politica?: string;

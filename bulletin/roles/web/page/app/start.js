@@ -22,6 +22,7 @@ import { offerPrivacy } from '../features/privacy/menu.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
 import { offerSpaces } from '../features/spaces/open.js';
+import { offerTrash } from '../features/trash/open.js';
 import { arriveFromProvider, offerProviderButton, offerProviderMenu } from '../features/sso/loader.js';
 import { startWelcome } from '../features/welcome/welcome.js';
 import { isAnybodyKnown, isKnown, markKnown } from '../state/known-users.js';
@@ -134,6 +135,7 @@ async function start() {
   const refresh = () => chat.loader.reloadLists();
   startProfile(user, refresh);
   offerBots(user);
+  offerTrash(chat.board);
   offerSpaces(chat.board, refresh, (name) => {
     chat.go(name);
     chat.sidebar.drawer(false);

@@ -1,7 +1,7 @@
 // @ts-check
 // What the page shows in place of a conversation that doesn't exist, or that the user may not read.
 
-import { ignoreRefusal, insist } from '../../api/ask.js';
+import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { address } from '../../basics/address.js';
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
@@ -9,7 +9,7 @@ import { loadNames } from '../../model/names/directory.js';
 import { ERASED_CONVERSATION } from '../../model/names/erased.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayOfGroups } from '../groups/sentences.js';
-import { createChannel, isClosedChannel } from './new-channel.js';
+import { createChannel } from './new-channel.js';
 
 /** @type {string | undefined} */
 let shown;
@@ -45,12 +45,15 @@ export async function showMissing(name, board, created) {
   if (name?.[0] === '@') loadNames([name.slice(1)]); // the miss may have expired
   if (channel && !isGroup && !board.isLoaded) return; // the offline copy lacks a channel that was just joined
   let isClosed = board.secret.has(channel);
+  let closed = 'privateChannel';
   if (channel && !isGroup && !isClosed) {
-    isClosed = await insist(() => isClosedChannel(channel), () => call === calls).catch(ignoreRefusal);
+    const found = await insist(() => read('channels', { which: channel }), () => call === calls).catch(ignoreRefusal);
     if (call !== calls) return;
+    isClosed = found?.in_trash || found?.seqs[found.channels.indexOf(channel)] === null;
+    if (found?.in_trash) closed = 'inTrash';
   }
   const noPerson = board.isErased(name) ? 'erasedPerson' : 'noPerson';
-  const sentence = !name ? 'emptyBoard' : isClosed ? 'privateChannel' : channel ? 'noChannel' : noPerson;
+  const sentence = !name ? 'emptyBoard' : isClosed ? closed : channel ? 'noChannel' : noPerson;
   heading.textContent = isGroup ? sayOfGroups('missing') : say(sentence, { name: name?.slice(1) });
   help.textContent = name || board.isRestricted ? '' : say('emptyBoardHelp');
   button.hidden = board.isRestricted || isClosed || isGroup || (Boolean(name) && !channel);

@@ -41,7 +41,7 @@ export async function createChannel(name, board, isPrivate = false, kind = 'disc
 }
 
 /** @param {string} name Whether it is a private channel of other people. The store doesn't list those. */
-export async function isClosedChannel(name) {
+async function isClosedChannel(name) {
   const { channels, seqs } = await read('channels', { which: name });
   return seqs[channels.indexOf(name)] === null;
 }

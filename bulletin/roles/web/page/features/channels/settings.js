@@ -6,6 +6,7 @@ import { say } from '../../basics/sentences.js';
 import { showBeside } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
 import { spaceSection } from '../../widgets/space-buttons.js';
+import { askToTrash } from '../trash/open.js';
 import { About } from './about.js';
 import { consequences } from './consequences.js';
 import { onSubmit } from './forms.js';
@@ -94,16 +95,7 @@ export class Settings {
 
   #delete() {
     const { channel } = this.topic;
-    const name = this.board.shown(`#${channel}`);
-    question({
-      title: say('deleteChannelQuestion', { name }),
-      help: say('deleteChannelHelp'),
-      button: say('delete'),
-      send: async () => {
-        await write('set', { user: this.board.user, channel, setting: 'removido', value: true });
-        if (this.#shows(channel)) this.close();
-      },
-    });
+    askToTrash(this.board, channel, () => this.#shows(channel) && this.close());
   }
 
   /** Only what was changed here: somebody else may have changed the rest meanwhile. */

@@ -44,6 +44,8 @@ export const say = sentenceTable({
   moveOutQuestion: 'Move {name} out of {space}?',
   moveOutHelp: 'It stays private, and keeps its members, except any whom you can’t add. ' +
     'Later changes in the space won’t apply to it.',
+  delete: 'Delete space',
+  deleteHelp: 'The space and all its channels stay in the trash for 30 days.',
 }, {
   help: 'Canais privados de uma turma ou equipe, com uma só lista de membros e um só link de entrada.',
   name: 'Nome',
@@ -87,4 +89,6 @@ export const say = sentenceTable({
   moveOutQuestion: 'Tirar {name} de {space}?',
   moveOutHelp: 'Ele continua privado, com os mesmos membros, menos os que você não pode adicionar. ' +
     'As próximas mudanças do espaço não valem nele.',
+  delete: 'Apagar espaço',
+  deleteHelp: 'O espaço e todos os seus canais ficam na lixeira por 30 dias.',
 });

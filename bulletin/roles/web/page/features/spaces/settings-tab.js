@@ -1,5 +1,5 @@
 // @ts-check
-// What a space's owners can do: rename it, add a channel, and end or reopen the term.
+// What a space's owners can do: rename it, add a channel, end or reopen the term, and delete it.
 
 import { write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
@@ -7,6 +7,7 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { question } from '../../widgets/question.js';
 import { inSpaceOrder } from '../sidebar/channel-groups.js';
+import { askToTrash } from '../trash/open.js';
 import { askForSpaceChannel } from './create.js';
 import { say } from './sentences.js';
 
@@ -37,6 +38,8 @@ export function settingsTab(view) {
     const title = say('archiveQuestion', { name: view.title() });
     question({ title, help: say('archiveHelp'), button: say('archive'), send: () => set('arquivado', true) });
   });
+  const trash = actionRow('trash-space', say('delete'), () => askToTrash(board, space, () => view.dialog.close()));
+  trash.update({ label: sayCommon('delete'), explanation: say('deleteHelp') });
 
   const show = () => {
     const isArchived = Boolean(view.settings.arquivado);
@@ -53,7 +56,7 @@ export function settingsTab(view) {
   };
   show();
   const list = element('ul', { id: 'space-settings', className: 'action-rows' },
-    name.row, channels.row, term.row);
+    name.row, channels.row, term.row, trash.row);
   const heading = element('h3', { className: 'spoken' }, say('settings'));
   return { content: element('div', {}, heading, list), load: async () => show() };
 }
