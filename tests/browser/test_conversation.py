@@ -79,6 +79,17 @@ class ConversationTests(BrowserCase):
         ana.find("#attached li button").click()
         ana.wait_until_gone("#attached")
 
+    def check_viewer_keeps_the_preview_if_the_original_fails(self, ana, image):
+        link = ana.find(".picture")
+        address = link.get_property("href")
+        ana.run("arguments[0].href = 'data:,'", link)  # an original that fails to load
+        image.click()
+        preview = ana.find("dialog.large img[srcset*='size=']")
+        ana.expect(lambda: abs(preview.get_property("naturalHeight") - 2048) < 5).to_equal(True)
+        ana.press(Keys.ESCAPE)
+        ana.wait_until_gone("dialog.large")
+        ana.run("arguments[0].href = arguments[1]", link, address)
+
     def check_photo_and_file_uploads(self, ana):
         """A photo arrives upright, scaled down and without Exif data. Only pictures are shown inline."""
         photo = with_exif_rotation(base64.b64decode(ana.run(PHOTO)))
@@ -107,9 +118,9 @@ class ConversationTests(BrowserCase):
             self.assertNotIn(b"Exif", response.read())
         with urllib.request.urlopen(ana.find(".file").get_property("href")) as response:
             self.assertEqual(response.read(), svg)
+        self.check_viewer_keeps_the_preview_if_the_original_fails(ana, image)
         image.click()
-        ana.expect(lambda: ana.find("dialog.large img").get_property("naturalHeight")).to_equal(2048)
-        ana.find("dialog.large img:not([src*='size='])")
+        ana.expect(lambda: ana.find("dialog.large img[src]").get_property("naturalHeight")).to_equal(2048)
         ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         ana.wait_until_gone("dialog.large")
 

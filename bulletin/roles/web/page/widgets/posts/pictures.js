@@ -140,15 +140,15 @@ function enlarge(link) {
     save.href = link.href;
     const alt = (name.textContent = save.download = link.title);
     const { source, width } = link.dataset;
-    const preview = element('img', { alt, src: source, onload: fit });
     const listed = link.firstChild;
-    const density = listed.src === preview.src ? listed.naturalWidth / width : 0;
-    if (density > 0 && density < 1) preview.srcset = `${source} ${density}x`; // as large as the original
+    const loadedWidth = listed.getAttribute('src') === source ? listed.naturalWidth : 0;
+    // This density makes the preview as large as the original, so that nothing jumps.
+    const density = Math.min(1, loadedWidth / width) || 1;
+    const preview = element('img', { alt, srcset: `${source} ${density}x`, onload: fit });
     frame.replaceChildren(preview);
     frame.scrollTo(0, 0);
     original?.removeAttribute('src'); // cancels its download
-    const isWhole = preview.src === link.href || (density && listed.naturalWidth > PREVIEW);
-    if (!isWhole) {
+    if (source !== link.getAttribute('href') && loadedWidth <= PREVIEW) {
       // Offline, this fails and the preview stays.
       original = element('img', { alt, src: link.href });
       original.onload = (event) => {
