@@ -1,5 +1,6 @@
 """Runs the rendering workers: starts each on demand, and kills it when it hangs or has been idle."""
 
+import fcntl
 import json
 import os
 import signal
@@ -22,6 +23,9 @@ REPLY_TIMEOUT_SECONDS: Final = 20.0
 
 IDLE_SECONDS: Final = 600.0
 
+PIPE_BYTES: Final = 1024 * 1024
+"""One turn of the reactor fills the pipe once. With the default 64 KiB, a large picture needs 256 turns."""
+
 _NO_RESULT: Final = b"null"
 
 
@@ -42,6 +46,10 @@ class _Child(ProcessProtocol):
         environment = {key: text for key, text in os.environ.items() if key.startswith(("PYTHON", "LD_"))}
         environment["PYTHONPATH"] = os.pathsep.join(sys.path)
         reactor.spawnProcess(self, command[0], command, environment)
+        pipe = self.transport.pipes[0]
+        pipe.SEND_LIMIT = PIPE_BYTES
+        with suppress(PermissionError):  # the system's limit is lower, which only costs time
+            fcntl.fcntl(pipe.fileno(), fcntl.F_SETPIPE_SZ, PIPE_BYTES)
         self._timer: Final = reactor.callLater(IDLE_SECONDS, self.kill)
 
     def ask(self, job: bytes) -> Deferred[bytes]:
