@@ -27,7 +27,13 @@ from bulletin.core.store.records import SEQ_MAX, post_key
 from bulletin.storage.disk.environment import CallFromThread, StoreEnvironment
 from bulletin.storage.disk.server_directory import SEARCH_INDEX_FILE, ServerDirectory
 from bulletin.storage.disk.worker import Worker
-from bulletin.storage.indexes.search_index import IndexUnusable, QueryInterrupted, SearchIndex, remove_index
+from bulletin.storage.indexes.search_index import (
+    BATCH_POSTS_MAX,
+    IndexUnusable,
+    QueryInterrupted,
+    SearchIndex,
+    remove_index,
+)
 from bulletin.storage.indexes.search_queries import index_entries, needs_index, run_query, run_without_index
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
 from bulletin.storage.sql.parent_authors import with_parent_authors
@@ -35,12 +41,6 @@ from bulletin.storage.sql.tables import read_removed, read_stream
 
 INDEX_INTERVAL_SECONDS: Final = 5.0
 """New posts are indexed at this interval, and before each search except during a rebuild."""
-
-BATCH_POSTS_MAX: Final = 1000
-"""Maximum number of posts indexed in one transaction.
-
-With batches of this size, indexing a post costs half as much as with batches of 50.
-"""
 
 BATCH_BYTES_MAX: Final = MIB
 """A batch ends once its new posts are this large, so that it fits into the free space that was checked."""

@@ -28,11 +28,17 @@ from bulletin.storage.sql.tables import transaction
 VERSION: Final = f"8, Unicode {unicodedata.unidata_version}"
 """The index's version includes the Unicode version, because Unicode defines what a word is."""
 
+BATCH_POSTS_MAX: Final = 1000
+"""Maximum number of posts indexed in one transaction.
+
+With batches of this size, indexing a post costs half as much as with batches of 50.
+"""
+
 P = ParamSpec("P")
 T = TypeVar("T")
 
 _CACHE_KIB: Final = 4096
-_POSTS_PER_STATEMENT: Final = 1000
+_POSTS_PER_STATEMENT: Final = 8000  # SQLite allows 32,766 parameters.
 _MERGE_PAGES: Final = 200
 _STEPS_PER_CHECK: Final = 1000
 """How often SQLite asks whether to interrupt a query. Each check has to wait for the GIL."""
@@ -322,7 +328,7 @@ def _put_words(connection: apsw.Connection, entries: Sequence[IndexEntry], *, re
         connection.execute(
             insert + ",".join(["(?,?,?,?)"] * len(batch)),
             [value for entry in batch for value in (entry.clock, entry.key, entry.places, entry.words)],
-            can_cache=len(batch) == _POSTS_PER_STATEMENT,  # Other sizes would only fill the cache.
+            can_cache=len(batch) == BATCH_POSTS_MAX,  # Other sizes would only fill the cache.
         )
 
 
