@@ -93,6 +93,8 @@ class School:
         for user, display_name in {TEACHER: "Marta Lima", **PUPILS}.items():
             self._tokens[user] = page.write("login", user=user, password=PASSWORD)["token"]
             self.write(user, "set", setting="apelido", value=display_name)
+        self.write("admin", "set", setting="finalidade", value="escola")
+        self.write("admin", "set", setting="convida", which=TEACHER, value=True)
 
     def write(self, user, operation, **fields):
         return self._page.write(operation, user=user, token=self._tokens[user], **fields)

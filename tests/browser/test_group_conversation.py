@@ -52,6 +52,7 @@ class IncidentTests(ScreenCase):
         ana.driver.get(self.board.setup_link())
         fill(ana, "#setup-board", "Operations")
         fill(ana, "#setup-name", ana.name)
+        ana.find("#setup [value=equipe]").click()
         ana.find("#setup [value=aberto]").click()
         fill(ana, "#setup-password", PASSWORD, Keys.ENTER)
         ana.find("#text")

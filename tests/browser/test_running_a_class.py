@@ -123,6 +123,7 @@ class ClassTests(ScreenCase):
         teacher.driver.refresh()  # the link survives, although the address no longer has it
         fill(teacher, "#setup-board", BOARD_NAME)
         fill(teacher, "#setup-name", teacher.name)
+        teacher.find("#setup [value=equipe]").click()
         self.check_screen(teacher, "setup")
         fill(teacher, "#setup-password", "short", Keys.ENTER)
         teacher.wait_until(lambda: teacher.find("#setup .error").text, "told that the password is too short")

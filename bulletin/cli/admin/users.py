@@ -212,19 +212,7 @@ async def _apply_action(
             admin.show.notice(message, name=name)
             return
         case "password":
-            # Ask first, so that a failure leaves the password unchanged.
-            about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
-            assert isinstance(about, About)
-            password = new_secret()  # a new password logs out all devices
-            await send_request(admin, PasswordLogin(name, None, password, device=DEVICE_NAME, days=1))
-            admin.show.say(N_("The new password of {name} is {password}"), name=name, password=password)
-            admin.show.record(user=name, new_password=password)
-            if about.sso:
-                message = N_(
-                    "This removes any link of {name} to single sign-on. To link the account, they log in "
-                    "through the provider, and enter this password."
-                )
-                admin.show.notice(message, name=name)
+            await _set_random_password(admin, name)
             return
         case "free":
             warning = N_("Anybody will be able to take the name {name} and read its private messages.")
@@ -244,6 +232,22 @@ async def _apply_action(
         admin.show.record(user=name, teacher=bool(value))
         return
     _print_users(admin, [user])
+
+
+async def _set_random_password(admin: Admin, name: str) -> None:
+    # Ask first, so that a failure leaves the password unchanged.
+    about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
+    assert isinstance(about, About)
+    password = new_secret()  # a new password logs out all devices
+    await send_request(admin, PasswordLogin(name, None, password, device=DEVICE_NAME, days=1))
+    admin.show.say(N_("The new password of {name} is {password}"), name=name, password=password)
+    admin.show.record(user=name, new_password=password)
+    if about.sso:
+        message = N_(
+            "This removes any link of {name} to single sign-on. To link the account, they log in "
+            "through the provider, and enter this password."
+        )
+        admin.show.notice(message, name=name)
 
 
 async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:

@@ -11,7 +11,6 @@ from twisted.internet.defer import Deferred
 from bulletin.cli.chat.line_parser import commands_by_name, quote_name, slash_name, usage
 from bulletin.cli.chat.local_state import QueuedRequest, text_of
 from bulletin.cli.output import (
-    BADGE,
     CONTINUATION_PREFIX,
     DETAIL_INDENT,
     Printer,
@@ -265,7 +264,7 @@ class Renderer(Printer):
         header: Row = (
             where,
             (Style.DETAIL, f" #{post.seq} "),
-            *(((Style.BADGE, BADGE), (Style.DETAIL, " ")) if post.by_administrator else ()),
+            *(((Style.BADGE, badge), (Style.DETAIL, " ")) if (badge := self.badge(post)) else ()),
             (Style.DETAIL, f"{self.format_timestamp(post.written)}{clock} "),
             (Style.OWN if post.user == self.user else author_style, escape_controls(self._author(post))),
             (Style.TEXT, f"{reply_mark}: "),

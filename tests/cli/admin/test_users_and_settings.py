@@ -179,6 +179,16 @@ class AdminCommandTests(SynchronousTestCase):
         )
         self.assert_refused("sem_permissao", "channel", user="dona", token=token, channel="outro")
 
+    def test_purpose_shows_the_teachers_before_they_get_a_badge(self):
+        self.assert_succeeds("login", user="ana", password="segredo")
+        self.assertEqual(self.admin("users", "ana", "teacher"), (0, [{"user": "ana", "teacher": True}]))
+        self.assertNotEqual(self.admin("purpose", "school")[0], 0)
+        self.assertEqual(self.admin("purpose"), (0, [{"purpose": None}]))
+        ana = {"user": "ana", "display_name": "ana", "teacher": True, "spaces": []}
+        self.assertEqual(self.admin("purpose", "school", "--yes"), (0, [ana, {"purpose": "school"}]))
+        self.admin("users", "ana", "teacher", "no")
+        self.assertEqual(self.admin("teachers"), (0, []))
+
     def test_policy_controls_who_may_write_and_which_invitation_code_works(self):
         self.assertEqual(self.admin("channel-policy"), (0, [{"channel_policy": "any"}]))
         self.assertEqual(self.admin("channel-policy", "none"), (0, [{"channel_policy": "none"}]))

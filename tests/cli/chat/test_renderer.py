@@ -58,6 +58,8 @@ class RendererTests(SynchronousTestCase):
         self.renderer.known_names.set_display_name("prof", "Márcia", is_removed=False)
         official = attrs.evolve(post(user="prof"), by_administrator=True)
         self.assertEqual(self.lines(official), ["geral #3 [admin] 22:13:20 Márcia (prof): oi"])
+        by_teacher = attrs.evolve(post(user="prof"), by_teacher=True)
+        self.assertEqual(self.lines(by_teacher), ["geral #3 [teacher] 22:13:20 Márcia (prof): oi"])
         self.assertEqual(
             self.lines(post(user="Márcia (prof)", stream="@prof")),
             ['"@prof" #3 22:13:20 "Márcia (prof)": oi'],

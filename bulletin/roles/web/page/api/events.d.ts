@@ -9,6 +9,7 @@ interface Profile {
   muted_until: number;
   /** Only a bot has one. */
   owner: string;
+  may_invite: boolean;
 }
 
 /** The reply of `settings` without a channel. The user's own settings are missing until it has come. */
@@ -16,6 +17,8 @@ interface AccountSettings {
   senha?: boolean;
   nome?: string;
   pagina?: string;
+  finalidade?: string | null;
+  privacidade?: string;
   politica?: string;
   criar_canais?: string;
   contato?: string;

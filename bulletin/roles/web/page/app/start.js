@@ -25,6 +25,7 @@ import { offerSpaces } from '../features/spaces/open.js';
 import { offerTrash } from '../features/trash/open.js';
 import { arriveFromProvider, offerProviderButton, offerProviderMenu } from '../features/sso/loader.js';
 import { startWelcome } from '../features/welcome/welcome.js';
+import { findTeachersIn } from '../model/names/teachers.js';
 import { isAnybodyKnown, isKnown, markKnown } from '../state/known-users.js';
 import { wipeCopy } from '../state/offline/copy.js';
 import { savePositions } from '../state/unread/requests.js';
@@ -132,6 +133,7 @@ async function start() {
   startOverlays();
   find('chat').hidden = false;
   chat = new Chat(user);
+  findTeachersIn(chat.board);
   const refresh = () => chat.loader.reloadLists();
   startProfile(user, refresh);
   offerBots(user);

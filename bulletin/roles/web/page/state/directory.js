@@ -22,6 +22,7 @@ export const fullProfile = (person) => ({
   removed: person.removed ?? false,
   muted_until: person.muted_until ?? 0,
   owner: person.owner ?? '',
+  may_invite: person.may_invite ?? false,
 });
 
 export class Directory {

@@ -496,9 +496,10 @@ export class Store {
   /** @param {Post} post */
   isOwn = (post) => (post.anonymous ? this.hasAskedAnonymously(post) : (post.src ?? post.user) === this.user);
 
-  /** @param {Post} post Whether its author is a human owner or moderator of its channel now. */
+  /** @param {Post} post Whether its author is a human owner or moderator of its space now. */
   isByStaff = ({ channel = '', user, bot, imported }) =>
-    !bot && !imported && Boolean(this.details.get(channel)?.moderators.includes(user));
+    !bot && !imported && this.spaces.has(channel)
+    && Boolean(this.details.get(channel)?.moderators.includes(user));
 
   /** @param {Post} post Announcements arrive despite a block. */
   isBlocked = ({ src, user, channel = '' }) => !this.announcements.has(channel) && Boolean(

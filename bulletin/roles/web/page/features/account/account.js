@@ -8,6 +8,7 @@ import { say } from '../../basics/sentences.js';
 import { isShared, wantsShared } from '../../basics/shared-computer.js';
 import { keepsCookies, local } from '../../basics/storage.js';
 import { showBoardName } from '../../widgets/board-name.js';
+import { showPrivacyLink } from '../../widgets/privacy-link.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
@@ -56,6 +57,7 @@ export class Account {
       find('devices-open').hidden = !board.proven;
       setPageUrl(board.settings.pagina);
       showBoardName(board.settings.nome);
+      showPrivacyLink(board.settings.privacidade);
     });
   }
 

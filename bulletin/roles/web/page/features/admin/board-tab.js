@@ -1,15 +1,16 @@
 // @ts-check
-// The board's name, who may join it, and who creates and owns its channels.
+// The board's name and purpose, who may join it, and who creates and owns its channels.
 
 import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { boardNameField, channelPolicyChoice, labelled, policyChoice } from '../entry/fields.js';
 import { say as sayEntry } from '../entry/sentences.js';
-import { rateLimitChoice } from './busiest.js';
 import { contactSection } from './contact-section.js';
+import { purposeRows } from '../purpose/settings.js';
 import { ownerlessChannels } from './ownerless.js';
 import { fetchPeople } from './people.js';
+import { plainSettings } from './plain-settings.js';
 import { say } from './sentences.js';
 
 /**
@@ -24,7 +25,8 @@ export function boardTab(admin) {
   const contact = contactSection(admin);
   const ownerless = ownerlessChannels(admin);
   let stored = { name: '', policy: '', channelPolicy: '' };
-  const rateLimit = rateLimitChoice();
+  const plain = plainSettings(admin);
+  const purpose = purposeRows(admin);
   let withoutPassword = 0;
   const chosenPolicy = () => String(new FormData(form).get('policy'));
 
@@ -52,30 +54,29 @@ export function boardTab(admin) {
       warning.textContent = '';
       if (chosen.channelPolicy !== stored.channelPolicy) await admin.set('criar_canais', chosen.channelPolicy);
       stored.channelPolicy = chosen.channelPolicy;
-      const { box } = rateLimit;
-      if (box.checked !== box.defaultChecked) await admin.set('limite_ritmo', box.checked || null);
-      box.defaultChecked = box.checked;
+      await plain.save();
       saved.textContent = say('saved');
     });
   };
 
   return {
-    content: element('div', {}, form, contact.section, ownerless.section),
+    content: element('div', {}, purpose.list, form, contact.section, ownerless.section),
     async load() {
       const { settings } = await read('settings');
       contact.show(settings);
       ownerless.show(settings.sem_dono);
+      purpose.show(settings);
       if (form.firstChild) return; // a reload must not overwrite what is being typed
       stored = { name: settings.nome, policy: settings.politica, channelPolicy: settings.criar_canais };
       Object.assign(name, { value: stored.name, required: Boolean(stored.name) });
       withoutPassword = (await fetchPeople(admin.account.board, '', 1)).without_password;
-      rateLimit.box.defaultChecked = Boolean(settings.limite_ritmo);
+      plain.fill(settings);
       form.append(
         labelled(sayEntry('boardName'), name),
         policyChoice(stored.policy),
         warning,
         channelPolicyChoice('channel-policy', stored.channelPolicy),
-        rateLimit.label,
+        ...plain.fields,
         element('div', { className: 'controls' }, element('button', {}, sayCommon('save')), saved),
       );
     },

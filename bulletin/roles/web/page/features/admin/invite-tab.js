@@ -1,16 +1,20 @@
 // @ts-check
-// Invitations. Only an invite-only board needs them: to join any other, its address is enough.
+// Invitations. Unless the board is invite-only, its address is enough for everybody but teachers.
 
 import { read, write } from '../../api/ask.js';
 import { arrange, element } from '../../basics/dom.js';
 import { publicUrl } from '../../basics/page-url.js';
 import { displayName } from '../../model/names/directory.js';
+import { hasTeachers } from '../../model/names/teachers.js';
 import { question } from '../../widgets/question.js';
 import { say } from './sentences.js';
 import { createLink, shareBox } from './share.js';
 import { time } from './times.js';
 
-/** @typedef {{id: string, kind: string, creator: string, expires: number, usos?: number}} Invitation */
+/**
+ * @typedef {{id: string, kind: string, creator: string, expires: number, usos?: number,
+ *   teacher?: boolean}} Invitation
+ */
 
 const VALID_DAYS = { validDay: 1, validWeek: 7, validMonth: 30 };
 
@@ -18,7 +22,21 @@ const VALID_DAYS = { validDay: 1, validWeek: 7, validMonth: 30 };
  * @param {import('./dialog.js').AdminDialog} admin
  * @returns {import('./dialog.js').View}
  */
-export const inviteTab = (admin) => (admin.account.policy === 'convite' ? invitations(admin) : boardAddress(admin));
+export function inviteTab(admin) {
+  const others = admin.account.policy === 'convite' ? invitations(admin) : boardAddress(admin);
+  const teachers = invitations(admin, {}, true);
+  const titles = [element('h3', {}, say('teachers')), element('h3', {}, say('otherPeople'))];
+  const teacherParts = [titles[0], ...teachers.content.children, titles[1]];
+  const showTeachers = () => titles[0].parentNode || others.content.prepend(...teacherParts);
+  if (hasTeachers()) showTeachers();
+  return {
+    content: others.content,
+    async load() {
+      await Promise.all([others.load(), teachers.load()]);
+      if (teachers.hasLinks()) showTeachers(); // so that they can be revoked on any board
+    },
+  };
+}
 
 /** @param {import('./dialog.js').AdminDialog} admin */
 function boardAddress(admin) {
@@ -36,25 +54,28 @@ function boardAddress(admin) {
  * Creates, lists and revokes the board's invitations, or a space's join links.
  * @param {Pick<import('./dialog.js').AdminDialog, 'user' | 'attempt'>} dialog
  * @param {{space?: string}} scope
+ * @param {boolean} teacher Whether these are the invitations for teachers.
  */
-export function invitations(dialog, scope = {}) {
+export function invitations(dialog, scope = {}, teacher = false) {
   const kind = scope.space ? 'join' : 'invite';
   let shownId = '';
   const box = element('div');
   const days = element('select', { 'aria-label': say('validity') },
     ...Object.entries(VALID_DAYS).map(([label, value]) => element('option', { value, selected: value === 7 }, say(/** @type {keyof VALID_DAYS} */ (label)))));
-  const create = element('button', { type: 'button', id: 'create-invitation' }, say('createInvitation'));
+  const create = element('button', { type: 'button', id: teacher ? 'invite-teacher' : 'create-invitation' },
+    say(teacher ? 'inviteTeacher' : 'createInvitation'));
+  const label = teacher ? 'teacherLink' : 'invitationLink';
   /** @param {{id: string, url: string}} link */
   const share = async ({ id, url }) => {
     const author = { user: dialog.user, ...scope };
-    box.replaceChildren(await shareBox(author, url, say('invitationLink'), say('invitationLinkHelp')));
+    box.replaceChildren(await shareBox(author, url, say(label), say(`${label}Help`)));
     shownId = id;
     create.className = 'outlined';
     box.querySelector('button').focus();
   };
-  create.onclick = () =>
-    dialog.attempt(() => createLink(dialog, { kind, ...scope, days: Number(days.value) }).then(share));
-  const list = element('ul', { id: 'invitations', className: 'action-rows' });
+  create.onclick = () => dialog.attempt(() =>
+    createLink(dialog, { kind, teacher, ...scope, days: Number(days.value) }).then(share));
+  const list = element('ul', { id: `${teacher ? 'teacher-' : ''}invitations`, className: 'action-rows' });
   const active = element('section', { hidden: true }, element('h3', {}, say('activeInvitations')), list);
 
   /** @param {Invitation} invitation */
@@ -76,11 +97,14 @@ export function invitations(dialog, scope = {}) {
 
   return {
     share,
-    content: element('div', {}, element('p', {}, say('inviteHelp')), element('div', { className: 'controls' }, days, create), box, active),
+    hasLinks: () => !active.hidden,
+    content: element('div', {}, element('p', {}, say(teacher ? 'inviteTeacherHelp' : 'inviteHelp')),
+      element('div', { className: 'controls' }, days, create), box, active),
     async load() {
       /** @type {{links: Invitation[]}} */
       const { links } = await read('links', scope);
-      const rows = links.filter((link) => link.kind === kind).sort((a, b) => b.expires - a.expires).map((link) => ({ key: `${link.id} ${link.usos}`, ...link }));
+      const rows = links.filter((link) => link.kind === kind && Boolean(link.teacher) === teacher)
+        .sort((a, b) => b.expires - a.expires).map((link) => ({ key: `${link.id} ${link.usos}`, ...link }));
       arrange(list, rows, createRow, undefined);
       active.hidden = !rows.length;
     },

@@ -6,6 +6,7 @@ import { element } from '../../basics/dom.js';
 import { fold } from '../../basics/text.js';
 import { isPermanent } from '../../model/mute-durations.js';
 import { readable } from '../../model/names/readable.js';
+import { isTeacher } from '../../model/names/teachers.js';
 import { fullProfile } from '../../state/directory.js';
 import { findPeople } from '../../state/people-requests.js';
 import { say } from './sentences.js';
@@ -78,6 +79,7 @@ export function badges(person) {
   if (person.removed) return [badge(say('removed'), 'danger')];
   return [
     person.administrator && badge(say('administrator'), 'accent'),
+    !person.administrator && isTeacher(person) && badge(say('teacher'), 'warning'),
     person.owner && badge(say('botOf', { name: readable(person.owner) })),
     isMuted(person) && badge(say('muted'), 'warning'),
     !person.has_password && badge(say('noPassword')),

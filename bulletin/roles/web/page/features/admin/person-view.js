@@ -5,6 +5,7 @@ import { random, read, write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
+import { hasTeachers } from '../../model/names/teachers.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { question } from '../../widgets/question.js';
@@ -14,6 +15,14 @@ import { deleteRecentPosts, deletionOffer } from './recent-posts.js';
 import { askForRemoval } from './removal.js';
 import { say } from './sentences.js';
 import { createLink, shareBox } from './share.js';
+
+/** The sentences of one permission, which a school or a university calls the teacher's role. */
+const INVITING_WORDS = /** @type {const} */ ({
+  title: 'inviting', grant: 'allowInviting', revoke: 'forbidInviting', on: 'mayInvite', off: 'mayNotInvite',
+});
+const TEACHER_WORDS = /** @type {const} */ ({
+  title: 'teacher', grant: 'makeTeacher', revoke: 'revokeTeacher', on: 'teacherHelp', off: 'teacherHelp',
+});
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
@@ -85,7 +94,8 @@ export function personView(admin, person, back) {
   const rename = actionRow('rename', say('displayName'), () =>
     askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
 
-  const inviting = actionRow('allow-inviting', say('inviting'), () =>
+  const words = hasTeachers() ? TEACHER_WORDS : INVITING_WORDS;
+  const inviting = actionRow('allow-inviting', say(words.title), () =>
     set('convida', person.may_invite ? null : true));
 
   const role = actionRow('appoint', say('role'), () => {
@@ -136,9 +146,10 @@ export function personView(admin, person, back) {
     });
     rename.update({ label: say('rename'), explanation: say(removed ? 'renameRemovedHelp' : 'logsInAs', { name }) });
     inviting.update({
-      label: say(person.may_invite ? 'forbidInviting' : 'allowInviting'),
-      explanation: say(person.may_invite ? 'mayInvite' : 'mayNotInvite'),
-      hidden: !person.may_invite && (removed || administrator || admin.account.policy !== 'convite'),
+      label: say(person.may_invite ? words.revoke : words.grant),
+      explanation: say(!hasPassword ? 'passwordFirst' : person.may_invite ? words.on : words.off),
+      disabled: !hasPassword,
+      hidden: !person.may_invite && (removed || administrator || Boolean(person.owner)),
     });
     role.update({
       label: say(!administrator ? 'appoint' : isMe ? 'resign' : 'demote'),

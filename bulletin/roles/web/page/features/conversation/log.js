@@ -14,13 +14,14 @@ import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
 import { displayName, hasName } from '../../model/names/directory.js';
+import { isByTeacher } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
 import { questionBlocks } from '../../model/questions.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { inColor } from '../../widgets/emoji/picker.js';
 import { avatar, botTag } from '../../widgets/people/avatar.js';
-import { badgeOf, shieldOf, staffBadge } from '../../widgets/people/badge.js';
+import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
 import { codeBlock, foldedCode } from '../../widgets/posts/code-block.js';
 import { importedTag } from '../../widgets/posts/imported.js';
 import { filesOf } from '../../widgets/posts/pictures.js';
@@ -185,7 +186,7 @@ function update(child, row, context) {
   const { post } = row;
   if (isFolded(post)) return showFolded(child, row, context);
   const marks = post && [context.isPinned(post), context.repliesTo(post), context.isByStaff(post),
-    context.hasAskedAnonymously(post), isAccepted(post, context), Boolean(context.question)];
+    isByTeacher(post), context.hasAskedAnonymously(post), isAccepted(post, context), Boolean(context.question)];
   child.classList.toggle('accepted', isAccepted(post, context));
   child.classList.toggle('first', row.first || Boolean(marks?.[0] || child.wasFolded));
   const text = post ? post.message : row.entry.text;
@@ -196,7 +197,7 @@ function update(child, row, context) {
   names.push(...(post?.mencoes ?? []).map(displayName));
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
-  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted, isFolded(answered)], marks, names, channels]);
+  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted, isFolded(answered), isByTeacher(answered)], marks, names, channels]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
@@ -266,7 +267,7 @@ function content(row, context, shown, oldText) {
     element('header', {},
       post?.anonymous || row.entry?.isAnonymous ? element('i', { className: 'who' }, name) :
       element('button', { type: 'button', className: 'who', title: row.author, tabIndex: -1, dir: 'auto', 'aria-haspopup': 'dialog', 'data-user': row.author, 'data-bot': Boolean(post?.bot && !post.dono) }, name),
-      ...botTag(post), ...badgeOf(post), post && context.isByStaff(post) ? staffBadge() : '',
+      ...botTag(post), ...badgeOf(post, post && context.isByStaff(post)),
       element('time', { dateTime: time.toISOString(), title: moment.format(time) }, hour.format(time)),
       ...importedTag(post),
       isAccepted(post, context)

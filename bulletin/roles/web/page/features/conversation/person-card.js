@@ -9,9 +9,10 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { say } from '../../model/names/sentences.js';
+import { isTeacher } from '../../model/names/teachers.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { avatar } from '../../widgets/people/avatar.js';
-import { badge } from '../../widgets/people/badge.js';
+import { badge, teacherBadge } from '../../widgets/people/badge.js';
 import { reason } from '../../widgets/question.js';
 import { personOptionsButtons } from '../privacy/menu.js';
 import { moderationButtons } from './moderation.js';
@@ -28,10 +29,12 @@ const fact = (term, ...description) => [element('dt', { className: 'muted' }, te
  * @param {import('../admin/people.js').Person} person
  * @param {Record<string, string>} roles The roles in the open channel.
  */
-function roleOf({ name, administrator, removed, owner }, roles) {
+function roleOf(person, roles) {
+  const { name, administrator, removed, owner } = person;
   if (removed) return element('strong', { className: 'error' }, say('removed'));
   if (owner) return sayCommon('bot');
   if (administrator) return badge();
+  if (isTeacher(person)) return teacherBadge();
   const [, role] = Object.entries(CHANNEL_ROLES).find(([stored]) => roles[name] === stored) ?? [];
   return say(role ?? 'member');
 }

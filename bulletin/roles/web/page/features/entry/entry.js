@@ -22,6 +22,8 @@ async function continueWithLink(user, link) {
   else if (link?.kind === 'join') {
     dropLink();
     await (await import('./screens.js')).explainDeadLink(link);
+  } else if (link?.kind === 'invite' && (await checkLink(link))?.teacher) {
+    await (await import('./teacher.js')).acceptInvitation(link.key, user);
   }
   return { user, isChecked: true, isReset: link?.kind === 'reset' };
 }
@@ -42,10 +44,12 @@ export async function identify(known, refused, arrived) {
     openAsChannel(link);
     return withoutLink();
   }
+  const valid = await checkLink(link);
+  if (valid?.teacher) return (await import('./teacher.js')).joinAsTeacher(link.key, known, refused);
   // Members open the invitation again to get to the board. It stays pending, in case the board refuses the known name.
   if (link.kind === 'invite' && known) return withoutLink();
 
-  const [valid, screens] = await Promise.all([checkLink(link), import('./screens.js')]);
+  const screens = await import('./screens.js');
   if (!valid) {
     dropLink();
     await screens.explainDeadLink(link);
@@ -55,7 +59,7 @@ export async function identify(known, refused, arrived) {
   }
   if (link.kind === 'join') return (await import('./join.js')).joinSpace(link.key, valid, known, refused);
   const user = await {
-    setup: () => screens.setUp(link, known ?? ''),
+    setup: async () => (await import('./setup.js')).setUp(link, known ?? ''),
     reset: () => screens.resetPassword(link, valid.which, known),
     invite: () => login(refused, link.key),
   }[link.kind]();

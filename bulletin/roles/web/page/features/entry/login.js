@@ -7,6 +7,7 @@ import { say } from '../../basics/sentences.js';
 import { local } from '../../basics/storage.js';
 import { isKnown } from '../../state/known-users.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
+import { showPrivacyLink } from '../../widgets/privacy-link.js';
 import { endLogin, endLogins, loginFields, requireCookies } from '../account/account.js';
 import { offerProviderLogin } from '../../widgets/provider-login.js';
 import { newPasswordField, sharedComputerChoice } from './fields.js';
@@ -79,6 +80,7 @@ export function login(again = '', invitation = '', texts = {}) {
   greet();
   insist(() => read('about')).then((answer) => {
     about = answer;
+    showPrivacyLink(about.privacy_url);
     offerProviderLogin(form, about, { user: again, invite: invitation }, texts.ssoGreeting);
     if (!find('login').hidden) greet();
   });

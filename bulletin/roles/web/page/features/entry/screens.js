@@ -1,18 +1,15 @@
 // @ts-check
-// The screens that a link opens in place of the login form: setup, a new password, and "this link no longer works".
+// The screens that a link opens in place of the login form: a new password, and "this link no longer works".
 
-import { Refused, ignoreRefusal, insist, random, read, write } from '../../api/ask.js';
-import { hasPassword, objection } from '../../api/passwords.js';
-import { address } from '../../basics/address.js';
+import { Refused, insist, random, read, write } from '../../api/ask.js';
+import { objection } from '../../api/passwords.js';
 import { element, find } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
 import { endLogins, loginFields, requireCookies } from '../account/account.js';
 import { offerProviderLogin } from '../../widgets/provider-login.js';
-import {
-  boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice, sharedComputerChoice,
-} from './fields.js';
+import { labelled, newPasswordField, sharedComputerChoice } from './fields.js';
 import { declineLink } from './links.js';
 import { say } from './sentences.js';
 
@@ -60,7 +57,7 @@ export function showScreen({ id, title, help, fields = [], action, mayCancel = f
  * @param {HTMLInputElement} input
  * @param {string} description
  */
-function blame(input, description) {
+export function blame(input, description) {
   input.focus();
   input.select();
   return new Refused({ description });
@@ -71,62 +68,11 @@ function blame(input, description) {
  * @param {string} operation
  * @param {object} fields
  */
-async function redeem(operation, fields) {
+export async function redeem(operation, fields) {
   requireCookies(); // else the link would be spent on a login that this browser can't keep
   await insist(endLogins);
   const request = { ...fields, ...loginFields(), id: random(16) };
   await insist(() => write(operation, request));
-}
-
-/** Returns the channel that the founder will own: the board's oldest public one, or else a new one. */
-async function firstChannel() {
-  const { channels = [], seqs = [], arquivados: archived = [] } = (await insist(() => read('channels')).catch(ignoreRefusal)) ?? {};
-  return channels.find((/** @type {string} */ name, /** @type {number} */ index) => seqs[index] !== null && !archived.includes(name)) ?? sayCommon('firstChannel');
-}
-
-/**
- * Returns the channel policy to select at first, or nothing if the board has one that a visitor can't read.
- * @param {boolean} hasAdministrator
- * @returns {Promise<string | undefined>}
- */
-async function proposedChannelPolicy(hasAdministrator) {
-  const current = (await insist(() => read('settings')).catch(ignoreRefusal))?.settings.criar_canais;
-  return hasAdministrator || current === 'nenhum' ? current : 'sem_anuncios';
-}
-
-/**
- * Sets the board up, and returns the founder's name.
- * @param {Link} link
- * @param {string} knownUser Who is logged in in this browser, if anybody.
- */
-export async function setUp({ key }, knownUser) {
-  const about = await insist(() => read('about'));
-  const board = Object.assign(boardNameField('setup-board', about.name), { required: true });
-  const name = element('input', { id: 'setup-name', value: knownUser, required: true, dir: 'auto', autocomplete: 'username', autocapitalize: 'off', spellcheck: false });
-  const password = element('input', { id: 'setup-password' });
-  const policy = about.has_administrator || about.policy !== 'aberto' ? about.policy : 'convite'; // "aberto" is what a new board has, not a choice
-  const channelPolicy = await proposedChannelPolicy(about.has_administrator);
-  /** @param {HTMLFormElement} form */
-  const submit = async (form) => {
-    const user = name.value === knownUser ? knownUser : name.value.trim().normalize();
-    const channel = await firstChannel();
-    if (objection(password.value) && !(await hasPassword(user))) throw blame(password, objection(password.value));
-    try {
-      await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(), ...Object.fromEntries(new FormData(form)), channel, conferir: true });
-    } catch (error) {
-      if (error instanceof Refused && error.similar) throw blame(name, say('similarName', { name: error.similar }));
-      if (error instanceof Refused && error.code === 'senha_errada') throw blame(password, say('nameHasPassword', { name: user }));
-      throw error;
-    }
-    // This may be refused, as during an upgrade.
-    await insist(() => write('set', { user, setting: 'limite_ritmo', value: true })).catch(ignoreRefusal);
-    showBoardName(board.value.trim());
-    history.replaceState(null, '', address(`#${channel}`));
-    return user;
-  };
-  const founder = element('div', { className: 'pair' }, labelled(say('yourName'), name), newPasswordField(say('yourPassword'), password));
-  const fields = [labelled(say('boardName'), board), founder, policyChoice(policy), ...(channelPolicy ? [channelPolicyChoice('setup-channels', channelPolicy)] : [])];
-  return showScreen({ id: 'setup', title: say('setupTitle'), help: say('setupHelp'), fields, action: say('setUp'), mayCancel: Boolean(knownUser), submit });
 }
 
 /**

@@ -10,7 +10,7 @@ import { writtenAt } from '../../model/posts.js';
 import { splitTitle, stateOf } from '../../model/questions.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { botTag } from '../../widgets/people/avatar.js';
-import { shieldOf, staffBadge } from '../../widgets/people/badge.js';
+import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
 import { moment, previewKey, renderedExcerpt } from '../../widgets/posts/preview.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { say } from './sentences.js';
@@ -81,7 +81,7 @@ export function updateCard(item, card, board) {
     element('span', { className: 'excerpt', dir: 'auto' }, titleOf(post)),
     unreadMark(card),
     element('span', { className: 'facts' }, ...progress(card),
-      ...(isByStaff ? [staffBadge()] : shieldOf(post)), ...botTag(post),
+      ...(isByStaff ? badgeOf(post, true) : shieldOf(post)), ...botTag(post),
       element('span', { className: 'byline' },
         element('bdi', {}, displayName(post.user)), ` · ${moment(new Date(writtenAt(post) * 1000))}`)));
 }

@@ -26,7 +26,7 @@ const say = sentenceTable({
     + 'e abra o mural por lá.',
 });
 
-const STEPS_DISMISSED = 'steps-dismissed';
+export const STEPS_DISMISSED = 'steps-dismissed';
 
 /**
  * @param {'space' | 'invite' | 'channel' | 'post'} name

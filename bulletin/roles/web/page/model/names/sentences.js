@@ -4,7 +4,8 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 
 export const say = sentenceTable({
   administrator: 'Administrator',
-  staff: 'Staff',
+  teacher: 'Teacher',
+  moderator: 'Moderator',
   from: '{name}',
   fromAdministrator: 'Administrator {name}',
   userName: 'User name',
@@ -23,7 +24,8 @@ export const say = sentenceTable({
   you: 'you',
 }, {
   administrator: 'Admin',
-  staff: 'Equipe',
+  teacher: 'Docente',
+  moderator: 'Moderador',
   from: '{name}',
   fromAdministrator: 'Admin {name}',
   userName: 'Nome de usuário',

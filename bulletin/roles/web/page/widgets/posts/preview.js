@@ -10,6 +10,7 @@ import { beginningWithFormulas, splitFormulas } from '../../model/formatting/for
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
 import { excerpt, formulasOf, withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
+import { isByTeacher } from '../../model/names/teachers.js';
 import { writtenAt } from '../../model/posts.js';
 import { avatar, botTag } from '../people/avatar.js';
 import { badgeOf } from '../people/badge.js';
@@ -94,4 +95,4 @@ export function preview(post, { me, open, place, terms = [], href }) {
  * @param {Post} post
  * @param {unknown[]} more
  */
-export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, isFolded(post), displayName(post.src ?? post.user), ...more]);
+export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, isFolded(post), displayName(post.src ?? post.user), isByTeacher(post), ...more]);

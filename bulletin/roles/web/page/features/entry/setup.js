@@ -1,0 +1,131 @@
+// @ts-check
+// The screens that a setup link opens.
+
+import { Refused, ignoreRefusal, insist, read, write } from '../../api/ask.js';
+import { hasPassword, objection } from '../../api/passwords.js';
+import { address } from '../../basics/address.js';
+import { element } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { hasTeachers } from '../../model/names/teachers.js';
+import { showBoardName } from '../../widgets/board-name.js';
+import { reason } from '../../widgets/question.js';
+import { purposeChoice } from '../purpose/choice.js';
+import { say as sayPurpose } from '../purpose/sentences.js';
+import { teacherList } from '../purpose/teacher-list.js';
+import { boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice } from './fields.js';
+import { blame, redeem, showScreen } from './screens.js';
+import { say } from './sentences.js';
+
+/** @typedef {import('./links.js').Link} Link */
+
+/** Returns the channel that the founder will own: the board's oldest public one, or else a new one. */
+async function firstChannel() {
+  const { channels = [], seqs = [], arquivados: archived = [] } =
+    (await insist(() => read('channels')).catch(ignoreRefusal)) ?? {};
+  return channels.find((/** @type {string} */ name, /** @type {number} */ index) =>
+    seqs[index] !== null && !archived.includes(name)) ?? sayCommon('firstChannel');
+}
+
+/**
+ * Returns the channel policy to select at first, or nothing if the board has one that a visitor can't read.
+ * @param {boolean} hasAdministrator
+ * @returns {Promise<string | undefined>}
+ */
+async function proposedChannelPolicy(hasAdministrator) {
+  const current = (await insist(() => read('settings')).catch(ignoreRefusal))?.settings.criar_canais;
+  return hasAdministrator || current === 'nenhum' ? current : 'sem_anuncios';
+}
+
+/**
+ * Stores the purpose and the accepted proposals. People may have used the board before its setup.
+ * @param {string} user
+ * @param {ReturnType<typeof purposeChoice>} choice
+ */
+async function savePurpose(user, choice) {
+  const [purpose, accepted] = [choice.purpose(), choice.accepted()];
+  const teachers = hasTeachers(purpose) && (await insist(() => teacherList(user)));
+  if (teachers && !teachers.isEmpty) {
+    const texts = { title: sayPurpose('teachers'), help: '', action: sayCommon('save') };
+    await showScreen({ id: 'setup-teachers', ...texts, fields: [teachers.field], submit: teachers.save });
+  }
+  const contact = accepted.get('contato');
+  const preview = contact && (await insist(() => write('preview_contact', { user, contact })));
+  const needsReview = preview?.unsupervised.length > 0;
+  if (needsReview) accepted.delete('contato');
+  // The purpose is last, so that the board's settings propose the rest again after an interruption.
+  for (const [setting, value] of [...accepted, ['finalidade', purpose]]) {
+    await insist(() => write('set', { user, setting, value }));
+  }
+  if (needsReview) await explainUnsaved(sayPurpose('needsReview'));
+}
+
+/** @param {string} cause */
+const explainUnsaved = (cause) => showScreen({
+  id: 'not-saved',
+  title: sayPurpose('notSaved'),
+  help: sayPurpose('notSavedHelp', { reason: cause }),
+  action: say('proceed'),
+  submit: async () => {},
+});
+
+/**
+ * Sets the board up, and returns the founder's name.
+ * @param {Link} link
+ * @param {string} knownUser Who is logged in in this browser, if anybody.
+ */
+export async function setUp({ key }, knownUser) {
+  const about = await insist(() => read('about'));
+  const board = Object.assign(boardNameField('setup-board', about.name), { required: true });
+  const name = element('input', { id: 'setup-name', value: knownUser, required: true,
+    dir: 'auto', autocomplete: 'username', autocapitalize: 'off', spellcheck: false });
+  const password = element('input', { id: 'setup-password' });
+  // "aberto" is what a new board has, not a choice
+  const policy = about.has_administrator || about.policy !== 'aberto' ? about.policy : 'convite';
+  const channelPolicy = await proposedChannelPolicy(about.has_administrator);
+  const policies = policyChoice(policy);
+  // This form has a field for the policy, so a school's proposal is made there.
+  const choice = purposeChoice({ politica: 'convite' }, (purpose) => {
+    if (purpose === 'escola') policies.querySelector('[value=convite]').checked = true;
+  });
+  /** @param {HTMLFormElement} form */
+  const submit = async (form) => {
+    const answers = new FormData(form);
+    answers.delete('purpose');
+    if (answers.get('policy') === 'aberto' && choice.accepted().has('contato')) {
+      throw new Refused({ description: sayPurpose('needsPasswords') });
+    }
+    const user = name.value === knownUser ? knownUser : name.value.trim().normalize();
+    const channel = await firstChannel();
+    if (objection(password.value) && !(await hasPassword(user))) {
+      throw blame(password, objection(password.value));
+    }
+    try {
+      await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(),
+        ...Object.fromEntries(answers), channel, conferir: true });
+    } catch (error) {
+      if (error instanceof Refused && error.similar) {
+        throw blame(name, say('similarName', { name: error.similar }));
+      }
+      if (error instanceof Refused && error.code === 'senha_errada') {
+        throw blame(password, say('nameHasPassword', { name: user }));
+      }
+      throw error;
+    }
+    // This may be refused, as during an upgrade.
+    await insist(() => write('set', { user, setting: 'limite_ritmo', value: true })).catch(ignoreRefusal);
+    showBoardName(board.value.trim());
+    history.replaceState(null, '', address(`#${channel}`));
+    return user;
+  };
+  const founder = element('div', { className: 'pair' },
+    labelled(say('yourName'), name), newPasswordField(say('yourPassword'), password));
+  // A later setup link only lets a locked-out administrator back in.
+  const asksPurpose = !about.has_administrator;
+  const fields =
+    [labelled(say('boardName'), board), founder, ...(asksPurpose ? choice.fields : []), policies];
+  if (channelPolicy) fields.push(channelPolicyChoice('setup-channels', channelPolicy));
+  const texts = { title: say('setupTitle'), help: say('setupHelp'), action: say('setUp') };
+  const user = await showScreen({ id: 'setup', ...texts, fields, mayCancel: Boolean(knownUser), submit });
+  if (asksPurpose) await savePurpose(user, choice).catch((error) => explainUnsaved(reason(error)));
+  return user;
+}

@@ -1,0 +1,67 @@
+// @ts-check
+// The question what the board is for, and the settings that each answer proposes.
+
+import { element } from '../../basics/dom.js';
+import { say } from './sentences.js';
+
+/**
+ * @typedef {'escola' | 'universidade' | 'equipe'} Purpose
+ * @typedef {['politica' | 'contato' | 'robos_reservados' | 'provas_dias', string | number | true]} Proposal
+ */
+
+const EVIDENCE_DAYS = 185; // at least six months
+
+/** @type {Record<Purpose, Proposal[]>} The policy is first, because an open board refuses a contact rule. */
+const PROPOSALS = {
+  escola: [
+    ['politica', 'convite'],
+    ['contato', 'professores'],
+    ['robos_reservados', true],
+    ['provas_dias', EVIDENCE_DAYS],
+  ],
+  universidade: [['provas_dias', EVIDENCE_DAYS]],
+  equipe: [],
+};
+
+/**
+ * Returns the proposals that would change something. A period that somebody has chosen stays.
+ * @param {Purpose} purpose
+ * @param {Record<string, unknown>} settings
+ */
+const proposalsFor = (purpose, settings) => PROPOSALS[purpose].filter(
+  ([setting, value]) => (typeof value === 'number' ? !settings[setting] : settings[setting] !== value));
+
+/**
+ * @param {{finalidade?: Purpose} & Record<string, unknown>} settings The board's current ones.
+ * @param {(purpose: Purpose) => void} changed
+ */
+export function purposeChoice(settings, changed) {
+  let chosen = settings.finalidade;
+  /** @type {{proposal: Proposal, box: HTMLInputElement}[]} */
+  let offers = [];
+  const proposals = element('fieldset', { id: 'proposals', className: 'ticks', hidden: true });
+
+  /** @param {Purpose} purpose */
+  const choose = (purpose) => {
+    chosen = purpose;
+    const checked = purpose !== settings.finalidade; // Otherwise an administrator has declined them before.
+    offers = proposalsFor(purpose, settings).map((proposal) =>
+      ({ proposal, box: element('input', { type: 'checkbox', value: proposal[0], checked }) }));
+    const rows = offers.map(({ proposal: [setting, value], box }) =>
+      element('label', { className: 'tick' }, box, element('span', {}, say(setting, { value: `${value}` }))));
+    proposals.replaceChildren(element('legend', {}, say('proposals')), ...rows);
+    proposals.hidden = !rows.length;
+    changed(purpose);
+  };
+  const answers = /** @type {Purpose[]} */ (Object.keys(PROPOSALS)).map((value) => {
+    const radio = { type: 'radio', name: 'purpose', value, required: true, checked: value === chosen };
+    return element('label', {}, element('input', { ...radio, onchange: () => choose(value) }), say(value));
+  });
+  const legend = element('legend', {}, say('question'));
+  if (chosen) choose(chosen);
+  return {
+    fields: [element('fieldset', { id: 'purposes', className: 'choice' }, legend, ...answers), proposals],
+    purpose: () => /** @type {Purpose} */ (chosen),
+    accepted: () => new Map(offers.filter(({ box }) => box.checked).map(({ proposal }) => proposal)),
+  };
+}

@@ -1,0 +1,70 @@
+// @ts-check
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+export const say = sentenceTable({
+  question: 'What is the board for?',
+  escola: 'A school with minors',
+  universidade: 'A university',
+  equipe: 'A team',
+  purpose: 'Purpose',
+  notChosen: 'Not chosen. At a school or a university, teachers get a badge.',
+  choose: 'Choose',
+  change: 'Change',
+  purposeHelp: 'At a school or a university, teachers get a badge. Your other settings stay, '
+    + 'apart from the proposals that you accept.',
+  proposals: 'Proposed settings, which you can change later',
+  politica: 'Only invited people may join. People without a password are logged out.',
+  contato: 'Pupils write privately only with teachers, and create no channels',
+  robos_reservados: 'Only administrators add bots',
+  provas_dias: 'Administrators keep a reported post for {value} days after its deletion',
+  needsPasswords: 'Private messages can be restricted only if everybody has a password. '
+    + 'Change who may join, or untick that proposal.',
+  needsReview: 'Private messages are not restricted yet, because existing channels could become read-only.',
+  notSaved: 'The board is set up, but some settings were not saved',
+  notSavedHelp: '{reason} You can finish under “Board settings” in your menu.',
+  teachers: 'Teachers',
+  teachersHelp: 'Teachers have a badge, and the links to their classes create accounts.',
+  review: 'Review',
+  whoTeaches: 'Who is a teacher?',
+  whoTeachesHelp: 'The ticked people have the badge “Teacher”, and can invite newcomers. '
+    + 'A pupil can own a space too, so tick only people whom you know.',
+  nobody: 'There are no teachers yet. Invite them under “Invite people” in your menu.',
+  owns: 'Owner of {spaces}',
+  evidenceDays: 'Days to keep a reported post after its deletion',
+  notKept: 'Not kept',
+  privacyUrl: 'Link to your privacy notice',
+}, {
+  question: 'Para que serve o mural?',
+  escola: 'Uma escola com menores',
+  universidade: 'Uma universidade',
+  equipe: 'Uma equipe',
+  purpose: 'Finalidade',
+  notChosen: 'Não escolhida. Em uma escola ou universidade, os docentes ganham um selo.',
+  choose: 'Escolher',
+  change: 'Mudar',
+  purposeHelp: 'Em uma escola ou universidade, os docentes ganham um selo. As outras configurações '
+    + 'continuam, fora as sugestões que você aceitar.',
+  proposals: 'Configurações sugeridas, que você pode mudar depois',
+  politica: 'Só pessoas convidadas entram. Quem não tem senha é desconectado.',
+  contato: 'Alunos só conversam em privado com docentes e não criam canais',
+  robos_reservados: 'Só administradores adicionam bots',
+  provas_dias: 'Os administradores guardam uma mensagem denunciada por {value} dias depois de apagada',
+  needsPasswords: 'Só é possível restringir as mensagens privadas se todos têm senha. '
+    + 'Mude quem pode entrar ou desmarque essa sugestão.',
+  needsReview: 'As mensagens privadas ainda não foram restringidas, pois canais existentes poderiam ficar '
+    + 'só para leitura.',
+  notSaved: 'O mural foi configurado, mas algumas configurações não foram salvas',
+  notSavedHelp: '{reason} Você pode concluir em “Configurações do mural”, no seu menu.',
+  teachers: 'Docentes',
+  teachersHelp: 'Os docentes têm um selo, e os links das turmas deles criam contas.',
+  review: 'Revisar',
+  whoTeaches: 'Quem é docente?',
+  whoTeachesHelp: 'As pessoas marcadas têm o selo “Docente” e podem convidar pessoas novas. '
+    + 'Um aluno também pode ser dono de um espaço, então marque só quem você conhece.',
+  nobody: 'Ainda não há docentes. Convide-os em “Convidar pessoas”, no seu menu.',
+  owns: 'Responsável por {spaces}',
+  evidenceDays: 'Dias para guardar uma mensagem denunciada depois de apagada',
+  notKept: 'Não guardar',
+  privacyUrl: 'Link do seu aviso de privacidade',
+});

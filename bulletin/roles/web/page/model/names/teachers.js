@@ -1,0 +1,22 @@
+// @ts-check
+// Decides who is shown as a teacher. Unlike a post's field `teacher`, profiles follow a change of the role.
+
+/** @typedef {{settings: AccountSettings, profiles: Map<string, Profile>}} Source */
+
+/** @type {Source | undefined} */
+let board;
+
+/** @param {Source} store */
+export function findTeachersIn(store) {
+  board = store;
+}
+
+export const hasTeachers = (purpose = board?.settings.finalidade) =>
+  purpose === 'escola' || purpose === 'universidade';
+
+/** @param {{may_invite?: boolean, owner?: string}} [person] */
+export const isTeacher = (person) => hasTeachers() && Boolean(person?.may_invite && !person.owner);
+
+/** @param {Post} post */
+export const isByTeacher = ({ src, user, bot, imported, anonymous }) =>
+  !bot && !imported && !anonymous && isTeacher(board?.profiles.get(src ?? user));

@@ -1,0 +1,100 @@
+"""Follows ``docs/using/school.md``, on a new board and on one that is already in use."""
+
+import tempfile
+from pathlib import Path
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+from tests.browser.driver import WebRole
+from tests.browser.test_running_a_class import StartedBoard, fill
+from tests.browser.test_spaces import PASSWORD, click, log_in
+
+BADGES = """
+    return [...document.querySelectorAll('.post > header')].map((header) =>
+        [...header.querySelectorAll('.admin-badge, .teacher-badge, .moderator-mark')]
+            .map((each) => each.classList[0]).join());
+"""
+PROPOSED = {
+    "finalidade": "escola",
+    "politica": "convite",
+    "contato": "professores",
+    "robos_reservados": True,
+    "provas_dias": 185,
+}
+
+
+class SchoolTests(BrowserCase):
+    language = "en"
+
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="bulletin-browser-"))
+        self.page = StartedBoard(Path(folder))
+        self.addCleanup(self.page.stop)
+        self.head = self.person("root", language=self.language)
+        self.tokens = {}
+
+    def write(self, user, operation, **fields):
+        if user not in self.tokens:
+            self.tokens[user] = WebRole.write(self.page, "login", user=user, password=PASSWORD)["token"]
+        return WebRole.write(self.page, operation, user=user, token=self.tokens[user], **fields)
+
+    def stored(self):
+        settings = self.write("root", "settings")["settings"]
+        return {name: settings[name] for name in PROPOSED}
+
+    def fill_in_setup(self, purpose):
+        self.head.driver.get(self.page.setup_link())
+        fill(self.head, "#setup-board", "Escola Aurora")
+        fill(self.head, "#setup-name", "root")
+        fill(self.head, "#setup-password", PASSWORD)
+        click(self.head, f"#setup [value={purpose}]")
+
+    def test_new_school_gets_its_settings_and_an_invited_teacher(self):
+        head, teacher = self.head, self.person("marta", language=self.language, size=(375, 700))
+        self.fill_in_setup("escola")
+        self.check_screen(head, "school-setup")
+        click(head, "#setup > button")
+        head.menu_entry("#open-board").click()
+        self.assertEqual(self.stored(), PROPOSED)
+        fill(head, "#privacy-url", " escola.test/privacidade ", Keys.ENTER)
+        head.find("#board-form .controls span:not(:empty)")
+        click(head, "#tab-invite", "#invite-teacher")
+        teacher.driver.get(head.find(".share input").get_property("value"))
+        self.check_screen(head, "teacher-invitation")
+        teacher.find("#login a[href='https://escola.test/privacidade']")
+        log_in(teacher)
+        click(teacher, "#step-space")
+        teacher.find("#space-name")
+        head.wait_until_gone("#teacher-invitations li")
+
+    def test_badges_follow_the_purpose_and_the_administrators_ticks(self):
+        head = self.head
+        self.fill_in_setup("equipe")
+        click(head, "#setup [value=contas]", "#setup > button")
+        head.wait_for_channels()
+        self.write("eva", "create_space", space="Fake")
+        self.write("marta", "create_space", space="7B", moderators=["eva", "root"])
+        self.write("root", "set", setting="convida", which="eva", value=True)
+        self.write("eva", "channel", channel="lone")
+        for channel in ("7B", "lone"):
+            for user in ("marta", "eva", "root"):
+                self.write(user, "publish", channel=channel, message="Exam on Monday")
+        badges = head.expect(lambda: head.run(BADGES))
+        click(head, "#side a[href='#7B']")
+        badges.to_equal(["moderator-mark", "moderator-mark", "admin-badge"])
+
+        head.menu_entry("#open-board").click()
+        click(head, "#choose-purpose", "#purposes [value=escola]")
+        click(head, "#teacher-list [value=eva]:checked", "#teacher-list [value=marta]")
+        self.check_screen(head, "purpose")
+        click(head, "#purpose-form .controls button")
+        head.confirm()
+        head.find("#review-teachers")
+        self.assertEqual(self.stored(), PROPOSED)
+        click(head, "#admin > header button")
+        badges.to_equal(["teacher-badge", "moderator-mark", "admin-badge"])
+        click(head, "#side a[href='#lone']")
+        badges.to_equal(["teacher-badge", "", "admin-badge"])
+        self.write("root", "set", setting="finalidade", value="equipe")
+        badges.to_equal(["", "", "admin-badge"])
