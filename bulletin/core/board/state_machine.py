@@ -17,6 +17,7 @@ A login registers its user, and an accepted post or private message registers it
 even if the request names a user, as the protocol specifies. A webhook's name is never registered.
 """
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable
 from hashlib import sha256
 from typing import Any, Final, Self
@@ -69,7 +70,8 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import index_of
 
-_pack: Final = msgpack.Packer().pack
+_packer: Final = msgpack.Packer()
+_pack: Final = _packer.pack
 
 
 _INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
@@ -81,10 +83,18 @@ def _pack_settings(rows: tuple[Row, ...]) -> bytes:
     """Encode the final values of the settings that one command has changed, for the digest."""
     if SettingRow not in map(type, rows):
         return b""
-    values = {(row.setting, row.subject, row.which): row.value for row in rows if type(row) is SettingRow}
-    # The order of the rows follows that of dictionaries, which a restart changes.
-    packed: bytes = _pack(sorted(values.items()))
-    return packed
+    groups: defaultdict[tuple[str, str], dict[str, Any]] = defaultdict(dict)
+    for row in rows:
+        if type(row) is SettingRow:
+            groups[row.setting, row.subject][row.which] = row.value
+    # The order of the rows follows that of dictionaries, which a restart changes. Sorting each group's keys
+    # is several times as fast as sorting thousands of whole addresses.
+    items = [
+        _pack(((setting, subject, which), values[which]))
+        for (setting, subject), values in sorted(groups.items())
+        for which in sorted(values)
+    ]
+    return b"".join((_packer.pack_array_header(len(items)), *items))
 
 
 class StateMachine(BoardState):

@@ -4,6 +4,7 @@ If the disk fails, an invariant is violated or its state diverges from the major
 sending, prints an error message and exits with status 1.
 """
 
+import gc
 import sys
 from typing import TYPE_CHECKING
 
@@ -20,6 +21,8 @@ __all__ = ["Options", "makeService"]
 def makeService(options: Options) -> "Process":
     """Create the twistd service for ``bulletin-server``."""
     # These modules install a reactor, which must not happen before the options are parsed.
+    from twisted.internet import reactor  # noqa: PLC0415
+
     from bulletin.roles.server.control import ControlService  # noqa: PLC0415
     from bulletin.roles.server.service import ServerRole  # noqa: PLC0415
     from bulletin.roles.server.takeover import VoterTakeover  # noqa: PLC0415
@@ -28,6 +31,8 @@ def makeService(options: Options) -> "Process":
     # With the default of 5 ms, the writer thread waits longer for the GIL than for the disk.
     sys.setswitchinterval(0.0005)
     limit_collection_pauses()
+    # The board is loaded by then. Otherwise the first large command would pay for scanning its last tables.
+    reactor.callWhenRunning(gc.freeze)  # type: ignore[attr-defined]
     reuse_large_buffers()
     server = ServerRole(options)
     process = make_process_service(server, options)

@@ -4,6 +4,7 @@ It is kept apart from the read position, because joining is not reading.
 """
 
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_private
@@ -14,18 +15,24 @@ from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.setting_values import Arrival
 from bulletin.core.board.settings import ARRIVAL, READ_GENERATION, ROLE
 from bulletin.core.board.state import BoardState
+from bulletin.core.limits import SPACE_CHANNELS_MAX
 
 NEWCOMER_ANNOUNCEMENTS: Final = 5
 """The number of posts from before a user joined that are unread in each announcement channel."""
 
+_shared_arrival: Final = lru_cache(maxsize=2 * SPACE_CHANNELS_MAX)(Arrival)
+"""Hundreds of people who are enrolled together have equal arrivals, so they share the objects."""
 
-def record_arrivals(board: BoardState, actor: Actor, channel: str, users: Iterable[str]) -> None:
-    """Record that some users have just become members. In a channel without posts, nothing is stored."""
-    settings, seq = board.settings, board.last_seq(channel)
-    if seq and actor.revision >= Gate.ARRIVALS and is_private(settings, channel):
-        for user in sorted(users):
-            generation = settings.get(READ_GENERATION, user, channel) or 0
-            settings.set(ARRIVAL, channel, user, Arrival(seq, generation))
+
+def record_arrivals(board: BoardState, actor: Actor, channels: Iterable[str], user: str) -> None:
+    """Record that a user has just become a member. In a channel without posts, nothing is stored."""
+    if actor.revision < Gate.ARRIVALS:
+        return
+    settings = board.settings
+    generations = settings.get_all(READ_GENERATION, user)
+    for channel in channels:
+        if (seq := board.last_seq(channel)) and is_private(settings, channel):
+            settings.set(ARRIVAL, channel, user, _shared_arrival(seq, generations.get(channel, 0)))
 
 
 def drop_departed(settings: BoardSettings) -> None:

@@ -42,8 +42,7 @@ def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str,
                 settings.set(ROLE, channel, bot, None)
                 revoke_unauthorized_links(settings, bot)
     elif has_role and not had_role and is_private(settings, channel):
-        for each in settings.spaces.sharing_roster(channel):
-            record_access(board, actor, each, [user])
+        record_access(board, actor, settings.spaces.sharing_roster(channel), [user])
     if settings.spaces.space_of(channel):
         revoke_unauthorized_links(settings, user)
         if has_role and settings.get(BARRED, channel, user):
@@ -78,8 +77,10 @@ def _lower_bots(settings: BoardSettings, channel: str, user: str, role: str | No
             revoke_unauthorized_links(settings, bot)
 
 
-def record_access(board: BoardState, actor: Actor, channel: str, users: Collection[str]) -> None:
-    """Record that users can read a private channel from now on, which is where their news begins."""
-    record_arrivals(board, actor, channel, users)
-    for bot in sorted(filter(board.settings.bots.owner_of, users)):
-        board.settings.set(BOT_JOINED, channel, bot, actor.clock)
+def record_access(board: BoardState, actor: Actor, channels: list[str], users: Collection[str]) -> None:
+    """Record that users can read some private channels from now on, which is where their news begins."""
+    for user in sorted(users):
+        record_arrivals(board, actor, channels, user)
+        if board.settings.bots.owner_of(user):
+            for channel in channels:
+                board.settings.set(BOT_JOINED, channel, user, actor.clock)

@@ -168,7 +168,7 @@ def _move_channel(board: BoardState, actor: Actor, change: SettingChange) -> Non
     if space == channel:
         settings.set(SPACE_CREATOR, channel, "", actor.user)
     elif space:
-        record_access(board, actor, channel, _newcomers(settings, channel, space))
+        record_access(board, actor, [channel], _newcomers(settings, channel, space))
         for name, until in carried_mutes(settings, channel, space, actor.time).items():
             settings.set(MUTED, space, name, until)
         _clear(settings, channel, *_ROSTER_SETTINGS, APPROVED)

@@ -158,7 +158,7 @@ def _add_channel(board: BoardState, actor: Actor, command: Command, new: NewSpac
         raise Refusal(Code.NAME_IN_USE, "titulo", Reason.TITLE_IN_USE)
     _reserve_channels(board, actor, 1)
     name = _create_channel(board, actor, space, new)
-    record_access(board, actor, name, settings.roles.roles_in(space))
+    record_access(board, actor, [name], settings.roles.roles_in(space))
     audit(settings, actor, SPACE, name, "", space, section=ENROLMENT)
     return InChannel(board.streams.by_name[name].number)
 

@@ -15,6 +15,7 @@ from bulletin.core.board.rows import EditRow, PurgeRow, Row, SettingRow, StreamR
 from bulletin.core.board.setting_rules import Key, Reader, Scope
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
+    ARRIVAL,
     ASKER,
     BULK_DELETED,
     DELETING,
@@ -42,6 +43,7 @@ from bulletin.core.board.settings import (
     SPACE,
     THREAD_READ,
     TRASHED,
+    USAGE,
     VOTE,
 )
 from bulletin.core.board.streams import StreamIndex
@@ -54,6 +56,9 @@ COUNTED_POSTS_MAX: Final = 100
 """The new posts of a channel are counted up to this number."""
 
 _CHANNEL: Final = StreamKind.CHANNEL
+
+_BOOKKEEPING: Final = frozenset({ARRIVAL, USAGE})
+"""These cause no event. They are skipped early, since one command can write thousands."""
 
 _BULKY: Final = frozenset(
     {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, RESOLVED}
@@ -143,7 +148,9 @@ class Journal:
         self._record_rows(index, outcome)
 
     def _record_rows(self, index: int, outcome: Outcome) -> None:
-        rows = outcome.rows
+        rows = tuple(
+            row for row in outcome.rows if type(row) is not SettingRow or row.setting not in _BOOKKEEPING
+        )
         if any(type(row) is SettingRow and row.setting == DELETING for row in rows):
             rows = tuple(row for row in rows if not (type(row) is SettingRow and row.setting in _BULKY))
         # A post takes its reactions with it. There may be more of them than the journal holds.
@@ -160,6 +167,12 @@ class Journal:
                 for change in self._changes_of(row):
                     if change not in initial:
                         self._put(change, index)
+        # Once for a whole roster, and not for each member.
+        for setting, subject in dict.fromkeys(
+            (row.setting, row.subject) for row in rows if type(row) is SettingRow
+        ):
+            for change in self._changes_in_space(setting, subject):
+                self._put(change, index)
 
     def _went_with_post(self, row: SettingRow, rows: Sequence[Row]) -> bool:
         """Return whether a setting belongs to one of the posts that these rows remove."""
@@ -203,7 +216,6 @@ class Journal:
                 Change(Kind.LISTING, subject): setting in (PRIVATE, REMOVED),
                 Change(Kind.ACCOUNT, which): setting == ROLE,
             }
-            candidates |= dict.fromkeys(self._changes_in_space(row), True)
             candidates |= dict.fromkeys(self._changes_of_hiding(row), True)
         else:
             candidates = {
@@ -222,12 +234,12 @@ class Journal:
             return [Change(Kind.VOTE, stream, seq, row.which)]
         return [] if row.setting == POLL else [Change(Kind.EDIT, stream, seq)]
 
-    def _changes_in_space(self, row: SettingRow) -> list[Change]:
+    def _changes_in_space(self, setting: str, subject: str) -> list[Change]:
         """Return what a channel's setting changes for the other channels and the members of its space."""
-        if row.setting == SPACE:
-            return [Change(Kind.ACCOUNT, user) for user in self._settings.roles.roles_in(row.subject)]
-        channels = self._settings.spaces.channels_affected(row.setting, row.subject)
-        return [Change(Kind.CHANNEL, channel) for channel in channels if channel != row.subject]
+        if setting == SPACE:
+            return [Change(Kind.ACCOUNT, user) for user in self._settings.roles.roles_in(subject)]
+        channels = self._settings.spaces.channels_affected(setting, subject)
+        return [Change(Kind.CHANNEL, channel) for channel in channels if channel != subject]
 
     def _changes_of_hiding(self, row: SettingRow) -> list[Change]:
         """Return the changes of a row that trashes or restores channels, or begins their deletion."""
