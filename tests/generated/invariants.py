@@ -9,10 +9,12 @@ from bulletin.core.board.personal_data import values_naming
 from bulletin.core.board.setting_rules import Ends, Erasure, Key, Place, Scope, Writer
 from bulletin.core.board.settings import (
     FILE,
+    LEFTOVERS,
     POLL,
     PRIVATE,
     PUSH,
     RATE_EXEMPT,
+    REACTION,
     REPORT,
     RESOLVED,
     RULES,
@@ -60,7 +62,8 @@ def values_end_with_their_post(board, settings):
             post = subject, int(which)
         else:
             post = split_post_key(subject if rule.scope is Scope.POST else which)
-        if not _exists(board, *post):
+        is_leftover = rule in (RULES[REACTION], RULES[VOTE]) and settings.get(LEFTOVERS, "", subject)
+        if not (is_leftover or _exists(board, *post)):
             yield f"{name} has outlasted its post"
 
 
@@ -110,6 +113,8 @@ def accepted_answers_exist(board, settings):
 @invariant
 def votes_fit_their_poll(_board, settings):
     for post, user, choices in stored_values(settings, VOTE):
+        if settings.get(LEFTOVERS, "", post):
+            continue
         poll = settings.get(POLL, post)
         if poll is None or max(choices) > poll.options or (len(choices) > 1 and not poll.multiple):
             yield f"the vote of {user} doesn't fit {post}"

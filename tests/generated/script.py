@@ -322,6 +322,19 @@ def mail(board):
 
 
 @scene
+def popular_post(board):
+    seq = board.do("ana", "poll", channel="geral", question="Greve?", options=["sim", "não"])["seq"]
+    board.do("bia", "vote", channel="geral", seq=seq, options=[1])
+    with (  # The batches wait, so that a reload finds the leftovers.
+        patch("bulletin.core.board.handlers.leftovers.ROWS_AT_ONCE_MAX", 0),
+        patch.object(Deletions, "_next_batch", return_value=None),
+    ):
+        board.do("ana", "delete", channel="geral", seq=seq)
+        board.check()
+    board.cluster.until(lambda: not board.state.settings.get_all("sobras"))
+
+
+@scene
 def imports(board):
     board.do(OPERATOR, "import_user", user="antiga", source="slack", verifier="01")
     board.do(OPERATOR, "import_channel", channel="acervo", source="slack", total=3, topic="2019")

@@ -43,8 +43,10 @@ def remove_with(settings: BoardSettings, event: Ends, name: str) -> None:
             )
 
 
-def remove_with_posts(settings: BoardSettings, stream: str, seqs: range) -> None:
-    """Remove the values that are declared to end with these posts."""
+def remove_with_posts(
+    settings: BoardSettings, stream: str, seqs: range, spared: Collection[AnySetting]
+) -> None:
+    """Remove the values that are declared to end with these posts, except those of the ``spared`` settings."""
 
     def posts_among(keys: Collection[str]) -> list[str]:
         if len(seqs) <= len(keys):  # scanning all reactions of a large board is slow
@@ -58,7 +60,7 @@ def remove_with_posts(settings: BoardSettings, stream: str, seqs: range) -> None
         return [key for key in keys if int(key) in seqs]
 
     for setting, rule in DECLARED:
-        if Ends.WITH_POST not in rule.ends:
+        if Ends.WITH_POST not in rule.ends or setting in spared:
             continue
         if rule.scope is Scope.POST:
             _remove(settings, setting, posts_among(settings.by_subject(setting)), list)

@@ -686,6 +686,10 @@ VOTE: Final = declare("voto", Scope.POST, Key.USER, internal(list[int]),
     personal=[Personal(Place.KEY, export=True)])
 """The numbers of the options that a user has chosen."""
 
+LEFTOVERS: Final = declare("sobras", Scope.BOARD, Key.OTHER, TRUE,
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+"""The `post_key` of each deleted post whose reactions and votes the leader is still removing."""
+
 REPORT: Final = declare("denuncia", Scope.CHANNEL_OR_BOARD, Key.OTHER, record(StoredReport),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20,
     personal=[Personal("reporter", export={"time": "time", "reason": "reason", "stream": "conversation",

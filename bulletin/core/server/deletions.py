@@ -8,8 +8,10 @@ from collections.abc import Callable
 from typing import Final
 
 from bulletin.core.board.batches import BATCH_COST
+from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers.channel_deletion import DELETE_BATCH, DeletionBatch
-from bulletin.core.board.settings import DELETING, REMOVED
+from bulletin.core.board.handlers.setting_changes import draft_change
+from bulletin.core.board.settings import DELETING, LEFTOVERS, REMOVED
 from bulletin.core.board.state import BoardState
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
@@ -53,7 +55,7 @@ class Deletions:
     def tick(self, replica: Replica, now: Instant) -> Request | None:
         """Return a request that proposes batches until none is left, unless one is running."""
         self._release(replica.board, now)
-        if self._is_running or not (replica.log.is_leader and replica.board.settings.by_subject(DELETING)):
+        if self._is_running or not (replica.log.is_leader and self._next_batch(replica.board)):
             return None
         request = internal_request()
         request.steps = self._run(request, replica)
@@ -63,15 +65,21 @@ class Deletions:
         board, now = replica.board, self._requests.now
         self._is_running = True
         try:
-            while replica.log.is_leader and (channel := self._next_channel(board)):
-                batch = DELETE_BATCH.draft(channel, DeletionBatch(BATCH_COST))
+            while replica.log.is_leader and (batch := self._next_batch(board)):
                 await self._requests.command(request, now(), batch, deduplicate=False)
-                if not (board.has_channel(channel) or board.settings.groups.is_group(channel)):
+                channel = batch.target
+                if channel and not (board.has_channel(channel) or board.settings.groups.is_group(channel)):
                     self._context.publisher.publish_settings_change([channel], now())
                 self._release(board, now())
         finally:
             self._is_running = False
         return Noted()
+
+    def _next_batch(self, board: BoardState) -> Draft | None:
+        if channel := self._next_channel(board):
+            return DELETE_BATCH.draft(channel, DeletionBatch(BATCH_COST))
+        post = next(iter(board.settings.get_all(LEFTOVERS)), None)
+        return None if post is None else draft_change(LEFTOVERS, "", post, None)
 
     def _next_channel(self, board: BoardState) -> str:
         # The newest request comes first, so that a small deletion doesn't wait for a whole term's.

@@ -32,7 +32,7 @@ def makeService(options: Options) -> "Process":
     sys.setswitchinterval(0.0005)
     limit_collection_pauses()
     # The board is loaded by then. Otherwise the first large command would pay for scanning its last tables.
-    reactor.callWhenRunning(gc.freeze)  # type: ignore[attr-defined]
+    reactor.callWhenRunning(gc.freeze)
     reuse_large_buffers()
     server = ServerRole(options)
     process = make_process_service(server, options)

@@ -16,7 +16,7 @@ from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.channel_deletion import delete_channels
 from bulletin.core.board.handlers.evidence import keep_reports
-from bulletin.core.board.handlers.posts import record_deletions, remove_dependents
+from bulletin.core.board.handlers.posts import clean_up_deleted_post, record_deletions
 from bulletin.core.board.handlers.retention import strip_post
 from bulletin.core.board.reading import seq_ranges
 from bulletin.core.board.results import Batch
@@ -63,7 +63,7 @@ def delete_posts(board: BoardState, actor: Actor, posts: Iterable[tuple[str, int
         if seq > settings.posts.purged_seq(stream):
             number = board.streams.by_name[stream].number
             board.rows.append(EditRow(number, seq, "", actor.user, actor.time, None, False))
-            remove_dependents(board, stream, seq - 1, seq)
+            clean_up_deleted_post(board, actor, stream, seq)
             deleted[stream].append(seq)
     for stream, seqs in deleted.items() if actor.revision >= Gate.FLOOD_CLEANUP else ():
         record_deletions(settings, actor, stream, seqs)

@@ -17,6 +17,7 @@ from bulletin.core.board.commands import AuthMethod, Command, Findings, Payload
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.evidence import keep_reports
+from bulletin.core.board.handlers.leftovers import defer_if_many
 from bulletin.core.board.handlers.threads import follow_on_reply
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
@@ -34,6 +35,7 @@ from bulletin.core.board.settings import (
     REPORT,
     RESOLVED,
     USER_SHARE,
+    AnySetting,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.names import has_everyone_word
@@ -255,7 +257,7 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
     if not is_moderator(board.settings, actor.user, actor.auth, stream.name):
         _withdraw_acceptance(board.settings, stream.name, seq)  # Nobody has accepted the new text.
     if not message:
-        remove_dependents(board, stream.name, seq - 1, seq)
+        clean_up_deleted_post(board, actor, stream.name, seq)
         record_deletions(board.settings, actor, stream.name, [seq])
     author = actor.findings.author or edit.author
     if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
@@ -305,11 +307,18 @@ def _withdraw_acceptance(settings: BoardSettings, channel: str, seq: int) -> Non
         settings.set(RESOLVED, channel, str(root), None)
 
 
-def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> None:
+def clean_up_deleted_post(board: BoardState, actor: Actor, stream: str, seq: int) -> None:
+    """Remove a deleted post's files and settings. Thousands of reactions or votes follow in batches."""
+    remove_dependents(board, stream, seq - 1, seq, spared=defer_if_many(board, actor, stream, seq))
+
+
+def remove_dependents(
+    board: BoardState, stream: str, after: int, last: int, spared: tuple[AnySetting, ...] = ()
+) -> None:
     """Remove the files and settings, such as reactions and pins, of the posts with ``after < seq <= last``."""
     for id_ in board.settings.files.between(stream, after, last):
         drop_attachment(board, id_)
-    remove_with_posts(board.settings, stream, range(after + 1, last + 1))
+    remove_with_posts(board.settings, stream, range(after + 1, last + 1), spared)
     _withdraw_acceptance(board.settings, stream, last)
     # Only a purge removes several posts, and `purged_seq` records that.
     for report in board.settings.reports.of_post(stream, last):

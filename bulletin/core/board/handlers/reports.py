@@ -14,7 +14,7 @@ from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, 
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.evidence import keep_reports
-from bulletin.core.board.handlers.posts import record_deletions, remove_dependents
+from bulletin.core.board.handlers.posts import clean_up_deleted_post, record_deletions
 from bulletin.core.board.handlers.uploads import release_held_files
 from bulletin.core.board.results import Routed
 from bulletin.core.board.rows import EditRow
@@ -143,7 +143,7 @@ def _delete_post(board: BoardState, actor: Actor, report: OpenReport) -> None:
     # The feed takes the editor of a private message for its sender.
     editor = actor.user if board.has_channel(stream) else ""
     board.rows.append(EditRow(board.streams.by_name[stream].number, seq, "", editor, actor.time, None, False))
-    remove_dependents(board, stream, seq - 1, seq)
+    clean_up_deleted_post(board, actor, stream, seq)
     record_deletions(board.settings, actor, stream, [seq])
     audit(board.settings, actor, DELETED, named_channel(board, report), report.stored.author, seq)
 

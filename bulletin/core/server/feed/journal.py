@@ -23,6 +23,7 @@ from bulletin.core.board.settings import (
     FOLLOWING,
     IMPORTING,
     KEPT_REPORT,
+    LEFTOVERS,
     LINKED_IDENTITY,
     MARKED_UNREAD,
     MAY_INVITE,
@@ -153,8 +154,9 @@ class Journal:
         )
         if any(type(row) is SettingRow and row.setting == DELETING for row in rows):
             rows = tuple(row for row in rows if not (type(row) is SettingRow and row.setting in _BULKY))
+        changed = dict.fromkeys((row.setting, row.subject) for row in rows if type(row) is SettingRow)
         # A post takes its reactions with it. There may be more of them than the journal holds.
-        removes_posts = not {EditRow, PurgeRow}.isdisjoint(map(type, rows))
+        removes_posts = (LEFTOVERS, "") in changed or not {EditRow, PurgeRow}.isdisjoint(map(type, rows))
         # The settings that an account or a channel starts with are part of its creation.
         created = [row.name for row in rows if isinstance(row, StreamRow)]
         initial = {Change(kind, name) for name in created for kind in (Kind.PERSON, Kind.LISTING)}
@@ -168,9 +170,7 @@ class Journal:
                     if change not in initial:
                         self._put(change, index)
         # Once for a whole roster, and not for each member.
-        for setting, subject in dict.fromkeys(
-            (row.setting, row.subject) for row in rows if type(row) is SettingRow
-        ):
+        for setting, subject in changed:
             for change in self._changes_in_space(setting, subject):
                 self._put(change, index)
 

@@ -26,6 +26,7 @@ from bulletin.core.board.reading.history import HistoryPage, PageQuery, as_quote
 from bulletin.core.board.setting_rules import Reader, Scope
 from bulletin.core.board.settings import (
     FOLLOWING,
+    LEFTOVERS,
     MARKED_UNREAD,
     MUTED,
     OPEN,
@@ -378,6 +379,8 @@ def _reaction_events(
     """Yield an event for each post, with only the reactions that were added or removed."""
     events: dict[tuple[str, int], Event] = {}
     for _, channel, seq, which in changes:
+        if board.settings.get(LEFTOVERS, "", post_key(channel, seq)):
+            continue  # The post is deleted.
         if board.has_channel(channel) and seq > board.settings.posts.purged_seq(channel):
             empty = {"event": "reactions", "channel": channel, "seq": seq, "added": {}, "removed": {}}
             exists = board.settings.get(REACTION, post_key(channel, seq), which) is not None

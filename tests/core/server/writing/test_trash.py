@@ -2,7 +2,7 @@
 
 from bulletin.core.board import settings as declared
 from bulletin.core.board.batches import Budget
-from bulletin.core.board.handlers import bulk_deletion, channel_deletion, retention, trash
+from bulletin.core.board.handlers import bulk_deletion, channel_deletion, leftovers, retention, trash
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server import dates, deletions
@@ -166,7 +166,7 @@ class BatchTests(ClassTestCase):
     def setUp(self):
         super().setUp()
         self.patch(deletions, "BATCH_COST", 10)
-        for module in bulk_deletion, channel_deletion, retention:
+        for module in bulk_deletion, channel_deletion, leftovers, retention:
             self.patch(module, "Budget", lambda board, cost=10: Budget(board, cost))
         self.most_reactions_removed, apply = 0, StateMachine.apply
 
@@ -210,6 +210,26 @@ class BatchTests(ClassTestCase):
         self.cluster.start(leader)
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
+
+    @on_three_servers
+    def test_popular_post_goes_at_once_and_a_new_leader_removes_its_reactions_and_votes(self):
+        self.patch(leftovers, "ROWS_AT_ONCE_MAX", 2)
+        used = self.settings.get(declared.USAGE, "", "cota_itens caio")
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.cluster.peer_delay = 0.02
+        for seq in 1, 2:
+            self.done("delete", channel=FORUM, seq=seq, **self.ana)
+        self.assertIn("erro", self.ask("vote", channel=FORUM, seq=2, options=[1], **self.ana))
+        self.assertNotIn(EMOJIS[-1], str(self.done("history", channel=FORUM, **self.ana)))
+        self.assertTrue(self.settings.by_subject(declared.VOTE))
+        self.cluster.leader.kill()
+        self.cluster.until(lambda: self.cluster.leader and not self.settings.get_all(declared.LEFTOVERS))
+        self.assertFalse(any(map(self.settings.by_subject, (declared.REACTION, declared.VOTE))))
+        self.assertEqual(self.most_reactions_removed, 2)
+        refund = used - self.settings.get(declared.USAGE, "", "cota_itens caio")
+        self.assertEqual(refund, len(EMOJIS) + 1)
+        deliveries = self.done("changes", cursor=cursor, **self.bia)["deliveries"]
+        self.assertEqual({one["event"] for each in deliveries for one in each["events"]}, {"edit"})
 
     def test_retention_divides_one_posts_reactions(self):
         self.done("set", setting="guardar_posts", value=1, channel=FORUM, **self.ana)
