@@ -89,9 +89,9 @@ KEEP_REPORT: Final = CommandRule(
 
 
 def _remove_if_ended(board: BoardState, actor: Actor, change: SettingChange) -> None:
-    report = board.settings.reports.kept.by_id.get(split_report_key(change.which)[0])
-    if report and report.stored.kept_until <= actor.time:  # An extension may have overtaken this command.
-        _remove(board, actor, report)
+    stored = board.settings.get(KEPT_REPORT, "", change.which)
+    if stored and stored.kept_until <= actor.time:  # An extension may have overtaken this command.
+        _remove(board, actor, board.settings.reports.kept.by_id[split_report_key(change.which)[0]])
 
 
 on_change(KEPT_REPORT, ChangeRule(handler=_remove_if_ended))
