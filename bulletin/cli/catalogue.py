@@ -65,6 +65,7 @@ GROUPS: Final = {
         Entry("create", "channels", N_("create a channel, unless it exists")),
         Entry("channel", "channels", N_("show or change a channel's settings")),
         Entry("space", "spaces.command", N_("manage a class or a team: channels with one roster")),
+        Entry("trash", "spaces.trash", N_("list, restore or delete trashed spaces and channels")),
         Entry("people", "profile", N_("list the users with their display names and status")),
         Entry("users", "channels", N_("list the users, oldest first")),
     ),

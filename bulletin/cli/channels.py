@@ -12,8 +12,9 @@ from bulletin.cli.members import read_list_from_stdin
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.post_warnings import warn_if_archived
 from bulletin.cli.posting import _shows_warnings
+from bulletin.cli.spaces import trash
 from bulletin.client.connection import Refused
-from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, THREADED
+from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, REMOVED, THREADED
 from bulletin.core.errors import N_, Code
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
@@ -81,6 +82,16 @@ async def _require_kind(client: CommandRunner, channel: str, kind: Mapping[str, 
         )
 
 
+async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
+    client.show.notice(N_("This permanently deletes {channel} and all its posts."), channel=channel)
+    if not yes:
+        await trash.offer_trash(client, "channel", channel, "trash")
+        await client.confirm(N_("Continue? [y/N]"))
+    await trash.finish_deletion(client, channel, client.board.set(REMOVED, True, channel=channel))
+    client.show.say(N_("{channel} was deleted."), channel=channel)
+    client.show.record(channel=channel, removido=True)
+
+
 @command(
     "channel",
     N_(
@@ -98,20 +109,13 @@ async def channel(
     if users == ["-"] and not values:
         users = [read_list_from_stdin() + "\n"]
     author = await moderation.author_to_delete(client, change, users) if delete_recent else ""
+    if change in {"trash", "delete"}:
+        await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)
+        return
     if change:
-        if change == "delete":
-            await client.warn_and_confirm(
-                N_("This permanently deletes {channel} and all its posts."),
-                yes=yes,
-                channel=escape_controls(channel),
-            )
         await moderation.apply_subcommand(client, channel, change, values, users)
         if author:
             await moderation.delete_recent(client, author)
-        if change == "delete":
-            client.show.say(N_("{channel} was deleted."), channel=escape_controls(channel))
-            client.show.record(channel=channel, removido=True)
-            return
     try:
         settings = await client.board.settings(channel)
     except Refused as refused:

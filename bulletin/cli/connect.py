@@ -5,7 +5,7 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.login import LoginPrompt, TerminalPrompter
 from bulletin.cli.parser import Argument, command
 from bulletin.cli.program import Options
-from bulletin.cli.spaces.command import space
+from bulletin.cli.spaces.actions import join
 from bulletin.client.config import SAVED_OPTIONS
 from bulletin.client.connection import Refused
 from bulletin.core.errors import N_, Code
@@ -37,7 +37,7 @@ async def connect(client: CommandRunner, address: str | None) -> None:
             result = await LoginPrompt(client.board, TerminalPrompter(client)).log_in(invite=invite)
             options.save_login(client.board.user, result.token or options.token_argument)
             if joins and address:
-                await space(client, ("join", address))
+                await join(client, address)
     say, saved, current_broker = (
         client.show.language.translate,
         options.config.load(),

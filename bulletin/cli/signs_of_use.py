@@ -66,7 +66,7 @@ def format_date(seconds: float | None) -> str:
 def name_with_title(show: Printer, name: str, title: str) -> str:
     if title in {"", name}:
         return shown_name(name)
-    return show.translate(N_("{name}, now '{title}'"), name=shown_name(name), title=title)
+    return show.translate(N_("{name}, titled '{title}'"), name=shown_name(name), title=title)
 
 
 def say_doubtful(show: Printer, names: Sequence[str]) -> None:

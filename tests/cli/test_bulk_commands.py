@@ -7,7 +7,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.client_options import Options
 from bulletin.cli.signs_of_use import names_another_term
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.wire.operations import Write
+from bulletin.core.wire.requests import History
 from bulletin.runtime.errors import CommandLineError
 from tests.cli.test_conversations import ConversationTestCase
 
@@ -67,7 +69,7 @@ class BulkTests(BulkCase):
         requests = []
         self.board.refuses = requests.append
         for line in (
-            *(f"{each} 7A" for each in ("archive", "unarchive", "delete")),
+            *(f"{each} 7A" for each in ("archive", "unarchive", "trash", "delete")),
             *(f"{each} 7A bia" for each in ("member", "moderator", "owner", "remove")),
             *("keep-days 7A 1", "keep-posts 7A 1", "move-in 7A lab", "allow-invites bia", "deny-invites bia"),
         ):
@@ -81,7 +83,7 @@ class BulkTests(BulkCase):
         )
         self.do("publish FISICA/chat oi", "space show fisica")
         self.do("create --exact Geral", "channel Geral delete --yes")
-        self.do("channel Geral delete --yes", status=1)
+        self.do("channel Geral delete --yes", f"export Geral --to {self.mktemp()}", status=1)
         self.do("publish GERAL oi")
 
     def test_a_result_for_only_the_first_channel_says_so(self):
@@ -102,3 +104,54 @@ class BulkTests(BulkCase):
         for words, posts in ("7A", [0]), ("--space 7a", [0, 0, 1]):
             self.assertEqual(self.values("posts", "ana", f"export {words} --to {self.mktemp()}"), posts)
             self.assertEqual("--space 7A" in " ".join(self.screen.stderr_lines), len(posts) == 1)
+
+
+class TrashTests(BulkCase):
+    def trashed(self):
+        return self.values("name", "ana", "trash")
+
+    def test_a_term_is_trashed_restored_and_deleted(self):
+        self.do("space create 7A", "space create 7B", "publish 7A/chat oi", "channel 7A/Chat trash --yes")
+        self.do("space archive 7A", "space trash 7* --yes")
+        self.do("trash restore * --dry-run", "trash delete * --dry-run --yes")
+        self.do("trash delete 7A", "space delete 7A --yes", "trash delete 7B --yes", status=1)
+        self.assertEqual((self.spaces(), self.trashed()), (["7B"], ["7A", "7A-chat"]))
+        self.do("space restore 7* --yes", "trash restore 7A/Chat --yes")
+        self.assertEqual(self.values("message", "ana", "history 7A/chat"), ["oi"])
+        self.do("channel 7A/Chat trash --yes", "space trash 7A --yes", "trash delete 7* --yes")
+        self.assertEqual((self.spaces(), self.trashed()), (["7B"], []))
+
+    def test_yes_needs_exact_names_and_a_repetition_changes_nothing(self):
+        self.do("space create Física", "space rename Física Ondas")
+        inexact = (
+            "space trash física",
+            "space trash Ondas",
+            "channel fisica/chat trash",
+            "channel Geral trash",
+        )
+        self.do(*(f"{each} --yes" for each in inexact), status=1)
+        self.do("space create Fisica")
+        for line in "space trash Física", "space trash Fisica", "trash delete Física":
+            self.do(f"{line} --yes")
+            self.do(f"{line} --yes", f"{line} --dry-run", status=1)
+        self.do("trash restore fisica --yes", status=1)
+        self.do("trash restore fisica --dry-run")
+        self.assertEqual(self.trashed(), ["Fisica"])
+
+    def test_an_administrators_item_is_refused_without_harm_to_the_others(self):
+        self.board.configure("administrador", True, "bia")
+        self.do("space create 7A", "channel geral trash --yes")
+        self.run_as("bia", "channel 7A/Chat trash --yes")
+        self.do("trash restore * --yes", "space delete 7A --yes", status=1)
+        self.do("history geral", "history 7A/questions")
+
+    def test_a_deletion_that_times_out_succeeds_only_if_the_channel_disappears(self):
+        deleting = Refusal(Code.FORBIDDEN, reason=Reason.BEING_DELETED)
+        states = [deleting, deleting, Refusal(Code.NO_SUCH_CHANNEL), None]
+        timeout = Refusal(Code.TIMED_OUT, definite=False)
+        self.board.refuses = lambda request: states.pop(0) if isinstance(request, History) else timeout
+        for status in 0, 1:
+            self.statuses.clear()
+            self.begin("channel", "geral", "delete", "--yes")
+            self.pass_time(15)
+            self.assertEqual(self.statuses, [status])

@@ -83,10 +83,10 @@ ENTRY_POINTS = {
     "spaces": ("spaces", "space", None),
     "space_members": ("space_members", "space", None),
     "check_move": ("check_move", "space", None),
-    "trash": ("trash_space", None, None),
-    "restore": ("restore", None, None),
-    "delete_trashed": ("delete_trashed", None, None),
-    "list_trash": ("trashed", None, None),
+    "trash": ("trash_space", "space", "trash"),
+    "restore": ("restore", "trash", None),
+    "delete_trashed": ("delete_trashed", "trash", None),
+    "list_trash": ("trashed", "trash", None),
     "partners": ("partners", "export", None),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links other than a space's are issued by the administration commands, and opened in a browser.
@@ -169,7 +169,7 @@ class SessionTests(SessionTestCase):
         self.assertEqual(
             (settings["titulo"], settings["guardar_dias"], settings["arquivado"]), ("Turma A", 30, True)
         )
-        self.type("/delete-channel other")
+        self.type("/create velho", "/trash velho", "/join geral", "/trash other", "/delete-channel other")
         self.assertEqual(self.board.do("channels")["channels"], ["geral"])
         self.type("/delete-channel geral")
         self.assertEqual(self.board.do("channels")["channels"], [])

@@ -14,6 +14,7 @@ from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.trash_requests import ListTrash
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
 from tests.support.core_backed_board import CoreBoard
@@ -68,12 +69,14 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"space delete 7* {options}", status=status)
             self.assertEqual(self.values("space", "ana", "space list"), left)
 
-    def test_a_large_space_is_shrunk_before_its_channels_are_deleted(self):
+    def test_a_large_space_is_shrunk_first_on_a_board_without_batches(self):
         self.patch(clearing, "POSTS_AT_ONCE_MAX", 3)
         for space in "7A", "7B":
             self.board.write(space, *"abcdef", user="ana", token=self.tokens["ana"])
 
         def interrupt_the_deletion(request):
+            if isinstance(request, ListTrash):
+                return Refusal(Code.UNKNOWN_OPERATION)
             self.board.run(clearing.POLL_SECONDS)
             return Refusal(Code.MALFORMED) if getattr(request, "what", "") == REMOVED else None
 
@@ -315,9 +318,11 @@ class SyncTests(SpaceCase):
             self.assertEqual(list(self.board.settings.by_subject("convida")), teachers)
 
     def test_a_deleted_name_does_not_update_a_similar_space(self):
-        for command in "create Física", "create Fisica", "delete --yes Física":
-            self.run_as("ana", f"space {command}")
-        self.sync("Física,bia,", status=1)
+        for name in "Física", "Fisica":
+            self.run_as("ana", "space create", name)
+        for command, reason in ("space trash", "trashed"), ("trash delete", "taken"):
+            self.run_as("ana", f"{command} --yes Física")
+            self.assertEqual(self.sync("Física,bia,", status=1)[0]["reason"], reason)
         self.assertEqual(list(self.roster("Fisica")), ["ana"])
 
     def test_a_title_does_not_capture_another_class(self):

@@ -280,12 +280,25 @@ async def delete_recent(session: Session, user: str) -> None:
     await moderation.delete_recent(session, await session.board.resolve_name(user, session.board.names.users))
 
 
-@command("apagar-canal", "delete-channel", N_("delete the channel with all its posts"), CHANNEL, listed=False)
-async def delete_channel(session: Session, channel: str) -> None:
-    # Typing the exact name of the current channel is the confirmation.
-    typed, channel = channel, session.outbox.require_channel()
+def _confirmed_channel(session: Session, typed: str) -> str:
+    """Return the current channel. Typing its exact name is the confirmation of a deletion."""
+    channel = session.outbox.require_channel()
     if typed not in (channel, session.show.spaces.label(channel)):
         raise UserError(N_("Nothing was deleted. Join the channel first, then type its exact name."))
+    return channel
+
+
+@command("lixeira", "trash", CHANNEL_SUBCOMMANDS["trash"][1], CHANNEL, listed=False)
+async def trash_channel(session: Session, channel: str) -> None:
+    channel = _confirmed_channel(session, channel)
+    await session.board.trash_channel(channel)
+    session.show.notice(N_("{channel} is in the trash."), channel=channel)
+    await leave(session, channel)
+
+
+@command("apagar-canal", "delete-channel", CHANNEL_SUBCOMMANDS["delete"][1], CHANNEL, listed=False)
+async def delete_channel(session: Session, channel: str) -> None:
+    channel = _confirmed_channel(session, channel)
     await session.board.set(REMOVED, True, channel=channel)
     session.show.notice(N_("{channel} was deleted."), channel=channel)
     await leave(session, channel)

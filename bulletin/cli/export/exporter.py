@@ -18,7 +18,7 @@ from bulletin.cli.spaces.selection import resolve_space
 from bulletin.client.connection import Refused
 from bulletin.client.directory import if_supported
 from bulletin.client.options import decode_argument
-from bulletin.client.space_names import title_with_space
+from bulletin.client.space_names import title_with_space, unavailable_names
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
 from bulletin.core.board.settings import TOPIC
@@ -122,8 +122,10 @@ async def _find_named(host: CommandContext, names: Sequence[str]) -> list[Conver
     for typed in names:
         if board.user and typed not in channels:
             known.add_page(person.name for person in await board.people_called(typed))
+    # A deleted space's name is kept as it was typed, so that it is refused instead of corrected.
+    gone = await if_supported(unavailable_names(board, set(names) - known.keys())) or ()
     found = []
-    for name in dict.fromkeys(known.resolve(typed) or typed for typed in names):
+    for name in dict.fromkeys(typed if typed in gone else known.resolve(typed) or typed for typed in names):
         private = (name in known or name == ERASED_NAME) and name not in channels
         await (board.inbox(limit=1) if private else board.history(name, limit=1))
         found.append(Conversation(name, private))

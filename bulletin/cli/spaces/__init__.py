@@ -1,10 +1,11 @@
-"""The ``space`` command.
+"""The ``space`` and ``trash`` commands.
 
 ::
 
-    command            its subcommands, and their arguments
+    command            the subcommands of ``space``, and their arguments
     actions            creates and manages one space
-    clearing           archives, limits and deletes whole spaces
+    clearing           archives, limits, trashes and deletes whole spaces
+    trash              lists, restores and deletes trashed spaces and channels
     selection          finds the spaces that names and patterns mean
     preview            shows them before a bulk change
     sync_plan          compares a registrar's file with the board

@@ -1,4 +1,4 @@
-"""The subcommands of ``space`` that end a term: they archive or delete spaces, or set their retention.
+"""The subcommands of ``space`` that end a term: they archive, trash or delete spaces, or limit them.
 
 They keep no state, so an interrupted run is simply repeated. They have one request in flight at a time, so
 other people's posts wait for at most one channel.
@@ -14,14 +14,16 @@ from bulletin.cli.moderation import setting_for
 from bulletin.cli.progress import with_progress
 from bulletin.cli.spaces.preview import show_spaces
 from bulletin.cli.spaces.selection import is_pattern, select_spaces
+from bulletin.cli.spaces.trash import POLL_SECONDS, finish_deletion, offer_trash, say_how_to_restore
+from bulletin.client.connection import Refused
+from bulletin.client.directory import if_supported
 from bulletin.core.board.settings import KEEP_POSTS, REMOVED
-from bulletin.core.errors import N_, Code
+from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.wire.space_replies import Space
 from bulletin.i18n import UserError
 
 POSTS_AT_ONCE_MAX: Final = 5000
-"""A channel is deleted in one command, which holds up all other writes. Retention shrinks larger ones first."""
-POLL_SECONDS: Final = 1.0
+"""Below level 22, deleting a channel holds up all other writes. Retention shrinks larger ones first."""
 
 
 def _preview(
@@ -84,19 +86,39 @@ async def set_retention(
     client.show.say(message, number=sum(len(each.channels) for each in chosen))
 
 
+async def trash(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_run: bool) -> None:
+    await client.board.trashed()  # A board without a trash refuses this, and must do so before the question.
+    chosen = await select_spaces(client, spaces, archived=True, skips_unknown=True, exact=yes)
+    _preview(client, chosen)
+    client.show.say(N_("Nobody can read a space in the trash. After 30 days, it is deleted permanently."))
+    if not await client.approve_plan(yes=yes, dry_run=dry_run):
+        return
+    for space in _each(client, chosen):
+        await client.board.trash_space(space.name)
+        client.show.record(type="trashed", space=space.name)
+    client.show.say(N_("Spaces moved to the trash: {number}"), number=len(chosen))
+    say_how_to_restore(client, "space", *spaces)
+
+
 async def delete(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_run: bool) -> None:
     board, chosen = client.board, await select_spaces(client, spaces, archived=True, skips_unknown=True)
+    trashed = await if_supported(board.trashed())
+    held = {each.space for each in trashed or () if not each.may_restore}
+    if any(each.name in held for each in chosen):  # The board would refuse only after the other channels.
+        raise Refused(Refusal(Code.FORBIDDEN, "canal", Reason.TRASHED_BY_ADMINISTRATOR), "")
     _preview(client, chosen)
     client.show.notice(
         N_("This permanently deletes these spaces, with all their channels, posts and attachments.")
     )
+    if not yes:
+        await offer_trash(client, "space", "trash", *spaces)
     if not await client.approve_plan(yes=yes, dry_run=dry_run):
         return
     for space in _each(client, chosen):
-        if space.posts > POSTS_AT_ONCE_MAX:
+        if trashed is None and space.posts > POSTS_AT_ONCE_MAX:
             await _shrink(client, space)
         for channel in reversed(space.channels):  # The first one has the roster, and must go last.
-            await board.set(REMOVED, True, channel=channel)
+            await finish_deletion(client, channel, board.set(REMOVED, True, channel=channel))
         client.show.record(type="deleted", space=space.name)
     client.show.say(N_("Spaces deleted: {number}"), number=len(chosen))
 

@@ -7,7 +7,7 @@ from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.lists.options import COLUMNS, WORDS
 from bulletin.cli.parser import DRY_RUN, YES, Argument, command, subcommand
-from bulletin.cli.spaces import actions, clearing
+from bulletin.cli.spaces import actions, clearing, trash
 from bulletin.cli.spaces.selection import resolve_space
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.client.naming import normalize_name
@@ -123,6 +123,29 @@ _SUBCOMMANDS: Final = (
         description=N_(
             "Keeps the newest NUMBER posts of each channel, and permanently deletes the rest. "
             "0 keeps all posts. A pattern such as '*2026-1' matches the names of archived spaces."
+        ),
+        options=(DRY_RUN, YES),
+    ),
+    subcommand(
+        "trash",
+        clearing.trash,
+        N_("move spaces to the trash, where they stay for 30 days"),
+        _SPACES,
+        description=N_(
+            "Moves these spaces to the trash, from which they can be restored for 30 days. "
+            "A pattern such as '*2026-1' matches the names of archived spaces. "
+            "With --yes, a name must be exact."
+        ),
+        options=(DRY_RUN, YES),
+    ),
+    subcommand(
+        "restore",
+        partial(trash.restore, only_spaces=True),
+        N_("restore spaces from the trash"),
+        Argument(N_("SPACE"), "words", many=True),
+        description=N_(
+            "Restores spaces from the trash. "
+            "SPACE may be a pattern such as '*2026-1'. With --yes, a name must be exact."
         ),
         options=(DRY_RUN, YES),
     ),

@@ -1,8 +1,9 @@
-"""Shows the spaces that a bulk command would change."""
+"""Shows the spaces, or the items of the trash, that a bulk command would change."""
 
 from collections.abc import Container, Sequence
 
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.output import Printer
 from bulletin.cli.signs_of_use import (
     SignsOfUse,
     format_date,
@@ -10,13 +11,25 @@ from bulletin.cli.signs_of_use import (
     names_another_term,
     say_doubtful,
 )
+from bulletin.cli.spaces.selection import path_of
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
 from bulletin.core.wire.space_replies import Space
+from bulletin.core.wire.trash_requests import TrashedItem
+
+
+def label_of(show: Printer, item: Space | TrashedItem) -> str:
+    """Return the permanent name, with the current title or ``SPACE/TITLE``."""
+    path = path_of(item) if isinstance(item, TrashedItem) else ""
+    return name_with_title(show, item.name, path or item.title)
 
 
 def show_spaces(
-    client: CommandRunner, spaces: Sequence[Space], *, active: Container[str] = (), warns: bool = True
+    client: CommandRunner,
+    spaces: Sequence[Space | TrashedItem],
+    *,
+    active: Container[str] = (),
+    warns: bool = True,
 ) -> None:
     """Print a row for each space, the doubtful ones first, and the totals.
 
@@ -38,9 +51,9 @@ def show_spaces(
             **figures,
         )
         show.result(
-            [signs[each.name].mark(show, f"{name_with_title(show, each.name, each.title)}: {line}")],
+            [signs[each.name].mark(show, f"{label_of(show, each)}: {line}")],
             type="plan",
-            space=each.name,
+            **{"space" if isinstance(each, Space) else "name": each.name},
             title=each.title or each.name,
             file_bytes=each.file_bytes,
             **figures,

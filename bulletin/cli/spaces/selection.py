@@ -1,16 +1,18 @@
-"""Selects the spaces that a command's names and patterns mean."""
+"""Selects the spaces, or the items of the trash, that a command's names and patterns mean."""
 
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 
 from bulletin import invocation
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.client.space_names import find_space, folded, visible_spaces
+from bulletin.client.directory import if_supported
+from bulletin.client.space_names import find_space, folded, unavailable_names, visible_spaces
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.settings import ADMINISTRATOR
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
 from bulletin.core.wire.space_replies import Space
+from bulletin.core.wire.trash_requests import TrashedItem
 from bulletin.i18n import UserError
 
 
@@ -33,6 +35,13 @@ async def resolve_space(client: CommandRunner, typed: str, *, exact: bool = Fals
     typed = typed if client.options["exact"] else normalize_name(typed)
     if space := await find_space(client.board, typed, exact=exact or client.options["exact"]):
         return space
+    if any(each.name == typed for each in await if_supported(client.board.trashed()) or ()):
+        message = N_("{space} is in the trash. To restore or delete it, see: {command}")
+        raise UserError(
+            message, space=typed, command=invocation.command(invocation.CLIENT, "trash", "--help")
+        )
+    if await unavailable_names(client.board, [typed]):  # A suggestion would invite deleting the wrong one.
+        raise UserError(N_("{space} was deleted, or you are not a member of it."), space=typed)
     spaces = await visible_spaces(client.board)
     names = {each.title: each.name for each in spaces} | {each.name: each.name for each in spaces}
     if near := closest_match(typed, names):
@@ -92,3 +101,51 @@ async def _match_managed(client: CommandRunner, patterns: Sequence[str], *, arch
             client.show.notice(message, space=pattern)
         chosen += found
     return chosen
+
+
+def path_of(item: TrashedItem) -> str:
+    """Return ``SPACE/TITLE`` for a channel that was trashed without its space, or else an empty string."""
+    return f"{item.space}/{item.title or item.name}" if item.space else ""
+
+
+async def select_trashed(
+    client: CommandRunner, words: Sequence[str], *, exact: bool, only_spaces: bool = False
+) -> list[TrashedItem]:
+    """Return the items of the trash that these names and patterns mean. Unknown ones are skipped.
+
+    :param exact: whether to refuse titles, and names in another case or with other accents.
+    :raises UserError: nothing was selected.
+    """
+    items = [each for each in await client.board.trashed() if each.is_space or not only_spaces]
+    chosen = []
+    for typed in words:
+        if is_pattern(client, typed):
+            found = [each for each in items if matches(typed, each.name)]
+        elif client.options["exact"]:
+            found = [each for each in items if each.name == typed]
+        else:
+            found = await _find_trashed(client, items, normalize_name(typed), exact=exact)
+        if not found:
+            message = N_("Nothing in your trash matches {name}. To see the exact names, run: {command}")
+            client.show.notice(message, name=typed, command=invocation.command(invocation.CLIENT, "trash"))
+        chosen += found
+    if not chosen:
+        raise UserError(N_("Nothing was changed."))
+    return list(dict.fromkeys(chosen))
+
+
+async def _find_trashed(
+    client: CommandRunner, items: Sequence[TrashedItem], typed: str, *, exact: bool
+) -> list[TrashedItem]:
+    found = [each for each in items if each.name == typed]
+    if found or not typed or await unavailable_names(client.board, [typed]):
+        return found
+    found = [each for each in items if path_of(each) == typed]
+    if not (found or exact):
+        found = [
+            each for each in items if folded(typed) in map(folded, (each.name, each.title, path_of(each)))
+        ]
+    if len(found) > 1:
+        message = N_("Nothing was changed, because {name} is ambiguous. Use one of these names: {names}")
+        raise UserError(message, name=typed, names=", ".join(each.name for each in found))
+    return found

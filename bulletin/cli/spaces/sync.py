@@ -28,7 +28,8 @@ from bulletin.cli.spaces.sync_plan import (
 from bulletin.cli.spaces.sync_preview import show_preview, show_totals
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
-from bulletin.client.space_names import unavailable_names
+from bulletin.client.directory import if_supported
+from bulletin.client.space_names import folded, unavailable_names
 from bulletin.core.board.settings import ADMINISTRATOR
 from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.board.text.class_lists.status import Status
@@ -43,6 +44,7 @@ from bulletin.i18n import UserError
 
 _REFUSED_SPACES: Final = {
     "archived": N_("It is archived. Use a new name for each term, or unarchive it."),
+    "trashed": N_("It is in the trash. Restore or delete it with the 'trash' command, or use a new name."),
     "foreign": N_("Somebody else created it. To take it over, add --adopt."),
     "taken": N_("A channel or a user has this name, or a similar one. Choose another name."),
     "title": N_("This is the title of the space {other}. Use that name in the file, or change its title."),
@@ -107,13 +109,16 @@ class Sync:
         limits = await board.ask(ListSpaces(ReadLevel.LINEARIZABLE, board.user, ()), SpaceList)
         new = NewSpaces(await board.channels(), accounts, spaces.values(), limits.channel_room or 0)
         unavailable = await unavailable_names(board, {row.space for row in enrolments.rows} - spaces.keys())
+        trashed = {
+            folded(name) for each in await if_supported(board.trashed()) or () for name in each.channels
+        }
         accepted, refusals = [], []
         for plan in with_progress(
             self.client.show, N_("Comparing"), group_by_space(enrolments.rows, accounts, spaces, unavailable)
         ):
             if plan.creates:
                 plan.compare(accounts, {}, (), Removal.NOBODY)
-                reason = new.reserve(plan.name)
+                reason = "trashed" if folded(plan.name) in trashed else new.reserve(plan.name)
             else:
                 reason = await self._compare(plan, spaces[plan.name], accounts)
             if len(plan.result) > CHANNEL_MEMBERS_MAX:

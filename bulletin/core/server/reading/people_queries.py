@@ -163,7 +163,7 @@ def _describe_account(board: StateMachine, name: str, time: float) -> Account:
         0 if settings.bots.owner_of(name) else quota_usage(settings, name)[0],
         settings.get_or_default(SPACE_TITLE, latest),
         not all(map(settings.spaces.is_archived, spaces)),
-        any(settings.roles.role_in(space, name) == MODERATOR for space in spaces),
+        any(settings.roles.stored_roles_in(space)[name] == MODERATOR for space in spaces),
     )
 
 
