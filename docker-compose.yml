@@ -117,6 +117,8 @@ services:
     environment:
       BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
       BULLETIN_HOSTNAMES: ${BULLETIN_HOSTNAMES:-}
+      BULLETIN_FILE_CACHE: ${BULLETIN_FILE_CACHE:-}
+      BULLETIN_NO_PREVIEWS: ${BULLETIN_NO_PREVIEWS:-}
       BULLETIN_SSO_SECRET: ${BULLETIN_SSO_SECRET:-}
     tmpfs: ["/tmp:mode=1777,size=256m"]  # for uploads without Content-Length
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5559:5559"]
