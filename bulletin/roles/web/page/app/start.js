@@ -12,6 +12,7 @@ import { disableFormHistory, logOutWhenIdle } from '../features/account/shared-l
 import { offerAdministration } from '../features/admin/menu.js';
 import { offerLeftPosts } from '../features/account/left-posts.js';
 import { offerBots } from '../features/bots/menu.js';
+import { offerEmail } from '../features/email/entries.js';
 import { identify } from '../features/entry/entry.js';
 import { dropLink, restartOnLinks } from '../features/entry/links.js';
 import { logOutOthers } from '../features/entry/other-users.js';
@@ -146,6 +147,7 @@ async function start() {
   offerLeftPosts(chat.account);
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);
+  offerEmail(chat.account);
   offerSound();
   offerPrivacy(chat.board);
   startWelcome(chat.board);

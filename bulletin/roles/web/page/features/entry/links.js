@@ -73,7 +73,7 @@ export const namesChannel = async ({ channel }, user) => Boolean(await answerOrN
  * Returns what the board knows of a link, or null if the link doesn't work. `which` is the user of a reset link,
  * or the space of a join link.
  * @param {Link} link
- * @returns {Promise<{which: string, title: string, creates_accounts?: boolean, teacher?: boolean} | null>}
+ * @returns {Promise<{which: string, title: string, creates_accounts?: boolean, mailed?: boolean, teacher?: boolean} | null>}
  */
 export async function checkLink({ kind, key }) {
   const answer = await answerOrNull('check_link', { key });

@@ -9,6 +9,7 @@ import { isKnown } from '../../state/known-users.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { showPrivacyLink } from '../../widgets/privacy-link.js';
 import { endLogin, endLogins, loginFields, requireCookies } from '../account/account.js';
+import { offerReset } from '../email/entries.js';
 import { offerProviderLogin } from '../../widgets/provider-login.js';
 import { newPasswordField, sharedComputerChoice } from './fields.js';
 import { parseLink } from './links.js';
@@ -80,6 +81,7 @@ export function login(again = '', invitation = '', texts = {}) {
   greet();
   insist(() => read('about')).then((answer) => {
     about = answer;
+    if (about.mail && !about.sso_required) offerReset(field);
     showPrivacyLink(about.privacy_url);
     offerProviderLogin(form, about, { user: again, invite: invitation }, texts.ssoGreeting);
     if (!find('login').hidden) greet();

@@ -81,7 +81,7 @@ export async function redeem(operation, fields) {
  * @param {string} user
  * @param {string} [knownUser] Who is logged in in this browser, if anybody.
  */
-export async function resetPassword({ key }, user, knownUser = user) {
+export async function resetPassword({ key }, user, knownUser = user, isMailed = false) {
   const about = await insist(() => read('about'));
   showBoardName(about.name);
   const name = element('input', { id: 'reset-name', value: user, readOnly: true, dir: 'auto', autocomplete: 'username' });
@@ -96,7 +96,7 @@ export async function resetPassword({ key }, user, knownUser = user) {
   fields.push(sharedComputerChoice());
   const [title, action] = [say('resetTitle'), say('saveAndLogIn')];
   const done = showScreen({ id: 'reset', title, help, fields, action, mayCancel: true, submit });
-  offerProviderLogin(/** @type {HTMLElement} */ (find('reset')), about, { user, key });
+  if (!isMailed) offerProviderLogin(/** @type {HTMLElement} */ (find('reset')), about, { user, key });
   return done;
 }
 

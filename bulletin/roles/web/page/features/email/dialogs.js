@@ -1,0 +1,131 @@
+// @ts-check
+// The dialogs that add, confirm, change and remove the user's address, and that ask for a reset link.
+
+import { read, write } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { language, say as sayCommon } from '../../basics/sentences.js';
+import { question, reason } from '../../widgets/question.js';
+import { toast } from '../../widgets/toast.js';
+import { say } from './sentences.js';
+
+/**
+ * @typedef {object} Email The reply to `email`.
+ * @property {string} email Empty if the user has no address.
+ * @property {boolean} summaries
+ * @property {boolean} resets
+ * @property {boolean} confirmed
+ * @property {boolean} suspended
+ * @property {boolean} may_reset
+ * @property {boolean} needs_password
+ */
+
+/** @type {(key: 'summaries' | 'resets', checked: boolean) => [HTMLInputElement, HTMLElement]} */
+function checkbox(key, checked) {
+  const box = element('input', { type: 'checkbox', id: `email-${key}`, checked });
+  const label = element('span', {}, say(key), element('small', {}, say(`${key}Help`)));
+  return [box, element('label', {}, box, label)];
+}
+
+/**
+ * Returns the choices for an address, and a password field.
+ * @param {Email} current
+ * @param {boolean} offersResets
+ */
+function controls(current, offersResets) {
+  const [summaries, summariesRow] = checkbox('summaries', current.summaries || !current.email);
+  const [resets, resetsRow] = checkbox('resets', current.resets);
+  const password = element('input', { type: 'password', autocomplete: 'current-password' });
+  const passwordRow = element('label', {}, say('password'), password);
+  const choices = element('div', { className: 'choice' }, summariesRow, ...(offersResets ? [resetsRow] : []));
+  /** @param {boolean} isNeeded */
+  const needPassword = (isNeeded) => {
+    password.required = isNeeded;
+    if (isNeeded) choices.after(passwordRow);
+    else passwordRow.remove();
+  };
+  const values = () => ({ summaries: summaries.checked, resets: resets.checked, password: password.value });
+  return { choices, resets, needPassword, values };
+}
+
+/** @type {(key: 'change' | 'remove' | 'again', onclick: () => void) => HTMLElement} */
+const action = (key, onclick) =>
+  element('button', { type: 'button', className: 'plain', id: `email-${key}`, onclick }, say(key));
+
+/** @type {(user: string, current: Email, typed?: string) => void} */
+function askForAddress(user, current, typed = '') {
+  const { choices, needPassword, values } = controls(current, current.may_reset);
+  const address = element('input', { type: 'email', autocomplete: 'email', required: true, value: typed });
+  const send = async () => {
+    await write('set_email', { user, email: address.value, language, ...values() });
+    askForCode(user, current, address.value);
+  };
+  const details = [element('label', {}, say('address'), address), choices];
+  question({ title: say('title'), help: say('addHelp'), user, details, button: say('sendCode'), send });
+  needPassword(current.needs_password);
+}
+
+/** @type {(user: string, current: Email, address: string) => void} */
+function askForCode(user, current, address) {
+  const code = element('input', { inputMode: 'numeric', autocomplete: 'one-time-code', required: true });
+  const send = async () => {
+    await write('confirm_email', { user, code: code.value });
+    toast(say('confirmed'));
+  };
+  const again = action('again', () => askForAddress(user, current, address));
+  const details = [element('label', {}, say('code'), code), again];
+  const help = say('codeHelp', { address });
+  question({ title: say('checkMail'), help, details, button: say('confirm'), send });
+}
+
+/** @type {(user: string, address: string) => void} */
+function askToRemove(user, address) {
+  const send = async () => {
+    await write('email_options', { user, remove: true });
+    toast(say('removed'));
+  };
+  const [title, help] = [say('remove'), say('removeHelp', { address })];
+  question({ title, help, button: title, send, focusesCancel: true });
+}
+
+/** @type {(user: string, current: Email) => void} */
+function showAddress(user, current) {
+  const { choices, resets, needPassword, values } = controls(current, current.may_reset && current.confirmed);
+  resets.onchange = () => needPassword(resets.checked && !current.resets);
+  const send = async () => {
+    const changed = resets.checked === current.resets ? null : resets.checked; // `true` needs the password
+    await write('email_options', { user, language, ...values(), resets: changed });
+    toast(say('saved'));
+  };
+  const details = [
+    ...(current.suspended ? [element('p', { className: 'error' }, say('suspended'))] : []),
+    choices,
+    element('div', {},
+      action('change', () => askForAddress(user, current)),
+      action('remove', () => askToRemove(user, current.email))),
+  ];
+  const help = say(current.confirmed ? 'current' : 'fromProvider', { address: current.email });
+  question({ title: say('title'), help, details, button: sayCommon('save'), send });
+}
+
+/** @param {string} user */
+export async function openEmail(user) {
+  try {
+    const current = await read('email', { user });
+    (current.email ? showAddress : askForAddress)(user, current);
+  } catch (error) {
+    toast(reason(error));
+  }
+}
+
+/** @param {string} typed The name in the login form. */
+export function askForReset(typed) {
+  const properties = { autocomplete: 'username', autocapitalize: 'off', dir: 'auto', required: true };
+  const name = element('input', { value: typed, ...properties });
+  const send = async () => {
+    const which = name.value.trim().normalize();
+    await write('request_reset', { which });
+    question({ title: say('checkMail'), help: say('resetSent', { name: which }), button: 'OK', send() {} });
+  };
+  const details = [element('label', {}, say('name'), name)];
+  question({ title: say('resetTitle'), help: say('resetHelp'), details, button: say('sendLink'), send });
+}

@@ -1,0 +1,34 @@
+// @ts-check
+// The entry points of e-mail, which appear only if the board sends it. Their dialogs load on demand.
+
+import { element, find } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { orOfferReload } from '../../widgets/lazy.js';
+import { addToMenu } from '../../widgets/menu.js';
+
+const say = sentenceTable({ forgot: 'Forgot your password?' }, { forgot: 'Esqueceu a senha?' });
+
+const dialogs = () => orOfferReload(import('./dialogs.js'));
+
+/**
+ * Adds the menu entry. Its label is the same in both languages.
+ * @param {import('../account/account.js').Account} account
+ */
+export function offerEmail(account) {
+  const onclick = async () => (await dialogs())?.openEmail(account.board.user);
+  const entry = element('button', { type: 'button', id: 'open-email', onclick }, 'E-mail');
+  const render = () => (entry.hidden = !(account.proven && account.board.settings.correio));
+  addToMenu('account', entry);
+  account.onChange(render);
+  render();
+}
+
+/** @param {HTMLInputElement} name The login form's field. */
+export function offerReset(name) {
+  const onclick = async () => {
+    document.body.append(/** @type {HTMLElement} */ (find('question'))); // its parent, the chat, is hidden
+    (await dialogs())?.askForReset(name.value);
+  };
+  const button = element('button', { type: 'button', className: 'plain', onclick }, say('forgot'));
+  find('login-forgot')?.replaceChildren(button);
+}
