@@ -9,6 +9,7 @@
     queries               search, mentions, reply_queries
     attachments           files, browser_upload, slow_upload, shared_downloads
     Web Push              push, push_burst
+    e-mail                mail_round
     administration        importing, erasure
     helpers               crowd_pages, database_filler, plot_clocks
     aliases               path (functions_per_post), threads (reply_queries)
