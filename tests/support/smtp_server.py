@@ -58,7 +58,8 @@ class SmtpServer:
 
     @property
     def url(self):
-        return f"{'smtps' if self._tls == 'implicit' else 'smtp'}://{USER}@{HOST}:{self.port}?ca={self.certificate}"
+        scheme = "smtps" if self._tls == "implicit" else "smtp"
+        return f"{scheme}://{USER}@{HOST}:{self.port}?ca={self.certificate}"
 
     @property
     def environment(self):

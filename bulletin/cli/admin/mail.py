@@ -60,8 +60,8 @@ _DOMAINS: Final = _normalized(
 @command(
     "mail",
     N_(
-        "Without ACTION, shows the state of e-mail. The actions are: test ADDRESS (send a test mail), on (switch "
-        "it on, or change the given options), off, send (send the summaries now). The servers need --smtp."
+        "Without ACTION, shows the state of e-mail. The actions are: test ADDRESS (send a test mail), on "
+        "(switch it on, or change the given options), off, send (send the summaries now). The servers need --smtp."
     ),
     Argument(N_("ACTION"), "action", choice("test", "on", "off", "send"), optional=True),
     Argument(N_("ADDRESS"), "address", _ADDRESS, optional=True),

@@ -1,4 +1,4 @@
-"""The compound values of the e-mail settings. The rules of :mod:`bulletin.core.board.setting_values` apply."""
+"""The values of the e-mail settings. The rules of :mod:`bulletin.core.board.setting_values` apply."""
 
 from typing import Final, NamedTuple
 

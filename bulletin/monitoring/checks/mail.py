@@ -10,20 +10,20 @@ from bulletin.monitoring.checks.verdicts import Finding
 
 EXPLANATIONS: Final[dict[str, str]] = {
     Status.UNREACHABLE: N_(
-        "The mail server {smtp} does not answer ({detail}). Check that it runs, and check the host and the port "
-        "in --smtp. Port 465 needs smtps://."
+        "The mail server {smtp} does not answer ({detail}). Check that it runs, and check the host and the "
+        "port in --smtp. Port 465 needs smtps://."
     ),
     Status.RELAY: N_(
-        "The relay does not connect to the mail server {smtp} ({detail}). Restart bulletin-push with the same "
-        "BULLETIN_SMTP as the servers."
+        "The relay does not connect to the mail server {smtp} ({detail}). Restart bulletin-push with the "
+        "same BULLETIN_SMTP as the servers."
     ),
     Status.TLS: N_(
-        "The connection to the mail server {smtp} cannot be encrypted ({detail}). Use smtp:// for a port with "
-        "STARTTLS, usually 587, and smtps:// for port 465."
+        "The connection to the mail server {smtp} cannot be encrypted ({detail}). Use smtp:// for a port "
+        "with STARTTLS, usually 587, and smtps:// for port 465."
     ),
     Status.CERTIFICATE: N_(
-        "The certificate of the mail server {smtp} is not trusted ({detail}). Use the certificate's host name "
-        "in --smtp. For a private certificate, append ?ca=FILE."
+        "The certificate of the mail server {smtp} is not trusted ({detail}). Use the certificate's host "
+        "name in --smtp. For a private certificate, append ?ca=FILE."
     ),
     Status.LOGIN: N_(
         "The login at the mail server {smtp} failed ({detail}). Check the user in --smtp, and "
@@ -34,8 +34,8 @@ EXPLANATIONS: Final[dict[str, str]] = {
         "may send from."
     ),
     Status.BUSY: N_(
-        "The mail server {smtp} accepts no mail at the moment ({detail}). If this lasts, check its quota, and "
-        "lower --mail-rate."
+        "The mail server {smtp} accepts no mail at the moment ({detail}). If this lasts, check its quota, "
+        "and lower --mail-rate."
     ),
     Status.UNKNOWN_ADDRESS: N_(
         "The mail server {smtp} does not know the recipient ({detail}). If the address is right, check the "
@@ -52,8 +52,8 @@ EXPLANATIONS: Final[dict[str, str]] = {
 def check_mail(status: MailStatus) -> Iterator[Finding]:
     if status.state is MailState.HELD:
         template = N_(
-            "E-mail is on hold, because this board was restored or rescued. If this is the real board and not "
-            "a rehearsal, run: {command}"
+            "E-mail is on hold, because this board was restored or rescued. If this is the real board and "
+            "not a rehearsal, run: {command}"
         )
         yield Finding("mail_held", "board", template, command=("mail", "on"))
     elif status.state is MailState.NO_SERVER:
@@ -69,7 +69,7 @@ def check_mail(status: MailStatus) -> Iterator[Finding]:
         yield Finding("mail_failing", status.server, EXPLANATIONS[status.failure], values)
     elif status.is_overrun:
         template = N_(
-            "A round of summaries is still being sent, although the next is due. Raise --mail-rate if the mail "
-            "server allows it, or choose fewer times: {command}"
+            "A round of summaries is still being sent, although the next is due. Raise --mail-rate if the "
+            "mail server allows it, or choose fewer times: {command}"
         )
         yield Finding("mail_overrun", "board", template, command=("mail", "on", "--times", "TIMES"))

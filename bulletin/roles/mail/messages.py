@@ -1,4 +1,4 @@
-"""Words and encodes the mails, in plain text. No header has a member's text, apart from the validated address."""
+"""Words and encodes the mails, in plain text. No header has a member's text, except the address."""
 
 from collections.abc import Iterator
 from email.headerregistry import Address

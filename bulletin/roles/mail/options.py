@@ -24,7 +24,8 @@ _STARTTLS_PORT: Final = 587
 _TLS_PORT: Final = 465
 
 _URL: Final = re.compile(
-    r"smtp(?P<tls>s?)://((?P<user>[^:/?#\s]+)@)?(?P<host>[^@:/?#]+|\[[^]]+\])(:(?P<port>\d+))?/?(\?ca=(?P<ca>.+))?",
+    r"smtp(?P<tls>s?)://((?P<user>[^:/?#\s]+)@)?(?P<host>[^@:/?#]+|\[[^]]+\])"
+    r"(:(?P<port>\d+))?/?(\?ca=(?P<ca>.+))?",
     re.IGNORECASE,
 )
 

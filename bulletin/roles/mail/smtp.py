@@ -162,7 +162,7 @@ class SmtpConnection:
         return is_needed and not address.has_implicit_tls
 
     def _start_tls(self, client: smtplib.SMTP) -> None:
-        """Verify the certificate for the mail server's name. `smtplib` knows that only if it has connected."""
+        """Verify the certificate for the mail server's name. `smtplib` lacks it, since we connect."""
         try:
             context = ssl.create_default_context(cafile=self._address.ca)
         except OSError as error:

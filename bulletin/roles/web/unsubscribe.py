@@ -57,7 +57,8 @@ def _page(status: int, language: Language, text: str, *, has_button: bool = Fals
     form = f'<form method="post"><button>{button}</button></form>' if has_button else ""
     html = (
         f'<!doctype html><html lang="{language.code}"><meta name="viewport" content="width=device-width">'
-        f"<title>{title}</title><style>{_STYLE}</style><main><h1>{title}</h1><p>{text}</p>{form}</main></html>"
+        f"<title>{title}</title><style>{_STYLE}</style>"
+        f"<main><h1>{title}</h1><p>{text}</p>{form}</main></html>"
     )
     return HttpResponse(
         status, html.encode(), "text/html; charset=utf-8", {"Content-Security-Policy": _POLICY}

@@ -21,7 +21,7 @@ DAY_SECONDS: Final = 86_400.0
 
 
 def is_resettable(settings: BoardSettings, user: str) -> bool:
-    """Return whether a user may allow resets by mail. A mailbox must not bypass a provider's second factor."""
+    """Return whether a user may allow resets by mail. A mailbox must not bypass a second factor."""
     return (
         can_log_in_with_password(settings, user)
         and not settings.users.is_administrator(user)

@@ -30,7 +30,7 @@ class Mail:
         return self._store.get(EMAIL, user) or StoredEmail()
 
     def is_suspended(self, email: StoredEmail) -> bool:
-        """Switching e-mail on lifts all suspensions, since a misconfigured mail server can cause thousands."""
+        """Switching e-mail on lifts all suspensions, since a misconfigured mail server can cause many."""
         return email.suspended_clock > self.config.enabled_clock
 
     def gets_summaries(self, user: str) -> bool:

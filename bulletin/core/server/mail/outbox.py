@@ -1,4 +1,4 @@
-"""Paces the mails, backs off while the mail server fails, and queues the mails that somebody is waiting for."""
+"""Paces the mails, backs off while the mail server fails, and queues codes and reset links."""
 
 from collections import Counter
 from collections.abc import Callable, Hashable
@@ -19,7 +19,7 @@ BACKOFF_SECONDS_MAX: Final = 60.0
 REFUSAL_RETRY_SECONDS: Final = 300.0
 
 REFUSALS_REPORTED: Final = 3
-"""Refusals count as a failure once this many addresses in a row had one. One member's typo raises no alert."""
+"""Refusals count as a failure once this many addresses in a row had one. A single typo raises no alert."""
 
 
 def backoff_seconds(failures: int) -> float:
@@ -74,7 +74,7 @@ class Outbox:
 
     def send(self, mail: Mail, done: Callable[[Delivery], object]) -> None:
         """Make one attempt now."""
-        # A waiting mail starts only at a tick, so a high rate needs the credit of the time since the last one.
+        # A waiting mail starts only at a tick, so a high rate needs credit for the time in between.
         start = max(self._paced_until, self._context.clock().monotonic - TICK_SECONDS)
         self._paced_until = start + 60 / self.gateway.mails_per_minute
         self._in_flight += 1

@@ -1,4 +1,4 @@
-"""Handles "Forgot your password?". A job does the work, so that not even the answer's delay tells anything."""
+"""Handles "Forgot your password?". A job does the work, so that the answer's delay tells nothing."""
 
 from typing import Final
 
