@@ -29,12 +29,13 @@ class TrashTests(BrowserCase):
         bia.wait_until_gone(".space[data-key='fisica']")
 
         ana.menu_entry("#open-trash").click()
-        restore = ana.find("#trash [data-name='fisica'] .outlined")
+        restore = ana.find("#trash [data-name='fisica'] .restore")
         self.check_screen(ana, "trash")
         restore.click()
         ana.confirm()
         bia.wait_for_posts(["Prova na sexta"])
 
+        ana.wait_until_gone("#question")
         ana.find("#trash [data-name='fisica-conversa'] .plain").click()
         ana.confirm()
         ana.wait_until_gone("#trash li")

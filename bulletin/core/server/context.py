@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
+from bulletin.core.group_commit import CallLater
 from bulletin.core.server.admission.disk_space import DiskSpace
 from bulletin.core.server.cluster.addresses import Addresses
 from bulletin.core.server.cluster.brokers import Brokers
@@ -30,6 +31,7 @@ class ServerContext:
     :param clock: returns the current time.
     :param dispatch: calls a function with the given arguments as an input of the server.
     :param schedule_turn: schedules a reactor turn, unless one is already scheduled.
+    :param later: calls a function from one of the reactor's timers.
     :param fail: stops the server with a message for the operator.
     :param finished: the requests whose current step has ended, each with the step's result. They resume at the end of the turn.
     :param trace: None unless the server runs with ``--trace``.
@@ -42,6 +44,7 @@ class ServerContext:
     clock: Callable[[], Instant]
     dispatch: Callable[..., None]
     schedule_turn: Callable[[], None]
+    later: CallLater
     fail: Callable[[str], None]
     lamport: LamportClock
     notices: Notices

@@ -169,6 +169,7 @@ class Replica:
         """Whether the server is shutting down, so that no rows may stay in the buffer."""
         self._catch_up_index: int | None = None
         self._is_closed = False
+        self._is_applying_paused = False
         self._earlier_failure = opened.failure
         self._retry_at = now.monotonic + FETCH_BEFORE_RETRY_SECONDS
 
@@ -291,7 +292,11 @@ class Replica:
     def _apply(self, now: Instant) -> None:
         """Apply committed entries, and complete the requests that wait for them."""
         context = self._context
-        if self.applied >= self.log.commit or context.store.backlog > BACKLOG_BYTES_MAX:
+        if (
+            self.applied >= self.log.commit
+            or self._is_applying_paused
+            or context.store.backlog > BACKLOG_BYTES_MAX
+        ):
             return
         budget, level = COMMANDS_PER_TURN, self.board.level
         for entry in self.log.drain_committed():
@@ -309,14 +314,19 @@ class Replica:
             if entry.index % DIGEST_INTERVAL_ENTRIES == 0:
                 self.peers.announce_digest(entry.index, self.board.applied_state().digest)
                 self.check_digests(now)
-            if budget <= 0:
-                context.schedule_turn()
+            if budget <= 0 and self.applied < self.log.commit:
+                # Any input starts a turn, so one iteration of the reactor can have dozens. A timer fires once.
+                self._is_applying_paused = True
+                context.later(0.0, partial(context.dispatch, self._resume_applying))
                 break
         if self.board.level != level:
             context.notices.add(f"The upgrade is finished: the board is at level {self.board.level} now.")
         if self._unwritten_since is None:
             self._unwritten_since = now.monotonic
         context.lamport.restore(self.board.applied_state().clock)
+
+    def _resume_applying(self) -> None:
+        self._is_applying_paused = False
 
     def _retry_failed_command(self, failure: CommandFailure, now: Instant) -> None:
         if self.uses_etcd and self._catch_up_index is None and now.monotonic < self._retry_at:

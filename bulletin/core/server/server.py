@@ -206,6 +206,7 @@ class ServerCore:
             clock=now,
             dispatch=self._dispatch,
             schedule_turn=self._schedule_turn,
+            later=later,
             fail=self.fail,
             lamport=self.lamport,
             notices=self.notices,

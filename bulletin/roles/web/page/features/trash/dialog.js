@@ -26,9 +26,9 @@ const date = (/** @type {number} */ seconds) => dates.format(seconds * 1000);
 const titleOf = (/** @type {Item} */ item) => (item.is_space ? '' : '#') + (item.title || item.name);
 const fold = (/** @type {string} */ text) => text.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().trim();
 
-/** @type {(name: string, send: () => Promise<unknown>, note?: string) => void} */
-const confirmDeletion = (name, send, note = '') => question({
-  title: say('deleteQuestion', { name }), help: `${note} ${say('deleteHelp')}`.trim(), button: say('delete'),
+/** @type {(name: string, send: () => Promise<unknown>, details?: HTMLElement[]) => void} */
+const confirmDeletion = (name, send, details = []) => question({
+  title: say('deleteQuestion', { name }), help: say('deleteHelp'), details, button: say('delete'),
   send, focusesCancel: true,
 });
 
@@ -47,7 +47,9 @@ export function confirmTrashing(board, channel, done) {
     } catch (error) {
       if (!(error instanceof Refused) || error.reason !== 'atualizacao_pendente') throw error;
       const remove = () => write('set', { user, channel, setting: 'removido', value: true }).then(done);
-      return confirmDeletion(name, remove, say('noTrashYet'));
+      // This question replaces the first, so a double click must not be enough to answer it.
+      const consent = element('input', { type: 'checkbox', required: true });
+      return confirmDeletion(name, remove, [element('label', { className: 'tick' }, consent, say('noTrashYet'))]);
     }
     done();
     toast(say('moved'));
@@ -134,7 +136,7 @@ class TrashDialog {
         element('small', { className: 'muted' }, facts.filter(Boolean).join(' · ')),
         element('small', { className: 'muted' }, state)),
       element('div', { hidden: item.deleting || !item.may_restore },
-        button('restore', 'outlined', () => this.#restore(item)),
+        button('restore', 'restore', () => this.#restore(item)),
         button('delete', 'plain', () => confirmDeletion(titleOf(item), () => this.#delete(item)))));
   }
 

@@ -30,7 +30,7 @@ export const say = sentenceTable({
   delete: 'Delete permanently',
   deleteQuestion: 'Delete {name} permanently?',
   deleteHelp: 'All its posts and files are deleted for everybody. This can’t be undone.',
-  noTrashYet: 'This board has no trash until its upgrade is finished.',
+  noTrashYet: 'This board has no trash until its upgrade is finished. Delete it anyway.',
 }, {
   help: 'Espaços e canais apagados ficam aqui por 30 dias. Ninguém pode lê-los até que sejam restaurados.',
   empty: 'A lixeira está vazia.',
@@ -59,5 +59,5 @@ export const say = sentenceTable({
   delete: 'Apagar definitivamente',
   deleteQuestion: 'Apagar {name} definitivamente?',
   deleteHelp: 'Todas as mensagens e arquivos dele são apagados, para todos. Não é possível desfazer.',
-  noTrashYet: 'Este mural só terá lixeira quando a atualização terminar.',
+  noTrashYet: 'Este mural só terá lixeira quando a atualização terminar. Apagar mesmo assim.',
 });
