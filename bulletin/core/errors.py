@@ -326,8 +326,8 @@ class Reason(Enum):
     )
     IN_TRASH = (
         "na_lixeira",
-        "O espaço ou canal com este nome está na lixeira. Um dono ou administrador pode restaurá-lo ou apagá-lo.",
-        "The space or channel with this name is in the trash. An owner or administrator can restore or delete it.",
+        "Este espaço ou canal está na lixeira. Um dono ou administrador pode restaurá-lo ou apagá-lo.",
+        "That space or channel is in the trash. An owner or administrator can restore or delete it.",
     )
     NOT_IN_TRASH = (
         "fora_da_lixeira",

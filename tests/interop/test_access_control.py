@@ -41,6 +41,9 @@ class AccessControlTests(BoardTestCase):
         self.file = secrets.token_hex(16)
         self.as_ana("set", channel=self.private, setting="privado", value=True)
         self.as_ana("set", channel=self.private, setting="espaco", value=self.private)
+        self.trashed = unique_name("antigo")
+        for operation in "channel", "trash":
+            self.as_ana(operation, channel=self.trashed)
 
     def call(self, service, **data):
         """Return the reply. Retry while the board is overloaded, as it is when a password hash is slow."""
@@ -174,9 +177,9 @@ class AccessControlTests(BoardTestCase):
             "spaces": ({"all": True},),
             "space_members": ({"space": private},),
             "trash": ({"user": caio, "channel": private},),
-            "restore": ({"user": caio, "channel": private},),
-            "delete_trashed": ({"user": caio, "channel": private},),
-            "list_trash": ({},),
+            "restore": ({"user": caio, "channel": self.trashed},),
+            "delete_trashed": ({"user": caio, "channel": self.trashed},),
+            "list_trash": ({"user": ana},),
             "check_move": ({"channel": private, "space": private},),
             "delete_recent": ({"user": caio, "which": ana}, {"user": ana, "which": ana}, {"which": ana}),
             "create_link": (

@@ -1,6 +1,6 @@
 """Divides the removal of many values into batches, so that no command blocks the reactor for long.
 
-Every server must stop at the same value. So work is counted and not timed, and keys are taken in sorted order.
+Every server must stop at the same value. So work is counted, not timed, and keys are taken in sorted order.
 """
 
 from collections.abc import Iterable

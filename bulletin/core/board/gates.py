@@ -119,4 +119,4 @@ class Gate:
     APPROVALS_STORED: Final = 11
     """A space or private channel that a teacher creates is marked as `APPROVED`."""
     DELETION_IN_BATCHES: Final = 11
-    """Deleting a channel, expiring posts and ``delete_recent`` remove a bounded number of values per command."""
+    """Deleting a channel, expiring posts and ``delete_recent`` do bounded work in each command."""

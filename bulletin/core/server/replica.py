@@ -168,8 +168,7 @@ class Replica:
         self.is_draining = False
         """Whether the server is shutting down, so that no rows may stay in the buffer."""
         self._catch_up_index: int | None = None
-        self._is_closed = False
-        self._is_applying_paused = False
+        self._is_closed = self._is_applying_paused = False
         self._earlier_failure = opened.failure
         self._retry_at = now.monotonic + FETCH_BEFORE_RETRY_SECONDS
 
@@ -315,7 +314,7 @@ class Replica:
                 self.peers.announce_digest(entry.index, self.board.applied_state().digest)
                 self.check_digests(now)
             if budget <= 0 and self.applied < self.log.commit:
-                # Any input starts a turn, so one iteration of the reactor can have dozens. A timer fires once.
+                # Any input starts a turn, so one reactor iteration can have dozens. A timer fires once.
                 self._is_applying_paused = True
                 context.later(0.0, partial(context.dispatch, self._resume_applying))
                 break

@@ -47,7 +47,7 @@ class Retention:
         self._current_scan: Request | None = None
         self._ended_at = 0.0
         self._oldest: dict[str, tuple[int, float]] = {}
-        """For each channel, the ``seq`` and receive time of the oldest post that a scan found not yet expired."""
+        """For each channel, the ``seq`` and receive time of the oldest post that a scan found unexpired."""
 
     def tick(self, replica: Replica, now: Instant) -> Request | None:
         """Return a request that runs the next scan, if one is due."""

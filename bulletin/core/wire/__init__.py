@@ -14,7 +14,8 @@ Between clients and the board::
     texts, timestamps               the line breaks and timestamps that clients send
     requests, replies               the basic operations: logins, lists, posts, history and search
     *_requests, *_replies           the others, by subject: bot, channel, erasure, file, import, people,
-                                    poll, push, receipt, report, setting, sso, thread, traffic, trash and webhook
+                                    poll, push, receipt, report, setting, sso, thread, traffic, trash
+                                    and webhook
     feed                            the operation ``changes``, and its events
     publications                    posts, bells (posts without their text), head beacons and elections
     machines                        how a client asks a broker for the board's machines

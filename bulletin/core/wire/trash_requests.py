@@ -111,7 +111,7 @@ class TrashList(Reply):
 @operation("listar lixeira", "list_trash", result=TrashList, budget=budgets.NAMES, first_level=22)
 @value
 class ListTrash(Query):
-    """A request for the trashed items that the user owns, after the name ``after``. Administrators get all."""
+    """A request for the user's own trashed items, after the name ``after``. Administrators get all."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
     after: Annotated[str | None, Field("desde since", validation.name, None)] = None

@@ -1,8 +1,8 @@
 """Deletes channels and group conversations.
 
 A deletion begins by hiding the channel, which can't be undone. The leader then proposes batches
-(:mod:`bulletin.core.server.deletions`). They remove the members' positions, then the posts, then the roster and
-the other lists. The last one frees the name.
+(:mod:`bulletin.core.server.deletions`). They remove the members' positions, then the posts, then the roster
+and the other lists. The last one frees the name.
 """
 
 from collections.abc import Iterable
@@ -52,7 +52,7 @@ def stored_name(actor: Actor) -> str:
 
 
 def close_channel(settings: BoardSettings, name: str) -> None:
-    """Make a channel or a space private and archived. Once it is hidden too, nobody can read or write there."""
+    """Make a channel or a space private and archived. Once it is hidden too, nobody can use it."""
     settings.set(PRIVATE, name, "", True)
     if not settings.groups.is_group(name):  # The limit of channels would discount it twice.
         settings.set(ARCHIVED, name, "", True)

@@ -1,7 +1,7 @@
 """The commands that move a space or a channel to the trash, restore it, and delete it from there.
 
-Nothing is moved. The channels are only hidden (:mod:`bulletin.core.board.subjects.trash`), so their names stay
-taken, their attachments count towards the quotas, and erasure and personal export still find their posts.
+Nothing is moved. The channels are only hidden (:mod:`bulletin.core.board.subjects.trash`), so their names
+stay taken, their attachments count towards quotas, and erasure and personal export still find their posts.
 """
 
 from typing import Final
@@ -144,7 +144,7 @@ DELETE_TRASHED: Final[CommandRule[None]] = CommandRule(
 
 @value
 class TrashExpiry(Payload):
-    """The payload of the leader's command that deletes a trashed item if it is due at this trusted ``time``."""
+    """The payload of the leader's command that deletes an item if it is due at this trusted ``time``."""
 
     time: float
 

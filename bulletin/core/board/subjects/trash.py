@@ -9,7 +9,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 
 
 class Trash:
-    """Such a channel is *hidden*: it exists, but is private and archived, has no members, and is in no list."""
+    """Such a channel is *hidden*: it exists, but is private, archived, unlisted and without members."""
 
     def __init__(self, store: SettingsStore, spaces: Spaces) -> None:
         self._spaces: Final = spaces

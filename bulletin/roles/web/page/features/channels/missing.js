@@ -47,7 +47,8 @@ export async function showMissing(name, board, created) {
   let isClosed = board.secret.has(channel);
   let closed = 'privateChannel';
   if (channel && !isGroup && !isClosed) {
-    const found = await insist(() => read('channels', { which: channel }), () => call === calls).catch(ignoreRefusal);
+    const found = await insist(() => read('channels', { which: channel }), () => call === calls)
+      .catch(ignoreRefusal);
     if (call !== calls) return;
     isClosed = found?.in_trash || found?.seqs[found.channels.indexOf(channel)] === null;
     if (found?.in_trash) closed = 'inTrash';

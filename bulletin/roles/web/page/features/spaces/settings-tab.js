@@ -38,7 +38,8 @@ export function settingsTab(view) {
     const title = say('archiveQuestion', { name: view.title() });
     question({ title, help: say('archiveHelp'), button: say('archive'), send: () => set('arquivado', true) });
   });
-  const trash = actionRow('trash-space', say('delete'), () => askToTrash(board, space, () => view.dialog.close()));
+  const trash = actionRow('trash-space', say('delete'), () =>
+    askToTrash(board, space, () => view.dialog.close()));
   trash.update({ label: sayCommon('delete'), explanation: say('deleteHelp') });
 
   const show = () => {

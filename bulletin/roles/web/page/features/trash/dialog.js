@@ -24,7 +24,8 @@ const UNFILTERED_MAX = 8;
 const dates = new Intl.DateTimeFormat(language, { dateStyle: 'medium' });
 const date = (/** @type {number} */ seconds) => dates.format(seconds * 1000);
 const titleOf = (/** @type {Item} */ item) => (item.is_space ? '' : '#') + (item.title || item.name);
-const fold = (/** @type {string} */ text) => text.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().trim();
+const fold = (/** @type {string} */ text) =>
+  text.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().trim();
 
 /** @type {(name: string, send: () => Promise<unknown>, details?: HTMLElement[]) => void} */
 const confirmDeletion = (name, send, details = []) => question({
@@ -49,7 +50,8 @@ export function confirmTrashing(board, channel, done) {
       const remove = () => write('set', { user, channel, setting: 'removido', value: true }).then(done);
       // This question replaces the first, so a double click must not be enough to answer it.
       const consent = element('input', { type: 'checkbox', required: true });
-      return confirmDeletion(name, remove, [element('label', { className: 'tick' }, consent, say('noTrashYet'))]);
+      return confirmDeletion(name, remove,
+        [element('label', { className: 'tick' }, consent, say('noTrashYet'))]);
     }
     done();
     toast(say('moved'));
@@ -88,7 +90,8 @@ class TrashDialog {
   /** @param {Store} board */
   constructor(board) {
     this.board = board;
-    board.onChange(({ event }) => this.#dialog.open && ['channel', 'loaded'].includes(event) && this.#reload());
+    board.onChange(({ event }) =>
+      this.#dialog.open && ['channel', 'loaded'].includes(event) && this.#reload());
   }
 
   open() {

@@ -19,4 +19,5 @@ export function offerTrash(board) {
 }
 
 /** @type {(board: Store, channel: string, done: () => unknown) => Promise<void>} */
-export const askToTrash = async (board, channel, done) => (await load())?.confirmTrashing(board, channel, done);
+export const askToTrash = async (board, channel, done) =>
+  (await load())?.confirmTrashing(board, channel, done);

@@ -9,8 +9,8 @@ export const say = sentenceTable({
   noMatch: 'Nothing in the trash has this name.',
   channelQuestion: 'Move {name} to the trash?',
   spaceQuestion: 'Move the space {name}, with all its channels, to the trash?',
-  trashHelp: 'Everybody loses access now. For 30 days you can restore it from Trash, in the menu under your name. '
-    + 'Then its posts and files are deleted permanently.',
+  trashHelp: 'Everybody loses access now. For 30 days you can restore it from Trash, in the menu under '
+    + 'your name. Then its posts and files are deleted permanently.',
   move: 'Move to trash',
   moved: 'Moved to the trash',
   space: 'Space',
@@ -26,7 +26,8 @@ export const say = sentenceTable({
   restored: 'Restored {name}',
   restoreQuestion: 'Restore {name}?',
   restoreHelp: 'It returns with its posts, files and members.',
-  expiryHelp: 'It limits for how many days posts are kept: {days}. Older posts are deleted once it is restored.',
+  expiryHelp:
+    'It limits for how many days posts are kept: {days}. Older posts are deleted once it is restored.',
   delete: 'Delete permanently',
   deleteQuestion: 'Delete {name} permanently?',
   deleteHelp: 'All its posts and files are deleted for everybody. This can’t be undone.',
@@ -38,8 +39,8 @@ export const say = sentenceTable({
   noMatch: 'Nada na lixeira tem este nome.',
   channelQuestion: 'Mover {name} para a lixeira?',
   spaceQuestion: 'Mover o espaço {name}, com todos os canais, para a lixeira?',
-  trashHelp: 'Todos perdem o acesso agora. Por 30 dias, você pode restaurá-lo em Lixeira, no menu do seu nome. '
-    + 'Depois, as mensagens e os arquivos são apagados definitivamente.',
+  trashHelp: 'Todos perdem o acesso agora. Por 30 dias, você pode restaurá-lo em Lixeira, no menu do '
+    + 'seu nome. Depois, as mensagens e os arquivos são apagados definitivamente.',
   move: 'Mover para a lixeira',
   moved: 'Movido para a lixeira',
   space: 'Espaço',
@@ -55,7 +56,8 @@ export const say = sentenceTable({
   restored: '{name} foi restaurado',
   restoreQuestion: 'Restaurar {name}?',
   restoreHelp: 'Ele volta com as mensagens, os arquivos e os membros.',
-  expiryHelp: 'Ele limita por quantos dias guarda as mensagens: {days}. As mais antigas são apagadas ao restaurar.',
+  expiryHelp:
+    'Ele limita por quantos dias guarda as mensagens: {days}. As mais antigas são apagadas ao restaurar.',
   delete: 'Apagar definitivamente',
   deleteQuestion: 'Apagar {name} definitivamente?',
   deleteHelp: 'Todas as mensagens e arquivos dele são apagados, para todos. Não é possível desfazer.',
