@@ -88,7 +88,7 @@ class DateRecorder:
             return
         self._warned_at = now.monotonic
         advice = (
-            "Nothing expires until you confirm the date with 'bulletin confirm-date'."
+            "Nothing expires until you confirm the date with the 'confirm-date' command."
             if is_doubtful
             else f"The trash and kept reports get another {GRACE_SECONDS / DAY:.0f} days of running time."
         )
