@@ -56,8 +56,10 @@ class TypedInputTests(ScreenCase):
         fill(person, "#login-invite", "expired", Keys.ENTER)
         person.find("#login-problem")
         self.check_screen(self.person, "login-invitation")
-        fill(person, "#login-invite", f"{self.board.address}/#invite={INVITATION}", Keys.ENTER)
+        self.write("create_link", kind="invite", key="t" * 22, teacher=True)
+        fill(person, "#login-invite", f"{self.board.address}/#invite={'t' * 22}", Keys.ENTER)
         wait_for_text(person, "#me", "vitoria")
+        self.assertEqual([each["name"] for each in self.write("teachers")["people"]], ["vitoria"])
         self.check_no_login_stays_hidden()
 
     def check_no_login_stays_hidden(self):

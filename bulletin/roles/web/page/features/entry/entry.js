@@ -12,7 +12,7 @@ function openAsChannel({ channel }) {
 }
 
 /**
- * Goes on to the link that was opened before a login through the provider.
+ * Goes on to the link that was opened before a login through the provider, or pasted during a login.
  * @param {string} user
  * @param {import('./links.js').Link | null} link
  */
@@ -36,7 +36,8 @@ async function continueWithLink(user, link) {
  * @returns {Promise<{user: string, isChecked: boolean, isReset?: boolean}>}
  */
 export async function identify(known, refused, arrived) {
-  const withoutLink = async () => ({ user: known ?? (await login(refused)), isChecked: !known });
+  const withoutLink = async () =>
+    (known ? { user: known, isChecked: false } : continueWithLink(await login(refused), takeLink()));
   const link = takeLink();
   if (arrived) return continueWithLink(arrived, link);
   if (!link) return withoutLink();

@@ -40,6 +40,9 @@ export function takeLink() {
   return parseLink(session.get(PENDING) ?? '');
 }
 
+/** @param {string} key A pasted invitation. It may be a teacher's, which is accepted after the login. */
+export const keepInvitation = (key) => session.get(PENDING) ?? session.set(PENDING, `#invite=${key}`);
+
 export const dropLink = () => session.remove(PENDING);
 
 /** Starts the page again without the pending link. */

@@ -12,7 +12,7 @@ import { endLogin, endLogins, loginFields, requireCookies } from '../account/acc
 import { offerReset } from '../email/entries.js';
 import { offerProviderLogin } from '../../widgets/provider-login.js';
 import { newPasswordField, sharedComputerChoice } from './fields.js';
-import { parseLink } from './links.js';
+import { keepInvitation, parseLink } from './links.js';
 import { say as sayEntry } from './sentences.js';
 
 /** The refusals after which the password is asked for. */
@@ -127,6 +127,7 @@ export function login(again = '', invitation = '', texts = {}) {
             return;
           }
           find('login').hidden = true;
+          if (code) keepInvitation(invite);
           resolve(user);
           return;
         } catch (error) {

@@ -7,6 +7,7 @@ import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
 import { endLogins, loginFields } from '../account/account.js';
 import { labelled } from '../entry/fields.js';
+import { keepInvitation } from '../entry/links.js';
 import { codeIn } from '../entry/login.js';
 import { showScreen } from '../entry/screens.js';
 import { leaveForProvider, takeResponse } from './attempt.js';
@@ -84,6 +85,7 @@ function invitationForm(send, purpose, help) {
     purpose.invite = codeIn(code.value.trim());
     const offer = await send({});
     if (offer.obstacle === 'uninvited') throw new Refused({ description: say('wrongInvitation') });
+    keepInvitation(purpose.invite ?? '');
     if (offer.obstacle === 'link_needs_account') throw new Refused({ description: say(offer.obstacle) });
     return offer;
   };
