@@ -129,4 +129,7 @@ def _stored_form(value: object) -> object:
     """Return a value as the database gives it back, which is with lists for named tuples."""
     if not isinstance(value, _SEQUENCES):
         return value
-    return [_stored_form(each) if isinstance(each, _SEQUENCES) else each for each in value]
+    for each in value:
+        if isinstance(each, _SEQUENCES):
+            return list(map(_stored_form, value))
+    return list(value)

@@ -20,6 +20,7 @@ even if the request names a user, as the protocol specifies. A webhook's name is
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from hashlib import sha256
+from itertools import chain
 from typing import Any, Final, Self
 
 import msgpack
@@ -186,7 +187,8 @@ class StateMachine(BoardState):
 
         :param outcomes: the outcomes of all commands applied since the previous batch.
         """
-        return WriteBatch(tuple(row for outcome in outcomes for row in outcome.rows), self.applied_state())
+        rows = chain.from_iterable(outcome.rows for outcome in outcomes)
+        return WriteBatch(tuple(rows), self.applied_state())
 
     # Repairs. They bypass the log, so they are only for the one copy from which a new board is made.
 
@@ -309,7 +311,7 @@ class StateMachine(BoardState):
             result = rule.handler(self, actor, command, payload)
         except Refusal as refusal:
             return refusal.as_value()
-        if not isinstance(result, Post) and any(isinstance(row, EditRow | PurgeRow) for row in self.rows):
+        if not isinstance(result, Post) and not {EditRow, PurgeRow}.isdisjoint(map(type, self.rows)):
             self.note_erasure(actor)
         return AtPost(payload.seq) if result is None and rule.applies_to is POST else result
 
