@@ -3,12 +3,13 @@
 //
 // The file is the AIA-BDE corpus by CISUC, University of Coimbra (github.com/NLP-CISUC/AIA-BDE). It has
 // Portuguese questions (P), answers (R) that serve as details here, and people's paraphrases (VUC, VMT).
+// It measures the tuning half. Once the constants are final, append "held-out" for the other half.
 
 import { readFileSync } from 'node:fs';
 import { argv } from 'node:process';
 
 Object.defineProperty(globalThis, 'navigator', { value: { language: 'pt', languages: ['pt'] } });
-const { QuestionIndex, SIMILAR } = await import('../bulletin/roles/web/page/model/similarity.js');
+const { QuestionIndex, suggest } = await import('../bulletin/roles/web/page/model/similarity.js');
 
 /** @typedef {{text: string, paraphrases: string[]}} Question */
 
@@ -25,24 +26,34 @@ const percent = (items, test) => Math.round(1000 * items.filter(test).length / i
  * Each paraphrase is a query with a duplicate, and, with its question left out, a query without one.
  * @param {Question[]} earlier
  */
-function measure(earlier) {
+function ask(earlier) {
   const index = new QuestionIndex();
   for (const { text } of earlier) index.add(text);
-  const results = earlier.flatMap(({ paraphrases }, own) => paraphrases.map((query) => {
-    const best = index.rank(query).slice(0, 3);
-    const scoreOf = (/** @type {boolean} */ isOwn) =>
-      best.find(({ number }) => (number === own) === isOwn)?.score ?? 0;
-    return { duplicate: scoreOf(true), other: scoreOf(false) };
+  return earlier.flatMap(({ paraphrases }, own) => paraphrases.map((query) => {
+    const ranked = index.rank(query);
+    return {
+      isTop: ranked.slice(0, 3).some(({ number, score }) => number === own && score),
+      isSuggested: suggest(ranked).includes(own),
+      isNeedless: suggest(ranked.filter(({ number }) => number !== own)).length > 0,
+    };
   }));
-  const others = results.map(({ other }) => other).sort((a, b) => b - a);
+}
+
+/**
+ * @param {Question[]} earlier
+ * @param {number} channels The questions are dealt out to this many.
+ */
+function measure(earlier, channels) {
+  const results = Array.from({ length: channels }, (_, channel) =>
+    ask(earlier.filter((_, number) => number % channels === channel))).flat();
   return {
+    'questions per channel': Math.round(earlier.length / channels),
     queries: results.length,
-    'top 3, %': percent(results, ({ duplicate }) => duplicate),
-    'suggested, %': percent(results, ({ duplicate }) => duplicate >= SIMILAR),
-    'without duplicate, %': percent(others, (score) => score >= SIMILAR),
-    'threshold for 20 %': others[Math.floor(others.length / 5)].toFixed(3),
+    'top 3, %': percent(results, ({ isTop }) => isTop),
+    'suggested, %': percent(results, ({ isSuggested }) => isSuggested),
+    'without duplicate, %': percent(results, ({ isNeedless }) => isNeedless),
   };
 }
 
-const half = (/** @type {number} */ parity) => questions.filter((_, number) => number % 2 === parity);
-console.table({ tuning: measure(half(0)), 'held out': measure(half(1)) });
+const half = questions.filter((_, number) => number % 2 === Number(argv[3] === 'held-out'));
+console.table([1, 10, 50].map((channels) => measure(half, channels)));

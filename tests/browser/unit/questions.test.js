@@ -4,7 +4,7 @@ import test from 'node:test';
 import { load } from './page.js';
 
 const { splitTitle } = await load('model/questions');
-const { QuestionIndex, SIMILAR } = await load('model/similarity');
+const { QuestionIndex, suggest } = await load('model/similarity');
 
 test('the first line is the title', () => {
   assert.deepEqual(splitTitle('Why?'), ['Why?', '']);
@@ -17,10 +17,40 @@ test('code, a table, a formula of several lines and a long line are no titles', 
   }
 });
 
-test('only questions that resemble the draft are suggested', () => {
+function suggester(texts) {
   const index = new QuestionIndex();
-  for (const text of ['Vai ter aula na sexta?', 'Exercício 4 da lista3', 'Quando sai a nota?']) index.add(text);
-  const suggested = (draft) => index.rank(draft).flatMap(({ number, score }) => (score >= SIMILAR ? number : []));
-  const drafts = ['SEXTA tem aula?', 'lista 3, exercicios', 'Quando é a prova?', '?'];
-  assert.deepEqual(drafts.map(suggested), [[0], [1], [], []]);
+  for (const text of texts) index.add(text);
+  return (draft) => suggest(index.rank(draft));
+}
+
+const QUESTIONS = ['Vai ter aula na sexta?', 'Exercício 4 da lista3', 'Quando sai a nota?'];
+
+test('only questions that resemble the draft are suggested', () => {
+  const drafts = ['SEXTA tem aula?', 'lista 3, exercicios', 'Onde fica a monitoria?', '?'];
+  assert.deepEqual(drafts.map(suggester(QUESTIONS)), [[0], [1], [], []]);
+});
+
+test('greetings neither hide a duplicate nor make one', () => {
+  const suggested = suggester([...QUESTIONS, 'Boa tarde, professora!\nPode usar calculadora? Obrigada']);
+  const drafts = ['Boa tarde, professora! Sexta tem aula? Obrigada', 'calculadora', 'Bom dia!'];
+  assert.deepEqual(drafts.map(suggested), [[0], [3], []]);
+});
+
+test('a question that was asked many times is still suggested', () => {
+  assert.equal(suggester([...QUESTIONS, ...Array(15).fill('Quando é a prova?')])('quando é a prova').length, 3);
+});
+
+test('numbers decide between exercises', () => {
+  const others = [1, 2, 3, 4].flatMap((list) => [1, 2, 3, 5, 14].map((n) => `Lista ${list} exercício ${n}`));
+  others.push('Lista 2 exercício 4', 'Questão 6 da lista 3', 'Lista 3 exercício 7\nJá fiz o exercício 4');
+  for (const right of [
+    'Não entendi o ex. 4 da lista3',
+    'Travei na questão 4 da Lista 03',
+    'L3 Q4',
+    'Exercícios 2, 4 e 6 da lista 3',
+    'Derivada de x^2\nÉ o exercício nº 4 da lista 3',
+  ]) {
+    const suggested = suggester([right, ...others]);
+    for (const draft of ['lista 3 exercício 4', 'ex 4 lista3']) assert.deepEqual(suggested(draft), [0], right);
+  }
 });

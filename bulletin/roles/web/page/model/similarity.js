@@ -3,6 +3,7 @@
 // `benchmarks/similar_questions.js` measures the constants' effect.
 
 import { fold } from '../basics/text.js';
+import { referencesIn, sharedNumbering } from './numbering.js';
 
 const SATURATION = 0.5;
 const LENGTH_WEIGHT = 0.75;
@@ -11,20 +12,39 @@ const TEXT_LENGTH_MAX = 500;
 const UNMATCHED_TRIGRAMS = 4;
 /** Among few questions, many trigrams are unknown without being rare. */
 const UNKNOWN_WEIGHT = 0.5;
-/** The lowest score of a question that is worth suggesting. */
-export const SIMILAR = 0.78;
+/** Favours a title that says little besides the draft. */
+const TITLE_COVERAGE_WEIGHT = 0.4;
+/** A suggestion must stand out by this much from the noise, which grows with the number of questions. */
+const MARGIN = 0.365;
+/** The noise is a share of the tenth best score, within bounds: there may be no tenth, or ten duplicates. */
+const NOISE = { rank: 10, share: 0.8, min: 0.12, max: 0.55 };
+/** Beside a good suggestion, one with less than this share of its score only takes up room. */
+const SHARE_OF_BEST_MIN = 0.6;
+const SUGGESTIONS_MAX = 3;
 
 /** Words that introduce a question, and say nothing of its topic. */
 const FILLERS = /\b(duvidas?|pergunta|sobre|ajuda|alguem|sabe|como|prof|question|about|help|anyone|how)\b/g;
+const GREETINGS = /\b(oi|ola|bom dia|boa (tarde|noite)|por favor|obrigad[oa]|hi|hello|please|thanks)\b/g;
+const ADDRESSEE = /^\W*(professora?|pessoal|gente|everyone)\b/;
 
 /**
- * Counts a text's trigrams. 'Lista3' has ' li', 'lis', 'ist', 'sta', 'ta ' and ' 3 '.
+ * Folds the beginning of a text. If its first line only greets, the next one becomes the title.
+ * @param {string} text
+ */
+const withoutGreetings = (text) => fold(text.slice(0, TEXT_LENGTH_MAX))
+  .replace(GREETINGS, '').replace(ADDRESSEE, '').replace(/^[\s,.!]+/, '');
+
+/** @param {string} text */
+const tokensOf = (text) => text.match(/\p{L}+|\p{N}+/gu) ?? [];
+
+/**
+ * Counts a text's trigrams. 'lista3' has ' li', 'lis', 'ist', 'sta', 'ta ' and ' 3 '.
  * @param {string} text
  */
 function trigramsOf(text) {
   /** @type {Map<string, number>} */
   const counts = new Map();
-  for (const word of fold(text.slice(0, TEXT_LENGTH_MAX)).match(/\p{L}+|\p{N}+/gu) ?? []) {
+  for (const word of tokensOf(text)) {
     for (let start = 0; start < word.length; start += 1) {
       const trigram = ` ${word} `.slice(start, start + 3);
       counts.set(trigram, (counts.get(trigram) ?? 0) + 1);
@@ -56,12 +76,11 @@ class TextIndex {
   scores(query) {
     const lengths = this.#lengths;
     const meanLength = lengths.reduce((sum, length) => sum + length, 0) / lengths.length;
-    const rarityOf = (/** @type {number} */ texts) => Math.log(1 + lengths.length / Math.max(1, texts));
     const scores = lengths.map(() => 0);
-    let highest = UNMATCHED_TRIGRAMS * rarityOf(0);
-    for (const trigram of trigramsOf(fold(query).replace(FILLERS, '')).keys()) {
+    let highest = UNMATCHED_TRIGRAMS * this.#rarity(0);
+    for (const trigram of trigramsOf(query).keys()) {
       const postings = this.#postings.get(trigram) ?? [];
-      const rarity = rarityOf(postings.length);
+      const rarity = this.#rarity(postings.length);
       highest += postings.length ? rarity : rarity * UNKNOWN_WEIGHT;
       for (const [text, count] of postings) {
         const damping = SATURATION * (1 - LENGTH_WEIGHT + LENGTH_WEIGHT * lengths[text] / meanLength);
@@ -70,16 +89,43 @@ class TextIndex {
     }
     return scores.map((score) => score / highest);
   }
+
+  /**
+   * Returns the share of each text's trigrams that the query has, weighted by rarity.
+   * @param {string} query
+   */
+  coverage(query) {
+    const sought = trigramsOf(query);
+    const sums = this.#lengths.map(() => ({ found: 0, all: 0 }));
+    for (const [trigram, postings] of this.#postings) {
+      const rarity = this.#rarity(postings.length);
+      for (const [text] of postings) {
+        sums[text].all += rarity;
+        if (sought.has(trigram)) sums[text].found += rarity;
+      }
+    }
+    return sums.map(({ found, all }) => found && found / all);
+  }
+
+  /** @param {number} texts The number of texts that have a trigram. */
+  #rarity(texts) {
+    return Math.log(1 + this.#lengths.length / Math.max(1, texts));
+  }
 }
 
 export class QuestionIndex {
   #titles = new TextIndex();
   #texts = new TextIndex();
+  /** @type {Parameters<typeof sharedNumbering>[1][]} */
+  #references = [];
 
   /** @param {string} text A question, whose first line is its title. Questions are numbered from 0. */
   add(text) {
-    this.#titles.add(text.split('\n', 1)[0]);
-    this.#texts.add(text);
+    const whole = withoutGreetings(text);
+    const [title] = whole.split('\n', 1);
+    this.#titles.add(title);
+    this.#texts.add(whole);
+    this.#references.push({ title: referencesIn(title), text: referencesIn(whole) });
   }
 
   /**
@@ -87,8 +133,26 @@ export class QuestionIndex {
    * @param {string} draft
    */
   rank(draft) {
-    const ofTexts = this.#texts.scores(draft);
-    return this.#titles.scores(draft).map((score, number) => ({ number, score: score + ofTexts[number] }))
-      .sort((a, b) => b.score - a.score);
+    const query = withoutGreetings(draft).replace(FILLERS, '');
+    const [ofTitles, ofTexts] = [this.#titles.scores(query), this.#texts.scores(query)];
+    const coverage = this.#titles.coverage(query);
+    const [references, tokens] = [referencesIn(query), tokensOf(query).length || 1];
+    return this.#references.map((question, number) => {
+      const shared = sharedNumbering(references, question);
+      const wording = ofTitles[number] + ofTexts[number] + TITLE_COVERAGE_WEIGHT * coverage[number];
+      return { number, score: shared === null ? 0 : wording + shared / tokens };
+    }).sort((a, b) => b.score - a.score);
   }
+}
+
+/**
+ * Returns the numbers of the questions that are worth suggesting.
+ * @param {{number: number, score: number}[]} ranked The most similar first.
+ */
+export function suggest(ranked) {
+  const measured = NOISE.share * (ranked[NOISE.rank - 1]?.score ?? 0);
+  const noise = Math.min(NOISE.max, Math.max(NOISE.min, measured));
+  const best = ranked.slice(0, SUGGESTIONS_MAX);
+  return best.filter(({ score }) => score >= Math.max(noise + MARGIN, SHARE_OF_BEST_MIN * best[0].score))
+    .map(({ number }) => number);
 }

@@ -4,12 +4,10 @@
 import { arrange, element } from '../../basics/dom.js';
 import { spread } from '../../basics/spread.js';
 import { inWords } from '../../model/files.js';
-import { QuestionIndex, SIMILAR } from '../../model/similarity.js';
 import { ThreadList } from '../../state/thread-list.js';
 import { newCard, threadAddress, updateCard } from '../threads/card.js';
 import { say } from './sentences.js';
 
-const SUGGESTIONS_MAX = 3;
 const TITLE_LENGTH_MIN = 5;
 const QUESTIONS_FIRST = 100;
 const QUESTIONS_MAX = 500;
@@ -23,7 +21,10 @@ export class SimilarQuestions {
   #title = '';
   /** @type {ThreadList | undefined} It is loaded when typing begins. */
   #list;
-  #index = new QuestionIndex();
+  /** @type {typeof import('../../model/similarity.js') | undefined} It is loaded with the list. */
+  #ranking;
+  /** @type {import('../../model/similarity.js').QuestionIndex | undefined} */
+  #index;
   /** @type {string[]} The version of each question in the index. */
   #indexed = [];
 
@@ -43,7 +44,7 @@ export class SimilarQuestions {
   /** Frees the questions, and stops keeping them current. */
   close() {
     this.#list?.close();
-    [this.#list, this.#index, this.#indexed] = [undefined, new QuestionIndex(), []];
+    [this.#list, this.#index, this.#indexed] = [undefined, undefined, []];
   }
 
   show(title = this.#title) {
@@ -62,12 +63,19 @@ export class SimilarQuestions {
     const list = new ThreadList(this.board, this.#channel, 'all', () => this.show(), QUESTIONS_FIRST);
     const loadOlder = () => list === this.#list && list.loadOlder(QUESTIONS_MAX - QUESTIONS_FIRST);
     spread(loadOlder, () => this.board.online)();
+    // Asking works without suggestions, so a failure doesn't interrupt the typing.
+    import('../../model/similarity.js').then((ranking) => {
+      this.#ranking = ranking;
+      if (list === this.#list) this.show();
+    }, console.warn);
     return list;
   }
 
   /** @param {string} title */
   #find(title) {
     this.#list ??= this.#load();
+    if (!this.#ranking) return [];
+    this.#index ??= new this.#ranking.QuestionIndex();
     const readable = this.#list.threads.filter(({ post }) => !post.deleted && !this.board.isBlocked(post));
     const threads = new Map(readable.map((thread) => [`${thread.post.seq} ${thread.post.editada}`, thread]));
     const indexed = new Set(this.#indexed);
@@ -80,7 +88,7 @@ export class SimilarQuestions {
       setTimeout(() => this.show());
       return [];
     }
-    return this.#index.rank(title).filter(({ score }) => score >= SIMILAR)
-      .flatMap(({ number }) => threads.get(this.#indexed[number]) ?? []).slice(0, SUGGESTIONS_MAX);
+    const ranked = this.#index.rank(title).filter(({ number }) => threads.has(this.#indexed[number]));
+    return this.#ranking.suggest(ranked).flatMap((number) => threads.get(this.#indexed[number]) ?? []);
   }
 }
