@@ -163,6 +163,11 @@ class QuestionTests(BrowserCase):
         pupil.find("#search-text").send_keys("lista 3")
         wait_for_texts(pupil, "#found .close .attachments", ["lista3.pdf"])
         pupil.expect_all("#found .moderator-mark").to_be_absent()
+        for name in "marta", "jp", "marta", "jp", "marta":
+            self.act(name, "publish", message="A lista 3 vale nota", reply=1)
+        pupil.find("#search-text").send_keys(Keys.ENTER)
+        wait_for_texts(pupil, "#found .close ~ .exact .excerpt", ["A lista 3 vale nota"] * 5)
+        wait_for_texts(pupil, "#found .close .attachments", ["lista3.pdf"])
         self.check_screen(pupil, "close-matches")
 
         pupil.open(f"/#{self.channel}")

@@ -399,7 +399,13 @@ class Search(Query):
 )
 @value
 class SearchCloseMatches(Search):
-    """A request for the posts that resemble a text, the best first. Filters and quotations must still match."""
+    """A request for the posts that resemble a text, the best first. Filters and quotations must still match.
+
+    :param only_respelled: select only the posts whose text or file names have all the words, but split or
+        joined differently, such as ``lista3.pdf`` for ``lista 3``.
+    """
+
+    only_respelled: Annotated[bool, Field("outras_grafias other_spellings", is_true, default=False)] = False
 
 
 _PLACE_OF_POST: Final = (("channel", OPTIONAL_CHANNEL), ("receiver", _OPTIONAL_RECEIVER))

@@ -6,7 +6,7 @@ or deleted post is never found. Only counts come from the index alone.
 
 import heapq
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import closing
 from itertools import chain, islice
 from operator import attrgetter
@@ -28,9 +28,11 @@ from bulletin.core.board.reading.history import (
     build_search_page,
 )
 from bulletin.core.board.reading.search import (
+    FILES_TERM,
     Phrase,
     SearchQuery,
     fts_queries,
+    has_any,
     index_terms,
     is_in_search_scope,
     normalise_words,
@@ -229,19 +231,25 @@ def _close_matches(
     required, candidates = close_matches.quotations(query.text), dict[int, Post]()
     weights: dict[int, float] = {}
     lookup = attrs.evolve(query, limit=close_matches.CANDIDATES_PER_WORD)
-    for spellings in close_matches.sought_words(query.text):
-        matches = [
-            _matching_posts(index, tables, lookup, readable, (*required, Phrase((word,), is_prefix=False)))
-            for word in spellings
-        ]
-        merged = islice(heapq.merge(*matches, key=_CLOCK, reverse=True), lookup.limit)
-        newest = {post.clock: post for post in merged}
+    search = close_matches.CloseSearch(query.text)
+    sought = [] if query.only_respelled else [(lookup, words) for words in search.sought_words()]
+    if others := set(search.other_spellings):
+        # A file is older than the posts that mention it, and there may be more of those than candidates.
+        with_files = attrs.evolve(query.filters, contents=query.filters.contents | {FILES_TERM})
+        sought += (lookup, others), (attrs.evolve(lookup, filters=with_files), others)
+    for scope, spellings in sought:
+        matches = _matching_posts(index, tables, scope, readable, required, spellings)
+        newest = {post.clock: post for post in islice(matches, lookup.limit)}
         candidates |= newest
         for clock in newest:  # A rare word weighs more.
             weights[clock] = weights.get(clock, 0.0) + 1 / len(newest)
     likeliest = heapq.nlargest(close_matches.RANKED_MAX, weights, key=weights.__getitem__)
     posts = [candidates[clock] for clock in sorted(likeliest, reverse=True)]
-    ranked = close_matches.rank(query.text, [read_searchable_text(tables, post) for post in posts])
+    texts = [read_searchable_text(tables, post) for post in posts]
+    file_names = [" ".join(file.name for file in read_attachments(tables, post).values()) for post in posts]
+    ranked = search.rank(texts, file_names)
+    if query.only_respelled:
+        ranked = [each for each in ranked if any(map(search.is_respelled, (file_names[each], texts[each])))]
     return HistoryPage(build_search_page((posts[each] for each in ranked), query).posts, more=False)
 
 
@@ -251,8 +259,9 @@ def _matching_posts(
     query: SearchQuery,
     readable: frozenset[int],
     phrases: tuple[Phrase, ...],
+    any_of: Collection[str] = (),
 ) -> Iterator[Post]:
-    fts, filters = fts_queries(query, phrases, index.words_beginning), query.filters
+    fts, filters = fts_queries(query, phrases, index.words_beginning, any_of), query.filters
 
     def is_searched(stream: int) -> bool:
         return (stream in readable) != filters.only_unreadable
@@ -270,6 +279,7 @@ def _matching_posts(
                 is_in_search_scope(query, post)
                 and not post.deleted
                 and (not phrases or text_matches(phrases, read_searchable_text(tables, post)))
+                and (not any_of or has_any(any_of, read_searchable_text(tables, post)))
                 and (not filters.file_kinds or filters.file_kinds <= _file_kinds(tables, post))
             ):
                 yield post

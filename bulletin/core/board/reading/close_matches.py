@@ -1,4 +1,4 @@
-"""Finds and ranks the posts that resemble a search, for when few match it exactly.
+"""Finds and ranks the posts that resemble a search.
 
 The index supplies the newest posts that have any one of the words. They are ranked by BM25 over trigrams,
 which forgives other endings without a stemmer. The page ranks similar questions alike (``similarity.js``).
@@ -9,17 +9,19 @@ let private posts change the order, and slow down as the board grows.
 
 import re
 from collections.abc import Sequence
-from itertools import pairwise
 from math import log
 from typing import Final
 
+from bulletin.core.board.reading.greetings import topic_words
 from bulletin.core.board.reading.search import (
     QUERY_WORDS_MAX,
     Phrase,
     parse_phrases,
     split_query,
     split_words,
+    text_matches,
 )
+from bulletin.core.board.reading.spellings import other_spellings, respell, singular_and_plural, tokens
 
 WORDS_MAX: Final = 8
 CANDIDATES_PER_WORD: Final = 50
@@ -29,28 +31,17 @@ _RANKED_CHARACTERS: Final = 1000
 """Of a longer text, half as many are taken from each end. The names of its attachments come last."""
 
 _COVERAGE_MIN: Final = 0.4
-"""A close match has at least this share of the query's trigrams."""
+"""A close match has at least this share of the trigrams of the query, or of a question in it."""
 
 _SATURATION: Final = 1.2
 _LENGTH_WEIGHT: Final = 0.75
 """The usual values of BM25's k1 and b."""
 
-_LETTERS_OR_DIGITS: Final = re.compile(r"\d+|[^\d ]+")
-_PLURAL_ENDINGS: Final = (
-    ("", "s"),
-    ("r", "res"),
-    ("z", "zes"),
-    ("ao", "oes"),
-    ("l", "is"),
-    ("m", "ns"),
-    ("y", "ies"),
-)
-"""Pairs of a singular and a plural ending, in Portuguese and English."""
-
-
-def _tokens(text: str) -> list[str]:
-    """Return a text's normalised words, with ``lista3`` as ``lista`` and ``3``."""
-    return _LETTERS_OR_DIGITS.findall(" ".join(split_words(text)))
+_RESPELLED_WORDS_MAX: Final = 12
+"""Each word has about ten other spellings, and each of those costs a lookup in the index."""
+_QUESTION_LETTERS_MIN: Final = 12
+"""A shorter question, such as "Pode?", means nothing without the rest of the query."""
+_SENTENCE_END: Final = re.compile(r"(?<=[.!?:])\s|\n")
 
 
 def quotations(text: str) -> tuple[Phrase, ...]:
@@ -58,40 +49,74 @@ def quotations(text: str) -> tuple[Phrase, ...]:
     return parse_phrases(" ".join(f'"{part}"' for part, is_quoted in split_query(text) if is_quoted))
 
 
-def sought_words(text: str) -> list[set[str]]:
-    """Return the spellings of each of a query's longest words. For ``lista 3``, ``lista3`` is a word too."""
-    tokens = _tokens(text)[:QUERY_WORDS_MAX]
-    joined = [
-        first + second for first, second in pairwise(tokens) if second.isdigit() and not first.isdigit()
-    ]
-    words = dict.fromkeys([*joined, *split_words(text)[:QUERY_WORDS_MAX], *tokens])
-    return [_singular_and_plural(word) for word in sorted(words, key=len, reverse=True)[:WORDS_MAX]]
+class CloseSearch:
+    """Chooses the words to look up for a query, and ranks the posts that have them."""
+
+    def __init__(self, query: str) -> None:
+        self._phrases = parse_phrases(query)
+        query = query[:_RANKED_CHARACTERS]
+        # A search for nothing but a greeting is about that greeting.
+        self._split = topic_words if topic_words(query) else split_words
+        sentences = [(each, self._split(each)) for each in _SENTENCE_END.split(query)]
+        # No list has all small talk, so a sentence with a question mark comes before the others.
+        self._question = [
+            word
+            for sentence, words in sentences
+            if sentence.rstrip("! \r").endswith("?") and sum(map(len, words)) >= _QUESTION_LETTERS_MIN
+            for word in words
+        ][:QUERY_WORDS_MAX]
+        self._words = self._split(query)[:QUERY_WORDS_MAX]
+        self.other_spellings = other_spellings(self._words[:_RESPELLED_WORDS_MAX])
+        self.other_spellings |= other_spellings(self._question[:_RESPELLED_WORDS_MAX])
+
+    def sought_words(self) -> list[set[str]]:
+        """Return the singular and plural of each of the longest words."""
+        words = [*self._question, *self._words]
+        unique = dict.fromkeys([*words, *tokens(" ".join(words))])
+        longest = sorted(unique, key=lambda word: len(word) * (1 + (word in self._question)), reverse=True)
+        return [singular_and_plural(word) for word in longest[:WORDS_MAX]]
+
+    def is_respelled(self, text: str) -> bool:
+        """Return whether the exact search misses a text only because it is spelled in another way."""
+        return self._has_all_words(text) and not text_matches(self._phrases, text)
+
+    def _has_all_words(self, text: str) -> bool:
+        return text_matches(self._phrases, respell(split_words(_shortened(text)), self.other_spellings))
+
+    def rank(self, texts: Sequence[str], file_names: Sequence[str]) -> list[int]:
+        """Return the indexes of the texts that resemble the query, the best first.
+
+        Posts whose file names have all the words come first, and then those whose text has them.
+        A first line counts twice, and so does the query's question.
+
+        :param file_names: for each text, the names of its attachments.
+        """
+        parts = [_trigrams(words) for words in (self._words, self._question) if words]
+        trigrams = [trigram for part in parts for trigram in part]
+        texts = [_shortened(text) for text in texts]
+        wholes = [self._padded(text) for text in texts]
+        titles = [self._padded(next(filter(self._split, text.split("\n", 3)), "")) for text in texts]
+        scores = [sum(pair) for pair in zip(_bm25(trigrams, wholes), _bm25(trigrams, titles), strict=True)]
+        close = {
+            index: (self._has_all_words(file_names[index]), self._has_all_words(texts[index]), scores[index])
+            for index, whole in enumerate(wholes)
+            if any(sum(each in whole for each in part) >= _COVERAGE_MIN * len(part) for part in parts)
+        }
+        return sorted(close, key=close.__getitem__, reverse=True)
+
+    def _padded(self, text: str) -> str:
+        return f" {' '.join(tokens(respell(split_words(text), self.other_spellings)))} "
 
 
-def _singular_and_plural(word: str) -> set[str]:
-    changes = [
-        (plural, singular) if word.endswith("s") else (singular, plural)
-        for singular, plural in _PLURAL_ENDINGS
-    ]
-    return {word, *(word.removesuffix(old) + new for old, new in changes if word.endswith(old))} - {""}
+def _trigrams(words: list[str]) -> list[str]:
+    padded = [f" {token} " for token in tokens(" ".join(words))[:QUERY_WORDS_MAX]]
+    return sorted({word[start : start + 3] for word in padded for start in range(len(word) - 2)})
 
 
-def rank(query: str, texts: Sequence[str]) -> list[int]:
-    """Return the indexes of the texts that resemble a query, the best first. A first line counts twice."""
-    words = [f" {token} " for token in _tokens(query)[:QUERY_WORDS_MAX]]
-    trigrams = sorted({word[start : start + 3] for word in words for start in range(len(word) - 2)})
-    wholes = [_padded(text) for text in texts]
-    titles = [_padded(text.partition("\n")[0]) for text in texts]
-    scores = [sum(pair) for pair in zip(_bm25(trigrams, wholes), _bm25(trigrams, titles), strict=True)]
-    needed = _COVERAGE_MIN * len(trigrams)
-    close = [index for index, text in enumerate(wholes) if sum(each in text for each in trigrams) >= needed]
-    return sorted(close, key=scores.__getitem__, reverse=True)
-
-
-def _padded(text: str) -> str:
-    if len(text) > _RANKED_CHARACTERS:
-        text = f"{text[: _RANKED_CHARACTERS // 2]} {text[-_RANKED_CHARACTERS // 2 :]}"
-    return f" {' '.join(_tokens(text))} "
+def _shortened(text: str) -> str:
+    if len(text) <= _RANKED_CHARACTERS:
+        return text
+    return f"{text[: _RANKED_CHARACTERS // 2]} {text[1 - _RANKED_CHARACTERS // 2 :]}"
 
 
 def _bm25(trigrams: list[str], texts: list[str]) -> list[float]:

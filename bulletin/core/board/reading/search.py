@@ -10,7 +10,7 @@ quotation mark or has only one letter. :func:`fts_queries` implements these rule
 
 import re
 import unicodedata
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from enum import StrEnum
 from itertools import islice
 from typing import Final, NamedTuple
@@ -109,6 +109,7 @@ class SearchQuery:
     :param selection: selects the posts in another way than by their words; or None.
     :param extra_posts: the stream's number and the ``seq`` of posts that are found although they don't match.
     :param is_close: whether to rank close matches instead (:mod:`bulletin.core.board.reading.close_matches`).
+    :param only_respelled: see :class:`bulletin.core.wire.requests.SearchCloseMatches`.
     """
 
     text: str
@@ -121,6 +122,7 @@ class SearchQuery:
     selection: Selection | None = None
     extra_posts: frozenset[tuple[int, int]] = frozenset()
     is_close: bool = False
+    only_respelled: bool = False
 
     @property
     def channels(self) -> frozenset[str]:
@@ -238,6 +240,12 @@ def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
     )
 
 
+def has_any(spellings: Collection[str], text: str) -> bool:
+    """Return whether a text has any of these normalised words, or sequences of words."""
+    words = f" {' '.join(split_words(text))} "
+    return any(f" {spelling} " in words for spelling in spellings)
+
+
 def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
     """Return whether a post is in a channel or conversation that the query searches, and by its author."""
     if query.filters.authors and post.user not in query.filters.authors:
@@ -319,12 +327,16 @@ def _phrase_expression(phrase: Phrase, complete: Complete) -> str:
     return f'"{text}"{"*" * phrase.is_prefix}'
 
 
-def fts_queries(query: SearchQuery, phrases: tuple[Phrase, ...], complete: Complete) -> list[FtsQuery]:
-    """Return the index queries that together find the candidates of a search. No post matches two."""
-    conditions = []
-    if phrases:
-        terms = " AND ".join(_phrase_expression(phrase, complete) for phrase in phrases)
-        conditions.append(f"words : ({terms})")
+def fts_queries(
+    query: SearchQuery, phrases: tuple[Phrase, ...], complete: Complete, any_of: Collection[str] = ()
+) -> list[FtsQuery]:
+    """Return the index queries that together find the candidates of a search. No post matches two.
+
+    :param any_of: unless empty, a post must also have one of these, as for :func:`has_any`.
+    """
+    required = " AND ".join(_phrase_expression(phrase, complete) for phrase in phrases)
+    alternatives = " OR ".join(f'"{spelling}"' for spelling in sorted(any_of))
+    conditions = [f"words : ({terms})" for terms in (required, alternatives) if terms]
     if query.filters.authors:
         conditions.append(_any_of(_AUTHOR, query.filters.authors))
     filters = query.filters

@@ -183,13 +183,12 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
     readable = board.settings.channels.readable_by(request.user)
     words, filters = extract_filters(board, request, search, readable)
     inbox = "" if (search.channel or filters.channels) and not filters.partners else request.user
-    is_close = isinstance(search, SearchCloseMatches)
-    query = SearchQuery(
-        words, search.channel, readable, inbox, search.before, search.limit, filters, is_close=is_close
-    )
-    if is_close and len(readable) > CHANNEL_TERMS_MAX and not (query.channels or filters.partners):
+    query = SearchQuery(words, search.channel, readable, inbox, search.before, search.limit, filters)
+    if not isinstance(search, SearchCloseMatches):
+        return query
+    if len(readable) > CHANNEL_TERMS_MAX and not (query.channels or filters.partners):
         raise Refusal(Code.INVALID_FIELD, "canal", Reason.MISSING)  # Each word would scan the whole board.
-    return query
+    return attrs.evolve(query, is_close=True, only_respelled=search.only_respelled)
 
 
 @resolves(Download, Askers.MEMBERS)

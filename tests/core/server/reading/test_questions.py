@@ -1,5 +1,6 @@
 """The queue of unanswered questions, accepted answers, threads marked as unread, and close matches."""
 
+from bulletin.core.board.reading import close_matches
 from bulletin.core.server.reading import queries, thread_queries
 from tests.core.server.questions_case import HERE, QuestionsTestCase
 
@@ -117,6 +118,60 @@ class CloseMatchTests(QuestionsTestCase):
         }.items():
             self.assertEqual(self.listed("close_matches", self.eva, text=text), expected, text)
         self.assertEqual(self.listed("search", self.eva, text="lista 3"), [])
+
+    def test_words_are_found_however_they_are_split(self):
+        for pair in (
+            ("e-mail", "email"),
+            ("L'Hôpital", "lhopital"),
+            ("Wi-Fi", "wifi"),
+            ("M.D.C.", "mdc"),
+            ("P-2", "p2"),
+            ("1.000", "1000"),
+            ("aula 7", "Aula07"),
+            ("cap_05", "cap 5"),
+        ):
+            for text in pair:
+                self.write(self.bia, text)
+            for text, other in pair, reversed(pair):
+                self.assertCountEqual(self.listed("close_matches", self.eva, text=text), pair)
+                self.assertEqual(self.respelled(text), [other])
+                self.assertEqual(self.listed("search", self.eva, text=text), [text])
+
+    def respelled(self, text, **fields):
+        return self.listed("close_matches", self.eva, text=text, other_spellings=True, **fields)
+
+    def test_other_numbers_are_not_other_spellings(self):
+        for text in "lista30", "lista4", "item 34", "Lista para 03/05":
+            self.write(self.bia, text)
+        for text in "lista 3", "item 3.4", '"lista 4"', "lista 4 gabarito", "lista 4 from:eva":
+            self.assertEqual(self.respelled(text), [], text)
+
+    def test_a_file_comes_before_the_many_posts_that_mention_it(self):
+        self.patch(close_matches, "CANDIDATES_PER_WORD", 3)
+        self.done("upload", **self.marta, **HERE, file="f" * 32, size=0, part=1)
+        self.write(self.marta, "Segue a lista 3", files=[{"id": "f" * 32, "name": "lista3.pdf"}])
+        for text in ["lista 3", "lista3"] * 5:
+            self.write(self.bia, text)
+        first, *others = self.respelled("lista 3")
+        self.assertIn("Segue a lista 3", first)
+        self.assertEqual(set(others), {"lista3"})
+        self.assertEqual(self.listed("close_matches", self.eva, text="lista 3")[0], first)
+
+    def test_greetings_around_a_question_are_ignored(self):
+        texts = calculator, grade, _ = (
+            "Pode usar calculadora na P1?",
+            "Boa tarde, professora!\nQuando sai a nota? Muito obrigada desde já",
+            "Qual é a sala?",
+        )
+        for text in texts:
+            self.write(self.bia, text)
+        for text, expected in {
+            "boa tarde professora posso usar calculadora muito obrigada desde já": calculator,
+            "Salve, queridos companheiros! Posso usar calculadora? Excelente feriado prolongado": calculator,
+            "Oi pessoal, tudo bem? Alguém sabe quando saem as notas? Valeu!": grade,
+            "muito obrigado": grade,
+        }.items():
+            self.assertEqual(self.listed("close_matches", self.eva, text=text), [expected], text)
 
     def test_a_user_with_very_many_channels_must_name_one(self):
         self.patch(queries, "CHANNEL_TERMS_MAX", 1)

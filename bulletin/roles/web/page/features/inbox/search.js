@@ -15,6 +15,7 @@ const PAUSE = 300; // ms without a key after which the board is asked
 const PAGE = 20;
 const FEW = 5; // with fewer exact results, close matches are added
 const CLOSE_MATCHES = 10;
+const OTHER_SPELLINGS = { other_spellings: true, limit: 3 }; // asked for instead, if there are more
 
 /** The sentence for each problem that the board finds with a filter. */
 const PROBLEMS = {
@@ -101,7 +102,7 @@ export class Search {
       problem = reason(error);
     }
     if (!page || number !== this.asked) return; // the dialog was closed, or something else was typed meanwhile
-    Object.assign(this, { query, busy: false, closeMatches: [] });
+    Object.assign(this, { query, busy: false, closeMatches: before ? this.closeMatches : [] });
     this.#found([...(before ? this.results : []), ...page.messages], page, problem);
   }
 
@@ -140,9 +141,10 @@ export class Search {
     Object.assign(this, { results, filters });
     find('search-more').hidden = !more;
     const notes = filters.filter(({ problema }) => problema in PROBLEMS).map(({ filtro, problema }) => say(PROBLEMS[problema], { filter: `\u2068${filtro}\u2069` }));
-    const isWorthIt = this.query && !problem && results.length < FEW && searchTerms(this.query.text, filters).length;
+    const isWorthIt = this.query && !problem && searchTerms(this.query.text, filters).length;
     if (isWorthIt && this.board.hasLevel21) {
-      const [number, fields] = [this.asked, { ...this.query, limit: CLOSE_MATCHES }];
+      const wanted = results.length < FEW ? { limit: CLOSE_MATCHES } : OTHER_SPELLINGS;
+      const [number, fields] = [this.asked, { ...this.query, ...wanted }];
       this.show();
       // They are refused to a user with very many channels, who still has the exact results.
       const page = await this.#search(number, fields, 'close_matches').catch(ignoreRefusal);
@@ -164,8 +166,12 @@ export class Search {
       return { post, place, terms, className, key: previewKey(post, place, terms, className) };
     });
     const close = rows(this.closeMatches, 'close');
-    const heading = close.length ? [{ key: 'heading', className: 'close' }] : [];
-    arrange(find('found'), [...rows(this.results, 'exact'), ...heading, ...close], (row) => this.#item(row));
+    const exact = rows(this.results, 'exact');
+    const heading = (key) => (close.length ? [{ key, className: 'close' }] : []);
+    // Below a long list, nobody would see them.
+    const all = this.results.length < FEW ? [...exact, ...heading('closeMatches'), ...close]
+      : [...heading('closeMatches'), ...close, ...heading('exactMatches'), ...exact];
+    arrange(find('found'), all, (row) => this.#item(row));
     find('search-tips').hidden = Boolean(this.query);
   }
 
@@ -174,8 +180,8 @@ export class Search {
     return post.channel ? name : say(post.dst === this.user ? 'sentToYou' : 'sentTo', { name });
   }
 
-  #item({ post, place, terms, className }) {
-    if (!post) return element('li', { className }, element('h3', {}, say('closeMatches')));
+  #item({ key, post, place, terms, className }) {
+    if (!post) return element('li', { className }, element('h3', {}, say(key)));
     const open = () => {
       uncover(find('search'));
       this.open(post);

@@ -1,0 +1,87 @@
+"""Lists other ways to write the words of a search: ``lista3`` for ``lista 3``, ``e-mail`` for ``email``.
+
+A search tries them all, so the index needs only the words as they were written.
+A spelling is a string of normalised words, separated by single spaces.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise, product
+from typing import Final
+
+_JOINED_WORDS_MAX: Final = 4
+_SPLIT_WORD_LENGTHS: Final = range(4, 21)
+_ACRONYM_LENGTHS: Final = range(3, 6)
+_DIGIT_GROUP: Final = 3
+"""``1.000`` is ``1000``, but ``3.4`` is not ``34``."""
+
+_LETTERS_OR_DIGITS: Final = re.compile(r"0*(\d+|[^\d ]+)")
+_PLURAL_ENDINGS: Final = (
+    ("", "s"),
+    ("r", "res"),
+    ("z", "zes"),
+    ("ao", "oes"),
+    ("l", "is"),
+    ("m", "ns"),
+    ("y", "ies"),
+)
+"""Pairs of a singular and a plural ending, in Portuguese and English."""
+
+
+def tokens(spelling: str) -> list[str]:
+    """Separate letters from digits, and drop leading zeros: ``lista03`` is ``lista`` and ``3``."""
+    return _LETTERS_OR_DIGITS.findall(spelling)
+
+
+def singular_and_plural(word: str) -> set[str]:
+    """Return a word with its likely plurals, or with its singulars if it is a plural."""
+    changes = [
+        (plural, singular) if word.endswith("s") else (singular, plural)
+        for singular, plural in _PLURAL_ENDINGS
+    ]
+    return {word, *(word.removesuffix(old) + new for old, new in changes if word.endswith(old))} - {""}
+
+
+def other_spellings(words: Sequence[str]) -> dict[str, str]:
+    """Map each other spelling of a word, or of a few adjacent words, to the spelling in ``words``."""
+    typed = {split: word for word in words for split in _splits(word)}
+    for length in range(1, _JOINED_WORDS_MAX + 1):
+        for start in range(len(words) - length + 1):
+            run = words[start : start + length]
+            typed |= dict.fromkeys(_regroupings(run), " ".join(run))
+    query = f" {' '.join(words)} "
+    return {other: spelling for other, spelling in typed.items() if f" {other} " not in query}
+
+
+def _splits(word: str) -> Iterator[str]:
+    if len(word) in _SPLIT_WORD_LENGTHS:
+        halves = ((word[:cut], word[cut:]) for cut in range(1, len(word)))
+        yield from (f"{first} {second}" for first, second in halves if _may_join(first, second))
+    if len(word) in _ACRONYM_LENGTHS and word.isalpha():
+        yield " ".join(word)
+
+
+def _regroupings(words: Sequence[str]) -> Iterator[str]:
+    if all(_may_join(*pair) for pair in pairwise(words)):
+        yield (joined := "".join(words))
+        # A number alone gets no zero, or every 3 would match the dates in March.
+        if 1 < len(parts := tokens(joined)) <= _JOINED_WORDS_MAX:
+            for each in product(*((part, part.zfill(2)) if part.isdigit() else (part,) for part in parts)):
+                yield from ("".join(each), " ".join(each))
+
+
+def _may_join(first: str, second: str) -> bool:
+    return not (first[-1].isdigit() and second[0].isdigit()) or (
+        second.isdigit() and len(second) >= _DIGIT_GROUP
+    )
+
+
+def respell(words: Sequence[str], typed: Mapping[str, str]) -> str:
+    """Rewrite a text's words in the spelling of a search.
+
+    :param typed: the result of :func:`other_spellings`.
+    """
+    text = f" {' '.join(words)} "
+    for other, spelling in typed.items():
+        text = text.replace(f" {other} ", f" {spelling} ")
+    return text
