@@ -128,7 +128,8 @@ class Command:
 
     def usage(self, language: Language) -> str:
         if self.children:
-            return f"[{language.translate(N_('COMMAND'))}…]"
+            placeholder = language.translate(N_("COMMAND"))
+            return f"[{placeholder}…]"
         return " ".join(argument.placeholder(language) for argument in self.arguments)
 
     def defaults(self) -> dict[str, Any]:
