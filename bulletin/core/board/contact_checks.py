@@ -2,7 +2,9 @@
 
 A command that writes in a channel is checked by default. Any other that shows something privately, or gives
 somebody access, needs an entry in `_CHECKS` or a branch in `_check_setting`. Taking something back is always
-allowed. No gate is needed, since no earlier level stores a restriction.
+allowed: a payload whose field ``removes`` is true skips every check.
+
+No gate is needed, since no earlier level stores a restriction.
 """
 
 from collections.abc import Callable, Iterable

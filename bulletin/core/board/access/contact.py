@@ -34,6 +34,7 @@ def acts_for_teacher(settings: BoardSettings, user: str) -> bool:
 
 
 def has_teacher_rights(settings: BoardSettings, actor: Actor) -> bool:
+    """Return whether a command is from the operator, or has the token of a teacher or a teacher's bot."""
     if actor.auth is AuthMethod.TOKEN:
         return acts_for_teacher(settings, actor.user)
     return actor.auth is AuthMethod.ADMINISTRATOR

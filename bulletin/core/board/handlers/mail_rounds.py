@@ -16,7 +16,7 @@ from bulletin.core.value_class import value
 
 @value
 class MailChange(Payload):
-    """The payload of a command that switches e-mail on, with a `MailConfig`. No cluster switches it off."""
+    """The payload of a command that switches e-mail on, or off if ``cluster`` is empty."""
 
     cluster: bytes = b""
     times: str = ""

@@ -45,22 +45,22 @@ class Selection:
         self.missed: Final[defaultdict[int, dict[int, tuple[_Missed, ...]]]] = defaultdict(dict)
         """The posts by user and stream."""
         self._users: set[str] = set()
-        self._unread: list[ClockRange] | None = None
+        self._ranges_to_scan: list[ClockRange] | None = None
 
     async def complete(self, job: Request) -> None:
         """Read the round's posts. After a failed read, another call continues from there."""
-        if self._unread is None:
-            self._unread = await self._changed_ranges()
-        while self._unread:
-            range_ = self._unread[-1]
+        if self._ranges_to_scan is None:
+            self._ranges_to_scan = await self._changed_ranges()
+        while self._ranges_to_scan:
+            range_ = self._ranges_to_scan[-1]
             page = await self._read(job, range_, is_fresh=True)
             posts = [post for post in page.posts if not (post.deleted or post.imported or self._is_old(post))]
             authors = await self._parent_authors(job, posts)
             for post in posts:
                 await self._add(post, authors.get((post.stream, post.reply), ""))
-            self._unread.pop()
+            self._ranges_to_scan.pop()
             if page.more and page.posts:
-                self._unread.append(ClockRange(range_.streams, page.posts[-1].clock, range_.last))
+                self._ranges_to_scan.append(ClockRange(range_.streams, page.posts[-1].clock, range_.last))
 
     async def recheck(self, job: Request, user: StreamHead) -> list[Post]:
         """Return a user's missed posts as they are now, without those that were read or deleted since."""
