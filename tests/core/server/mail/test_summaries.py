@@ -69,6 +69,21 @@ class ContentTests(SummaryCase):
         self.assertEqual(mail.content.sections, (announcements, *counts))
         self.assertEqual(self.round(), [])
 
+    def test_blocking_reveals_no_anonymous_asker_who_hears_only_of_the_answer(self):
+        [blocker] = self.add_people(1)
+        self.done("channel", token=self.root, channel="duvidas", private=True)
+        here = {"token": self.root, "channel": "duvidas"}
+        for user in "ana", "p0":
+            self.done("set", **here, setting="papel", which=user, value="membro")
+        for setting in "fios", "anonimas":
+            self.done("set", **here, setting=setting, value=True)
+        self.done("set", token=blocker, setting="bloqueado", which="ana", value=True)
+        self.done("ask_anonymously", token=self.ana, channel="duvidas", message="@p0 @ana why?")
+        count = (Section("duvidas", "#duvidas", 1),)
+        self.assertEqual([(it.content.user, it.content.sections) for it in self.round()], [("p0", count)])
+        self.post("because", "duvidas", reply=1)
+        self.assertEqual([(it.content.user, it.content.sections) for it in self.round()], [("ana", count)])
+
     def test_flood_is_capped_and_the_key_unsubscribes_without_a_login(self):
         for number in range(60):
             self.post(f"{number} " + "x" * 15_000)  # The posts of one summary exceed a page.
