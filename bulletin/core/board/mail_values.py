@@ -65,6 +65,7 @@ class StoredEmail(NamedTuple):
 class MailedLink(NamedTuple):
     """A reset link that was mailed. It stays stored after its expiry, to count towards the daily limit.
 
+    :param expires_at: 0 if the link was revoked.
     :param used_by: as in `StoredLink`.
     """
 

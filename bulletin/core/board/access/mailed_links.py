@@ -60,6 +60,8 @@ def find_mailed_link(
     return StoredLink(LinkKind.RESET, user, user, link.expires_at, link.used_by) if is_allowed else None
 
 
-def drop_mailed_links(settings: BoardSettings, user: str, *, kept: str = "") -> None:
-    for id_ in sorted(settings.get_all(MAILED_LINK, user).keys() - {kept}):
-        settings.set(MAILED_LINK, user, id_, None)
+def revoke_mailed_links(settings: BoardSettings, user: str, *, kept: str = "") -> None:
+    """Expire a user's links. They stay stored, or switching resets off and on would renew the daily limit."""
+    for id_, link in sorted(settings.get_all(MAILED_LINK, user).items()):
+        if id_ != kept and link.expires_at:
+            settings.set(MAILED_LINK, user, id_, link._replace(expires_at=0.0))

@@ -28,7 +28,7 @@ from bulletin.core.board.access.links import (
     find_link,
     stored_links,
 )
-from bulletin.core.board.access.mailed_links import drop_mailed_links, find_mailed_link
+from bulletin.core.board.access.mailed_links import find_mailed_link, revoke_mailed_links
 from bulletin.core.board.access.permissions import check_channel_kind, has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -324,7 +324,7 @@ def _store_token(settings: BoardSettings, actor: Actor, new_token: NewToken) -> 
     if new_token.verifier:
         settings.set(PASSWORD, user, "", new_token.verifier)
         drop_unused_links(settings, LinkKind.RESET, user)
-        drop_mailed_links(settings, user, kept=new_token.link)
+        revoke_mailed_links(settings, user, kept=new_token.link)
         revoke_id_tokens(settings, user, actor.time)
     settings.set(
         TOKEN, user, new_token.token, StoredToken(new_token.device, actor.time, new_token.expires_at)

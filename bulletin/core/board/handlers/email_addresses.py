@@ -4,9 +4,9 @@ from typing import Final
 
 from bulletin.core.board.access.mailed_links import (
     DAY_SECONDS,
-    drop_mailed_links,
     is_resettable,
     next_link_expiry,
+    revoke_mailed_links,
 )
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -33,7 +33,7 @@ class ConfirmedAddress(Payload):
 def _store_address(board: BoardState, actor: Actor, _command: Command, new: ConfirmedAddress) -> None:
     settings, user = board.settings, actor.user
     resets = new.resets and is_resettable(settings, user)
-    drop_mailed_links(settings, user)
+    revoke_mailed_links(settings, user)
     settings.set(
         EMAIL, user, "", StoredEmail(new.address, True, new.language, new.key, new.summaries, resets)
     )
@@ -55,7 +55,7 @@ def store_provider_address(settings: BoardSettings, user: str, address: str, lan
 
 
 def forbid_resets(settings: BoardSettings, user: str) -> None:
-    drop_mailed_links(settings, user)
+    revoke_mailed_links(settings, user)
     if (email := settings.mail.email_of(user)).resets:
         settings.set(EMAIL, user, "", email._replace(resets=False))
 
@@ -74,7 +74,7 @@ def _change_choices(board: BoardState, actor: Actor, _command: Command, choices:
     settings, user = board.settings, actor.user
     email = settings.mail.email_of(user)
     if choices.removes:
-        drop_mailed_links(settings, user)
+        revoke_mailed_links(settings, user)
         settings.set(EMAIL, user, "", None if settings.get(LINKED_IDENTITY, user) is None else StoredEmail())
         if email.address:
             board.note_erasure(actor)
@@ -88,7 +88,7 @@ def _change_choices(board: BoardState, actor: Actor, _command: Command, choices:
     if choices.resets is not None:
         email = email._replace(resets=choices.resets)
     if not email.resets:
-        drop_mailed_links(settings, user)
+        revoke_mailed_links(settings, user)
     settings.set(EMAIL, user, "", email._replace(language=choices.language or email.language))
 
 

@@ -171,8 +171,11 @@ class Addresses:
         self._by_mailbox[mailbox] += 1
 
     def _current(self, user: str) -> _Pending | None:
-        pending = self._pending.get(user)
-        return pending if pending is not None and pending.expires_at > self._mail.monotonic() else None
+        """Return a user's pending address, unless its code has expired or its login has ended."""
+        mail, pending = self._mail, self._pending.get(user)
+        if pending is None or pending.expires_at <= mail.monotonic():
+            return None
+        return pending if mail.settings.logins.token_owner(pending.token, mail.time()) == user else None
 
     async def _check_password(self, context: RequestContext, password: str) -> None:
         """Require the password, if the account has a usable one. The other accounts can't allow resets."""

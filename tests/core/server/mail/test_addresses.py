@@ -53,6 +53,14 @@ class AddressTests(MailCase):
             pass
         self.assertEqual([self.settings.by_subject(each) for each in (EMAIL, MAILED_LINK)], [{}, {}])
 
+    def test_code_that_waits_for_the_mail_server_is_dropped_by_an_erasure(self):
+        self.mail.status = Status.UNREACHABLE
+        self.ask_for_code(self.ana, ANA)
+        self.ask_for_code(self.root, "root@school.invalid")
+        self.operate("erase_user", which="ana")
+        self.mail.status = Status.ACCEPTED
+        self.assertEqual([mail.address for mail in self.mail.take(5)], ["root@school.invalid"])
+
     def test_provider_supplies_only_trusted_addresses_and_undoes_no_choice(self):
         for number, (trusted, is_verified, expected) in enumerate((
             ("", True, ""), ("verified", False, ""), ("hool.invalid", True, ""),
@@ -132,6 +140,15 @@ class ResetTests(MailCase):
         self.assertEqual([*map(self.is_valid, (*keys, administrators))], [False, False, True, True])
         self.skip_days(4 * HOUR)
         self.assertEqual((self.is_valid(keys[-1]), len(self.keys())), (False, 1))
+
+    def test_revoked_links_stay_invalid_and_count_towards_the_daily_limit(self):
+        keys = []
+        for _ in range(4):
+            keys += self.keys()
+            for resets in False, True:
+                self.done("email_options", token=self.ana, resets=resets, password="segredo")
+            self.skip_days(HOUR / 30)
+        self.assertEqual([*map(self.is_valid, keys)], [False] * 3)
 
     def test_clicks_during_an_outage_give_one_mail_after_it(self):
         self.mail.status = Status.UNREACHABLE
