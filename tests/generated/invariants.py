@@ -123,7 +123,7 @@ def votes_fit_their_poll(_board, settings):
 @invariant
 def attachments_have_a_post_or_a_report(board, settings):
     for id_, _, file in stored_values(settings, FILE):
-        if file.is_held and not settings.reports.of_post(*file.post):
+        if file.is_held and not settings.reports.open_and_kept(*file.post):
             yield f"the file {id_} is held without a report"
         if file.stream and not file.is_held and not _exists(board, *file.post):
             yield f"the file {id_} has outlasted its post"
