@@ -50,14 +50,15 @@ def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPost
 def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts) -> SearchQuery:
     if request.auth_method is not AuthMethod.TOKEN:
         raise forbidden(request)
-    readable = board.settings.channels.readable_by(request.user)
+    # With `only_unreadable`, the search covers every channel but these.
+    skipped = board.settings.channels.readable_by(request.user) | board.settings.trash.hidden
     filters = Filters(authors=frozenset({request.user}), without_webhooks=True, only_unreadable=True)
     anonymous = frozenset(
         (board.streams.by_name[channel].number, seq)
         for channel, seq in board.settings.anonymous.posts_of([request.user])
-        if channel not in readable
+        if channel not in skipped
     )
-    return SearchQuery("", None, readable, "", query.before, query.limit, filters, extra_posts=anonymous)
+    return SearchQuery("", None, skipped, "", query.before, query.limit, filters, extra_posts=anonymous)
 
 
 def authors_page(

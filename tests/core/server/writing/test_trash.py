@@ -70,6 +70,15 @@ class TrashTests(ClassTestCase):
             self.assertEqual(self.stored(), before)
         self.assertEqual(self.page(channel=FORUM, **self.bia), posts)
 
+    def test_authors_do_not_find_trashed_posts_among_those_they_left_behind(self):
+        self.done("set", setting="anonimas", value=True, channel=FORUM, **self.ana)
+        self.done("ask_anonymously", channel=FORUM, message="Vale nota?", **self.bia)
+        self.done("set_roles", space=SPACE, remove=["bia"], **self.ana)
+        for service, counts in ("trash", [0, 0]), ("restore", [2, 0]):
+            self.done(service, **WHOLE_SPACE, **self.ana)
+            found = [self.done("left_posts", **pupil)["messages"] for pupil in (self.bia, self.caio)]
+            self.assertEqual(list(map(len, found)), counts, service)
+
     def test_trashed_space_refuses_even_an_administrator_and_keeps_its_names(self):
         self.done("set", setting="titulo_espaco", value="Física", channel=SPACE, **self.ana)
         self.done("channel", channel="anexo", private=True, **self.root)
