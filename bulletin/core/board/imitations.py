@@ -18,12 +18,15 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     BOARD_NAME,
     DISPLAY_NAME,
+    PURPOSE,
+    PURPOSES_WITH_TEACHERS,
     TITLE,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.chosen_text import (
     check_name,
     claims_authority,
+    imitates_teacher_badge,
     is_board_voice,
 )
 from bulletin.core.board.text.confusables import skeleton
@@ -135,8 +138,9 @@ def _check_against_people(board: BoardState, name: str, field: str, *, asks: boo
 
 
 def _check_speaker(board: BoardState, name: str, field: str) -> Refusal | None:
-    """Refuse a person's or webhook's name that passes for the board, or for one of its channels."""
-    if is_board_voice(name):
+    """Refuse a person's or webhook's name that passes for the board, a channel or a teacher's badge."""
+    has_teachers = board.settings.get(PURPOSE) in PURPOSES_WITH_TEACHERS
+    if is_board_voice(name) or (has_teachers and imitates_teacher_badge(name)):
         return Refusal(Code.RESERVED_NAME, field)
     first, *rest = name.lower().split() or [""]
     if rest and first.rstrip(",:") in EVERYONE_NAMES and board.settings.get_all(ADMINISTRATOR):

@@ -27,6 +27,9 @@ LAYOUT_CONTROLS: Final = re.compile("[\u2028-\u202e\u2066-\u2069]")
 _BADGE_WORDS: Final = frozenset(
     map(search_form, ("admin", "administrator", "administrador", "administradora"))
 )
+_TEACHER_BADGE_WORDS: Final = frozenset(map(search_form, ("teacher", "docente")))
+_CAP: Final = "\U0001f393"
+_STUDENT_EMOJI: Final = re.compile(f"[\U0001f468\U0001f469\U0001f9d1][\U0001f3fb-\U0001f3ff]?\u200d{_CAP}")
 _BRACKETED: Final = re.compile(r"[(\[{<（［｛〈-〛⟦⟨«]([^)\]}>）］｝〈-〛⟧⟩»]+)")
 
 _PSEUDONYMS: Final = frozenset(map(search_form, (ANONYMOUS_NAME, "(anônimo)")))
@@ -70,9 +73,18 @@ def check_name(name: str, field: str, subject: Subject | None = None) -> Refusal
         return None
     if LAYOUT_CONTROLS.search(name) or _tallest_stack(name) > STACKED_MARKS_MAX:
         return Refusal(Code.INVALID_FIELD, field, Reason.CONTROL_CHARACTER, subject=subject)
-    if SHIELD in name or any(search_form(word) in _BADGE_WORDS for word in _BRACKETED.findall(name)):
+    if SHIELD in name or _has_in_brackets(name, _BADGE_WORDS):
         return Refusal(Code.RESERVED_NAME, field)
     return None
+
+
+def imitates_teacher_badge(name: str) -> bool:
+    """Return whether a name has the badge's cap, or its word in brackets as a terminal shows it."""
+    return _CAP in _STUDENT_EMOJI.sub("", name) or _has_in_brackets(name, _TEACHER_BADGE_WORDS)
+
+
+def _has_in_brackets(name: str, words: frozenset[str]) -> bool:
+    return any(search_form(word) in words for word in _BRACKETED.findall(name))
 
 
 def _tallest_stack(name: str) -> int:

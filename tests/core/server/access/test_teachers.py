@@ -82,6 +82,16 @@ class TeacherTests(AccountsTestCase):
         self.set("convida", None, which="ana")
         self.assertEqual(badged(), [])
 
+    def test_new_names_cannot_have_the_badge_where_teachers_have_it(self):
+        self.done("set", setting="apelido", value="Beatriz 🎓", **self.bia)
+        self.set("finalidade", "escola")
+        for name in "Marta 🎓 Teacher", "[teacher] Marta", "Marta (DOCENTE)", "Marta\u200d🎓":
+            self.refused("nome_reservado", "set", setting="apelido", value=name, **self.ana)
+            self.refused("nome_reservado", "login", user=name, password="segredo")
+            self.refused("nome_reservado", "add_bot", name=name, key=BOT_KEY, **self.ana)
+        for name in "Ana 👩🏽\u200d🎓", "Teacher Ana":
+            self.done("set", setting="apelido", value=name, **self.ana)
+
     def test_list_pages_through_teachers_and_owners_of_spaces(self):
         self.patch(teacher_queries, "TEACHERS_PER_PAGE", 1)
         self.set("convida", True, which="ana")
