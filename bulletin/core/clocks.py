@@ -18,7 +18,7 @@ from bulletin.core.value_class import value
 class Instant:
     """A point in time, as read from this machine's two clocks.
 
-    :param monotonic: seconds on a clock that never goes back, for measuring timeouts.
+    :param monotonic: seconds on a clock that never goes back, for measuring timeouts. It starts at boot.
     :param wall: seconds since the Unix epoch on the wall clock, which may be wrong.
     """
 
@@ -111,6 +111,14 @@ JUMP_DELAY_SECONDS: Final = 3600.0
 
 Clocks never step back, and a wrong date ends logins at once. A virtual machine that was paused for a weekend
 stays below the threshold.
+"""
+
+BOOT_SECONDS: Final = 600.0
+BOOT_JUMP_SECONDS_MAX: Final = 100 * 86_400.0
+"""A jump of up to this size is followed at once within `BOOT_SECONDS` of the machine's boot.
+
+A machine without a hardware clock boots with the date of its shutdown, until NTP corrects it. Posts that got
+that date would expire early. A board that had started a moment later would believe the new date too.
 """
 
 FIRST_SLEW_SECONDS_MAX: Final = 7200.0

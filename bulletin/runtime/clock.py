@@ -21,7 +21,7 @@ class SteadyClock:
         self._slept = 0.0
 
     def __call__(self) -> float:
-        """Return the seconds since an arbitrary origin. The value never decreases."""
+        """Return the seconds since the machine booted. The value never decreases."""
         # If the process is preempted between these two reads, the difference is too small, never too large.
         slept = self._read(time.CLOCK_BOOTTIME) - self._read(time.CLOCK_MONOTONIC)
         if slept > self._slept:  # noqa: PLR1730 - faster than max()

@@ -14,6 +14,8 @@ import attrs
 
 from bulletin.core.clocks import (
     AGREEMENT_SECONDS,
+    BOOT_JUMP_SECONDS_MAX,
+    BOOT_SECONDS,
     FREE_RUNNING_AFTER_SECONDS,
     JUMP_DELAY_SECONDS,
     LARGE_JUMP_SECONDS,
@@ -335,7 +337,9 @@ class ClockRounds:
         else:
             shown = max(0.0, median_low(running or [0.0]))
         seconds = agreed - shown
-        if seconds > LARGE_JUMP_SECONDS:
+        # A jump from before this reference started is no correction of its machine's boot time.
+        is_booting = now.monotonic < BOOT_SECONDS and not is_first and self._jump is None
+        if seconds > (BOOT_JUMP_SECONDS_MAX if is_booting else LARGE_JUMP_SECONDS):
             if self._jump is None or abs(seconds - self._jump.seconds) > LARGE_JUMP_SECONDS:
                 self._jump = _Jump(seconds, now.monotonic)
             if (left := self._jump.seen_at + self.jump_delay - now.monotonic) > 0:

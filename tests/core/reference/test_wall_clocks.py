@@ -28,10 +28,12 @@ class Machine:
         self.world = world
         self.rate = 1.0 + ppm * 1e-6
         self.ahead = ahead
+        self.booted_at = -1000.0
 
     @property
     def now(self):
-        return Instant(1000.0 + self.world.seconds * self.rate, WALL + self.world.seconds + self.ahead)
+        uptime = self.world.seconds * self.rate - self.booted_at
+        return Instant(uptime, WALL + self.world.seconds + self.ahead)
 
 
 class Server:
@@ -156,6 +158,15 @@ class OneMachineTests(MachinesCase):
         self.advance(HOUR + 2 * MINUTE, step=MINUTE)
         self.assert_offsets(MONTH, MONTH, MONTH)
 
+    def test_holidays_are_caught_up_at_once_after_a_boot_but_a_wrong_year_is_not(self):
+        for at_boot, later in (-2 * MONTH, 0.0), (0.0, 365 * DAY):
+            self.machine.booted_at, self.machine.ahead = self.seconds, at_boot
+            self.run_on(*3 * [self.machine])
+            self.advance(MINUTE)
+            self.machine.ahead = later
+            self.advance(10.0)
+            self.assert_offsets(0.0, 0.0, 0.0)
+
     def test_return_from_a_date_in_the_past_is_not_delayed(self):
         for ahead in 0.0, -MONTH, 0.0:
             self.machine.ahead = ahead
@@ -163,6 +174,8 @@ class OneMachineTests(MachinesCase):
         self.assert_offsets(0.0, 0.0, 0.0)
 
     def test_one_running_server_protects_restarted_processes_from_a_large_jump(self):
+        self.machine.booted_at = 0.0
+        self.run_on(*3 * [self.machine])
         self.advance(10.0)
         self.machine.ahead = MONTH
         self.start_reference()
