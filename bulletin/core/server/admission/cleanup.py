@@ -4,6 +4,8 @@ from bulletin.core.board.access.permissions import check_permission, is_moderato
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.accounts import LOGIN
+from bulletin.core.board.handlers.trash import owns_trashed
+from bulletin.core.board.settings import TRASHED
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.admission.traffic import sender_of
 from bulletin.core.server.request_steps import Request
@@ -39,6 +41,10 @@ def reserve_share(request: Request, settings: BoardSettings, time: float) -> flo
         is_proven and settings.users.is_administrator(name)
     ):
         return 1.0
-    return 0.5 * (
-        is_proven and any(is_moderator(settings, name, AuthMethod.TOKEN, each) for each in channels)
-    )
+    return 0.5 * (is_proven and any(_may_clean_up(settings, name, each) for each in channels))
+
+
+def _may_clean_up(settings: BoardSettings, user: str, channel: str) -> bool:
+    if settings.get(TRASHED, channel) is not None:  # A trashed channel has no moderators.
+        return owns_trashed(settings, user, AuthMethod.TOKEN, channel)
+    return is_moderator(settings, user, AuthMethod.TOKEN, channel)

@@ -174,6 +174,13 @@ class CleanupTests(BotCase):
         self.set_disks(60)
         self.refused("disco_cheio", "login", user="alertas")
 
+    def test_owner_deletes_a_channel_through_the_trash_on_a_full_disk(self):
+        self.done("channel", **self.bia, channel="fotos", private=True)
+        self.set_disks(60)
+        self.done("trash", **self.bia, channel="fotos")
+        self.refused("disco_cheio", "delete_trashed", **self.caio, channel="fotos")
+        self.done("delete_trashed", **self.bia, channel="fotos")
+
     @on_three_servers
     def test_staff_clean_up_a_full_disk_and_posting_resumes(self):
         self.change(self.ana, "papel", "moderador", channel="geral", which="bia")
