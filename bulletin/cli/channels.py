@@ -14,6 +14,7 @@ from bulletin.cli.post_warnings import warn_if_archived
 from bulletin.cli.posting import _shows_warnings
 from bulletin.cli.spaces import trash
 from bulletin.client.connection import Refused
+from bulletin.client.directory import if_supported
 from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, REMOVED, THREADED
 from bulletin.core.errors import N_, Code
 from bulletin.i18n import UserError
@@ -85,6 +86,9 @@ async def _require_kind(client: CommandRunner, channel: str, kind: Mapping[str, 
 async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
     client.show.notice(N_("This permanently deletes {channel} and all its posts."), channel=channel)
     if not yes:
+        if client.link.caller.token:  # Deleting a space's first channel deletes the space.
+            trashed = await if_supported(client.board.trashed())
+            trash.warn_of_trashed_channels(client, trashed or (), [channel])
         await trash.offer_trash(client, "channel", channel, "trash")
         await client.confirm(N_("Continue? [y/N]"))
     await trash.finish_deletion(client, channel, client.board.set(REMOVED, True, channel=channel))

@@ -121,6 +121,12 @@ class TrashTests(BulkCase):
         self.do("channel 7A/Chat trash --yes", "space trash 7A --yes", "trash delete 7* --yes")
         self.assertEqual((self.spaces(), self.trashed()), (["7B"], []))
 
+    def test_deleting_a_space_names_its_channels_in_the_trash(self):
+        self.do("space create 7A", "channel 7A/Chat trash --yes", "channel 7A/Questions delete --yes")
+        for line in "space delete 7A", "channel 7A delete":
+            self.do(line, status=1)  # Nobody confirms it.
+            self.assertIn("7A/Chat", " ".join(self.screen.stderr_lines), line)
+
     def test_yes_needs_exact_names_and_a_repetition_changes_nothing(self):
         self.do("space create Física", "space rename Física Ondas")
         inexact = (

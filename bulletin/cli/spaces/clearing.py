@@ -14,7 +14,13 @@ from bulletin.cli.moderation import setting_for
 from bulletin.cli.progress import with_progress
 from bulletin.cli.spaces.preview import show_spaces
 from bulletin.cli.spaces.selection import is_pattern, select_spaces
-from bulletin.cli.spaces.trash import POLL_SECONDS, finish_deletion, offer_trash, say_how_to_restore
+from bulletin.cli.spaces.trash import (
+    POLL_SECONDS,
+    finish_deletion,
+    offer_trash,
+    say_how_to_restore,
+    warn_of_trashed_channels,
+)
 from bulletin.client.connection import Refused
 from bulletin.client.directory import if_supported
 from bulletin.core.board.settings import KEEP_POSTS, REMOVED
@@ -103,13 +109,15 @@ async def trash(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_
 async def delete(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_run: bool) -> None:
     board, chosen = client.board, await select_spaces(client, spaces, archived=True, skips_unknown=True)
     trashed = await if_supported(board.trashed())
-    held = {each.space for each in trashed or () if not each.may_restore}
-    if any(each.name in held for each in chosen):  # The board would refuse only after the other channels.
+    protected = {each.space for each in trashed or () if not each.may_restore}
+    # The board would refuse only after it had deleted the space's other channels.
+    if any(each.name in protected for each in chosen):
         raise Refused(Refusal(Code.FORBIDDEN, "canal", Reason.TRASHED_BY_ADMINISTRATOR), "")
     _preview(client, chosen)
     client.show.notice(
         N_("This permanently deletes these spaces, with all their channels, posts and attachments.")
     )
+    warn_of_trashed_channels(client, trashed or (), {each.name for each in chosen})
     if not yes:
         await offer_trash(client, "space", "trash", *spaces)
     if not await client.approve_plan(yes=yes, dry_run=dry_run):

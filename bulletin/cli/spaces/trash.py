@@ -1,6 +1,6 @@
 """The ``trash`` command, and the steps that other commands take around trashing and permanent deletion."""
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Container, Sequence
 from typing import Any, Final
 
 import attrs
@@ -44,6 +44,16 @@ async def offer_trash(client: CommandRunner, *words: str) -> None:
     if client.link.caller.token and await if_supported(client.board.trashed()) is not None:
         message = N_("To be able to undo it for 30 days, run this instead: {command}")
         client.show.notice(message, command=client_command(*words))
+
+
+def warn_of_trashed_channels(
+    client: CommandRunner, trashed: Sequence[TrashedItem], spaces: Container[str]
+) -> None:
+    """Name the channels that a deletion of these spaces takes out of the trash. No preview counts them."""
+    message = N_("{channel} is in the trash, and is deleted permanently with its space. Posts: {posts}.")
+    for each in trashed:
+        if each.space in spaces:
+            client.show.notice(message, channel=label_of(client.show, each), posts=each.posts)
 
 
 async def trash_channel(client: CommandRunner, channel: str, *, yes: bool) -> None:
