@@ -7,6 +7,7 @@ from typing import Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
+from bulletin.core.board.handlers.dates import DAY
 from bulletin.core.board.handlers.retention import retention_limits
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.handlers.trash import EXPIRE_TRASHED, TrashExpiry, is_due
@@ -23,9 +24,6 @@ from bulletin.core.server.requests import Requests
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import Noted, Result
 from bulletin.core.wire.requests import History
-
-DAY: Final = 86_400.0
-
 
 REMOVAL_BATCH_POSTS: Final = 2000
 """The maximum number of posts removed by one command, so that other requests are not delayed."""

@@ -18,7 +18,7 @@ from bulletin.core.board.change_rules import (
 )
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers.channel_deletion import delete_abandoned, delete_channel
+from bulletin.core.board.handlers.channel_deletion import delete_abandoned, delete_channel_at_once
 from bulletin.core.board.handlers.roles import demote_former_administrators_bots
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.setting_ends import remove_with
@@ -127,7 +127,7 @@ def end_membership(board: BoardState, actor: Actor, user: str) -> None:
     for group in board.settings.groups.created_by(user):
         # Pages don't list a group without posts, so its other members can't leave it.
         if not board.last_seq(group):
-            delete_channel(board, group)
+            delete_channel_at_once(board, group)
 
 
 def _check_removal(board: BoardState, actor: Actor, change: SettingChange) -> None:

@@ -39,7 +39,7 @@ def _empty_channel(board: BoardState, channel: str) -> None:
     escalate_reports(board.settings, channel)
 
 
-def delete_channel(board: BoardState, channel: str) -> None:
+def delete_channel_at_once(board: BoardState, channel: str) -> None:
     """Delete a channel in one step, however much it holds."""
     board.settings.set(REMOVED, channel, "", True)
     _empty_channel(board, channel)
@@ -58,7 +58,7 @@ def close_channel(settings: BoardSettings, name: str) -> None:
         settings.set(ARCHIVED, name, "", True)
 
 
-def check_not_held(settings: BoardSettings, actor: Actor, names: Iterable[str]) -> None:
+def check_may_leave_trash(settings: BoardSettings, actor: Actor, names: Iterable[str]) -> None:
     """Refuse to let an owner restore or delete what an administrator has trashed."""
     marks = filter(None, (settings.get(TRASHED, name) for name in names))
     if any(mark.by_administrator for mark in marks) and not has_admin_rights(
@@ -82,7 +82,7 @@ def _continue_deletion(board: BoardState, channel: str, budget: Budget) -> None:
         and purge_batch(board, stream, stream.seq, budget)
         and budget.remove(lists_of_channel(settings, channel))
     ):
-        delete_channel(board, channel)
+        delete_channel_at_once(board, channel)
 
 
 def _remove_positions(settings: BoardSettings, channel: str, budget: Budget) -> bool:
@@ -131,7 +131,7 @@ def delete_channels(board: BoardState, actor: Actor, channels: Iterable[str]) ->
     budget = Budget(board)
     for channel in channels:
         if actor.revision < Gate.DELETION_IN_BATCHES:
-            delete_channel(board, channel)
+            delete_channel_at_once(board, channel)
         else:
             begin_deletion(board.settings, stored_name(actor), channel)
             _continue_deletion(board, channel, budget)
@@ -151,7 +151,8 @@ def _change_deletion_mark(board: BoardState, actor: Actor, change: SettingChange
     others = settings.spaces.channels[channel] - {channel}
     if others - settings.trash.hidden:
         raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IN_USE)
-    check_not_held(settings, actor, others)
+    check_may_leave_trash(settings, actor, others)
+    # A command that was drafted just before the upgrade finished can find its space's channels in the trash.
     if actor.revision >= Gate.DELETION_IN_BATCHES or others:
         begin_deletion(settings, stored_name(actor), channel)
         audit_change(settings, actor, change)
@@ -159,7 +160,10 @@ def _change_deletion_mark(board: BoardState, actor: Actor, change: SettingChange
         apply_change(board, actor, change)
 
 
-def _finish_deletion(board: BoardState, actor: Actor, change: SettingChange, _previous: object) -> None:
+def _delete_without_batches(
+    board: BoardState, actor: Actor, change: SettingChange, _previous: object
+) -> None:
+    """Empty a deleted channel as revisions before `Gate.DELETION_IN_BATCHES` do."""
     if actor.revision >= Gate.POSITIONS_END_WITH_CHANNEL:
         for user in sorted(board.settings.roles.roles_in(change.subject)):
             for address in positions_in(board.settings, change.subject, user):
@@ -167,4 +171,4 @@ def _finish_deletion(board: BoardState, actor: Actor, change: SettingChange, _pr
     _empty_channel(board, change.subject)
 
 
-on_change(REMOVED, ChangeRule(handler=_change_deletion_mark, effect=_finish_deletion))
+on_change(REMOVED, ChangeRule(handler=_change_deletion_mark, effect=_delete_without_batches))

@@ -122,8 +122,14 @@ def _check_unarchiving(board: BoardState, actor: Actor, channel: str) -> None:
     if space and space != channel:
         check_not_archived(settings, space, "canal")
     if settings.spaces.is_archived(channel) and actor.revision >= Gate.ONLY_ACTIVE_CHANNELS_COUNTED:
-        inheriting = sum(not settings.get(ARCHIVED, each) for each in settings.spaces.channels[channel])
-        channel_usage(board.streams, settings, actor.revision).check("ajuste", 1 + inheriting)
+        check_room_to_unarchive(board, actor, channel, "ajuste")
+
+
+def check_room_to_unarchive(board: BoardState, actor: Actor, name: str, field: str) -> None:
+    """Check the limit of channels for an archived channel, and for those that are archived only with it."""
+    settings = board.settings
+    inheriting = sum(not settings.get(ARCHIVED, each) for each in settings.spaces.channels[name])
+    channel_usage(board.streams, settings, actor.revision).check(field, 1 + inheriting)
 
 
 on_change(ARCHIVED, ChangeRule(check=_check_archiving))

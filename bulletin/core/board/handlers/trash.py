@@ -10,7 +10,6 @@ from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.permissions import has_admin_rights, role_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.command_rules import (
     BOARD,
     CHANNEL,
@@ -24,10 +23,11 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.bot_membership import enforce_in_channel
 from bulletin.core.board.handlers.channel_deletion import (
     begin_deletion,
-    check_not_held,
+    check_may_leave_trash,
     close_channel,
     stored_name,
 )
+from bulletin.core.board.handlers.channel_settings import check_room_to_unarchive
 from bulletin.core.board.handlers.space_settings import check_not_muted, check_space
 from bulletin.core.board.setting_values import Trashed
 from bulletin.core.board.settings import ARCHIVED, OWNER, PRIVATE, REMOVED, TRASHED
@@ -109,11 +109,10 @@ def _restore(board: BoardState, actor: Actor, command: Command, _payload: None) 
     check_not_muted(settings, actor, name)
     if settings.trash.is_deleting(name):
         raise Refusal(Code.FORBIDDEN, "canal", Reason.BEING_DELETED)
-    check_not_held(settings, actor, [name])
+    check_may_leave_trash(settings, actor, [name])
     _check_space_not_trashed(settings, name)
     if not trashed.was_archived and (space == name or not settings.spaces.is_archived(space)):
-        inheriting = sum(settings.get(ARCHIVED, each) is None for each in settings.spaces.channels[name])
-        channel_usage(board.streams, settings, actor.revision).check("canal", 1 + inheriting)
+        check_room_to_unarchive(board, actor, name, "canal")
     settings.set(TRASHED, name, "", None)
     settings.set(PRIVATE, name, "", trashed.was_private or None)
     settings.set(ARCHIVED, name, "", trashed.was_archived or None)
@@ -130,7 +129,7 @@ RESTORE: Final[CommandRule[None]] = CommandRule(
 def _delete(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
     settings, name = board.settings, command.target
     check_not_muted(settings, actor, name)
-    check_not_held(settings, actor, settings.trash.covered_by(name))
+    check_may_leave_trash(settings, actor, settings.trash.covered_by(name))
     if not settings.trash.is_deleting(name):
         begin_deletion(settings, stored_name(actor), name)
         audit(settings, actor, REMOVED, name, "", True)
