@@ -26,7 +26,8 @@ def _write_certificate(path: Path) -> None:
         x509.Name.from_rfc4514_string("CN=mail"),
         datetime.now(UTC),
     )
-    builder = x509.CertificateBuilder(name, name, key.public_key(), 1)
+    issuer = x509.Name.from_rfc4514_string("CN=an authority that the file lacks")
+    builder = x509.CertificateBuilder(issuer, name, key.public_key(), 1)
     builder = builder.not_valid_before(now - timedelta(1)).not_valid_after(now + timedelta(1))
     builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ip_address(HOST))]), False)
     pem = serialization.Encoding.PEM
@@ -54,6 +55,8 @@ class SmtpServer:
         """The replies to RCPT and DATA, in place of a success."""
         self.envelopes = []
         self.sessions = []
+        self.excluded_mechanisms = []
+        self.login_attempts = 0
         self.start()
 
     @property
@@ -104,11 +107,13 @@ class SmtpServer:
         session = SMTP(
             self, hostname="mail.invalid", tls_context=self._context if has_starttls else None,
             authenticator=self._authenticate, auth_required=has_starttls, auth_require_tls=has_starttls,
+            auth_exclude_mechanism=self.excluded_mechanisms,
         )  # fmt: skip
         self.sessions.append(session)
         return session
 
     def _authenticate(self, _server, _session, _envelope, _mechanism, login):
+        self.login_attempts += 1
         return AuthResult(success=login == (USER.encode(), self.password.encode()), handled=False)
 
     async def handle_RCPT(self, _server, _session, envelope, address, _options):

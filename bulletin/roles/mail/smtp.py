@@ -16,6 +16,7 @@ CONNECT_TIMEOUT_SECONDS: Final = 15.0
 REPLY_TIMEOUT_SECONDS: Final = 50.0
 """A mail server may scan a mail before it replies. The relay closes a tunnel after 60 s."""
 
+_AUTH_CHALLENGE: Final = 334
 _RELAY_HEAD_BYTES_MAX: Final = 4096
 _DETAIL_LENGTH_MAX: Final = 300
 
@@ -41,6 +42,10 @@ class _Failed(Exception):
 
 def _reply_text(code: int, text: bytes | str) -> str:
     return f"{code} {text.decode(errors='replace') if isinstance(text, bytes) else text}"
+
+
+def _base64(text: str) -> str:
+    return b64encode(text.encode(errors="surrogateescape")).decode()
 
 
 def _describe(error: OSError | ValueError) -> str:
@@ -167,6 +172,8 @@ class SmtpConnection:
             context = ssl.create_default_context(cafile=self._address.ca)
         except OSError as error:
             raise _Failed(Status.CERTIFICATE, f"{self._address.ca}: {_describe(error)}") from None
+        if self._address.ca is not None:  # The file may hold the mail server's certificate without its root.
+            context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         assert client.sock is not None
         if client.file is not None:
             client.file.close()
@@ -174,17 +181,25 @@ class SmtpConnection:
         client.sock = context.wrap_socket(client.sock, server_hostname=self._address.origin.host)
 
     def _log_in(self, client: smtplib.SMTP) -> None:
+        """Make one attempt to log in.
+
+        `smtplib` would repeat a wrong password with every mechanism. That hastens a lockout, and loses the
+        reason if the mail server hangs up. It also encodes only ASCII.
+        """
         user, password = self._address.user, self._password
         if not password:
             raise _Failed(Status.LOGIN, f"{PASSWORD_VARIABLE} is not set")
-        try:
-            if (user + password).isascii():
-                client.login(user, password)
-            else:  # smtplib encodes only ASCII.
-                response = b64encode(f"\0{user}\0{password}".encode(errors="surrogateescape")).decode()
-                _check(client.docmd("AUTH", f"PLAIN {response}"), Status.LOGIN)
-        except smtplib.SMTPException as error:
-            raise _Failed(Status.LOGIN, _describe(error)) from None
+        offered = client.esmtp_features.get("auth", "").upper().split()
+        if "PLAIN" in offered:
+            reply = client.docmd("AUTH PLAIN", _base64(f"\0{user}\0{password}"))
+        elif "LOGIN" in offered:
+            reply = client.docmd("AUTH LOGIN")
+            for answer in user, password:
+                if reply[0] == _AUTH_CHALLENGE:
+                    reply = client.docmd(_base64(answer))
+        else:
+            raise _Failed(Status.LOGIN, "it offers neither AUTH PLAIN nor AUTH LOGIN")
+        _check(reply, Status.LOGIN)
 
     def _redacted(self, detail: str, recipient: str) -> str:
         """Return a text for the log. Mail servers quote the recipient, with or without the domain."""

@@ -56,6 +56,19 @@ class SmtpTests(TestCase):
         self.assertEqual(self.send_once(f"smtp://{USER}@{HOST}:{plain.port}"), Status.TLS)
         self.assertEqual({*EXPLANATIONS, Status.ACCEPTED}, {*Status})
 
+    def test_password_is_tried_once_with_a_mechanism_that_is_offered(self):
+        server = self.server()
+        server.password = "coração"
+        for excluded, password, expected in (
+            ([], "wrong", (Status.LOGIN, 1)),
+            (["PLAIN"], "wrong", (Status.LOGIN, 1)),
+            (["PLAIN"], "coração", (Status.ACCEPTED, 1)),
+            (["PLAIN", "LOGIN"], "coração", (Status.LOGIN, 0)),
+        ):
+            server.excluded_mechanisms, server.login_attempts = excluded, 0
+            status = self.send_once(server.url, password)
+            self.assertEqual((status, server.login_attempts), expected, excluded)
+
     def test_replies_are_told_apart_without_addresses_and_the_connection_recovers(self):
         server = self.server()
         connection = SmtpConnection(SMTP.parse(server.url), PASSWORD, USER, None)
