@@ -39,7 +39,7 @@ EXPLANATIONS: Final[dict[str, str]] = {
     ),
     Status.UNKNOWN_ADDRESS: N_(
         "The mail server {smtp} does not know the recipient ({detail}). If the address is right, check the "
-        "mail server's list of mailboxes."
+        "mail server's list of mailboxes, and that it delivers to the recipient's domain."
     ),
     Status.REFUSED: N_(
         "The mail server {smtp} refused a mail ({detail}). Check that --smtp names a user who may send to "

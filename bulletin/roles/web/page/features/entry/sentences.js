@@ -48,7 +48,7 @@ export const say = sentenceTable({
   // a link that doesn't work
   deadTitle: 'This link no longer works',
   setupDead: 'A setup link works once, and for one day. If the board is not set up yet, run “bulletin setup” on its machine to get a new one.',
-  resetDead: 'A reset link works once, and for one day. Ask an administrator for a new one.',
+  resetDead: 'The reset link has expired, was used, or was not copied completely. If it came by e-mail, ask for another at the login. Otherwise ask an administrator.',
   inviteDead: 'The invitation has expired, was used up or revoked, or was not copied completely. Ask for a new one. If you have joined already, continue and log in.',
   joinDead: 'The link has expired, was revoked, or was not copied completely. Ask its sender for a new one.',
   proceed: 'Continue to the board',
@@ -92,7 +92,7 @@ export const say = sentenceTable({
   notLetInWithCode: 'O nome, a senha ou o convite não confere. Se você já participa, digite o seu nome completo. Se não, peça um novo link de convite.',
   deadTitle: 'Este link não funciona mais',
   setupDead: 'Um link de configuração funciona uma vez, e por um dia. Se o mural ainda não foi configurado, execute “bulletin setup” na máquina dele para obter outro.',
-  resetDead: 'Um link de redefinição funciona uma vez, e por um dia. Peça outro a quem administra o mural.',
+  resetDead: 'O link de redefinição expirou, já foi usado ou não foi copiado inteiro. Se ele veio por e-mail, peça outro ao entrar. Senão, peça a quem administra o mural.',
   inviteDead: 'O convite expirou, já foi usado, foi revogado ou não foi copiado por inteiro. Peça outro. Se você já participa, continue e entre.',
   joinDead: 'O link expirou, foi revogado ou não foi copiado por inteiro. Peça outro a quem o enviou.',
   proceed: 'Continuar para o mural',
