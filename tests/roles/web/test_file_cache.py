@@ -106,6 +106,23 @@ class CachedDownloadTests(FeedTestCase):
         self.administer("erase_user", which="bia", posts=[["nosso", 1]])
         self.assert_gone()
 
+    def test_warm_caches_refuse_a_trashed_channel_until_it_is_restored(self):
+        self.warm_up()
+        for operation, status in (("trash", 403), ("restore", 200)):
+            self.done(operation, **self.ana, channel="nosso")
+            responses = [self.get(who, size) for who in (self.ana, self.bia) for size in (960, "")]
+            self.assertEqual({each.status for each in responses}, {status})
+            self.assertEqual(self.request(f"/api/file/{PHOTO}/a?size=960").status, 401)
+
+    def test_only_administrators_get_the_cached_file_of_a_kept_report(self):
+        self.done("set", **self.ana, setting="provas_dias", value=2)
+        self.done("report", **self.ana, channel="nosso", seq=1)
+        self.warm_up()
+        self.done("delete", **self.ana, channel="nosso", seq=1)
+        self.assertEqual(len(self.done("kept_reports", **self.ana)["reports"]), 1)
+        self.assertEqual([self.get(self.ana, size).body for size in (960, "")], [b"small", JPEG])
+        self.assertEqual([self.get(self.bia, size).status for size in (960, "")], [404, 404])
+
     def test_removal_ends_a_slow_download_and_the_wait_for_a_preview(self):
         waiting = self.get(self.bia, 960)
         write = FakeTransport.write
