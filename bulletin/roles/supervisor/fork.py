@@ -32,6 +32,7 @@ PRELOADED_MODULES: Final = (
     "bulletin.roles.reference",
     "bulletin.roles.server.control",
     "bulletin.roles.server.service",
+    "bulletin.roles.server.takeover",
     "bulletin.roles.web.service",
     "bulletin.transport.sockets",
     "bulletin.monitoring.site",
@@ -48,6 +49,8 @@ def import_all(*, uses_etcd: bool = False, has_laboratory: bool = False) -> None
         import_module(module)
     if uses_etcd:
         import_module("bulletin.roles.server.etcd_admin")
+    # Python's method cache refers to names all over the heap. A child would copy a page for each eviction.
+    getattr(sys, "_clear_internal_caches" if sys.version_info >= (3, 13) else "_clear_type_cache")()
     release_freed_memory()
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 

@@ -8,7 +8,7 @@ import fcntl
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import lru_cache
+from functools import cache, lru_cache
 from itertools import count
 from pathlib import Path
 from typing import Final
@@ -41,12 +41,12 @@ class BlobDirectory:
         self._files: Final = files
         self._reserve: Final = reserve
         self._draft_numbers: Final = count()
-        self._folders: Final = [path / f"{first:02x}" for first in range(256)]
+        self._folder: Final = cache(lambda first_byte: path / f"{first_byte:02x}")
         self._durable_folders: Final[set[Path]] = set()
         self.path_of: Final = lru_cache(_CACHED_PATHS)(self._path_of)
 
     def _path_of(self, hash_: bytes) -> Path:
-        return self._folders[hash_[0]] / hash_.hex()
+        return self._folder(hash_[0]) / hash_.hex()
 
     def size(self) -> int:
         """Return the total size of the blobs in bytes. This reads the real file system, and may take long."""
@@ -90,7 +90,7 @@ class BlobDirectory:
 
     def _make_folders(self, hashes: Iterable[bytes]) -> None:
         """Create the folders of these blobs durably. An operator may have deleted them while the server runs."""
-        folders = {self._folders[hash_[0]] for hash_ in hashes}
+        folders = {self._folder(hash_[0]) for hash_ in hashes}
         new = sorted(
             each for each in folders if each not in self._durable_folders or not self._files.exists(each)
         )
@@ -114,7 +114,7 @@ class BlobDirectory:
 
     def _sync_folders(self, hashes: Iterable[bytes]) -> None:
         for first in sorted({hash_[0] for hash_ in hashes}):
-            self._files.sync(self._folders[first])
+            self._files.sync(self._folder(first))
 
     def get(self, hashes: Sequence[bytes]) -> dict[bytes, bytes]:
         found = {}

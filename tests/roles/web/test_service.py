@@ -10,7 +10,7 @@ from twisted.trial.unittest import TestCase
 from bulletin.client.connection import ConnectionSettings
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.routes import static_routes
-from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, TCP_USER_TIMEOUT_SECONDS, Web
+from bulletin.roles.web.service import PAGE_DIRECTORY, REQUEST_TIMEOUT_SECONDS, TCP_USER_TIMEOUT_SECONDS, Web
 from bulletin.roles.web.static_files import load_page
 from bulletin.runtime.option_types import HostPort
 from tests.support.fake_board import FakeBoard, MemorySockets
@@ -42,6 +42,11 @@ class StaticRouteTests(TestCase):
             set(static_routes(load_page(page, laboratory=False))),
             {"/math.ttf", "/", "/index.html", "/media/photos.js"},
         )
+
+    async def test_math_font_is_loaded_on_request(self):
+        request = SimpleNamespace(path=b"/math.ttf", setETag=lambda _: None, getHeader=lambda _: None)
+        routes = static_routes(load_page(PAGE_DIRECTORY, laboratory=False))
+        self.assertIn(b"MATH", (await routes["/math.ttf"].handler(request)).body[:512])
 
     def test_page_changes_when_a_module_that_it_imports_indirectly_changes(self):
         request = SimpleNamespace(path=b"/", setETag=lambda _: None, getHeader=lambda _: None)
