@@ -2,7 +2,7 @@
 
 The supervisor imports the modules of all roles first, so the children share that memory and start quickly.
 A role that it restarts after an installation of another version therefore still runs the version of the rest.
-Only the modules for pushes and single sign-on load later, because their libraries are large.
+Only large libraries load later, such as those for pushes, single sign-on and QR codes.
 """
 
 import ctypes

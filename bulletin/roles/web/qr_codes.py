@@ -3,8 +3,6 @@
 from collections.abc import Callable
 from typing import Final
 
-import segno
-
 from bulletin.client.connection import BoardConnection
 from bulletin.core.codec import pack_json, unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
@@ -54,5 +52,7 @@ async def draw_qr_code(
         return permission
     if scope:
         budget.spend(len(text.encode()))
+    import segno  # noqa: PLC0415 - it takes half a MiB, and is seldom needed
+
     image = segno.make(text, error="m", micro=False).svg_data_uri(light="white", omitsize=True)
     return HttpResponse(200, pack_json({"image": image}) + b"\n")
