@@ -91,7 +91,7 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
             trash.warn_of_trashed_channels(client, trashed or (), [channel])
         await trash.offer_trash(client, "channel", channel, "trash")
         await client.confirm(N_("Continue? [y/N]"))
-    await trash.finish_deletion(client, channel, client.board.set(REMOVED, True, channel=channel))
+    await client.board.set(REMOVED, True, channel=channel)
     client.show.say(N_("{channel} was deleted."), channel=channel)
     client.show.record(channel=channel, removido=True)
 

@@ -26,7 +26,7 @@ from bulletin.client.connection import (
     Refused,
     connection_settings,
 )
-from bulletin.client.space_names import fetch_space_names
+from bulletin.client.space_names import fetch_space_names, unavailable_names
 from bulletin.core.errors import N_, Code, Reason
 from bulletin.core.wire.replies import Posted
 from bulletin.runtime.escape import escape_controls
@@ -207,7 +207,8 @@ class CommandRunner(Job):
 
     async def _report_refusal(self, refused: Refused) -> None:
         show, refusal = self.show, refused.refusal
-        suggestion = await self._suggest_path(refused) or await self.board.near(refused)
+        gone = await self._unavailable_space(refused)  # A suggestion would lead to another class.
+        suggestion = None if gone else await self._suggest_path(refused) or await self.board.near(refused)
         id_ = self.board.last_id if self._posting else None
         retry_command = None if id_ is None else command_with_id(self.options, id_)
         explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
@@ -218,6 +219,10 @@ class CommandRunner(Job):
         )
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
+        elif gone:
+            show.notice(N_("{space} is in the trash, was deleted, or is closed to you."), space=gone)
+        elif refusal.reason is Reason.IN_TRASH:
+            self._show_hint(N_("To list your trash, run: {trash}"), refused)
         elif refusal.code is Code.MUTED:
             await report_mute_expiry(
                 self.board, show, self.options.parameters.get("channel") or "", self.now().wall
@@ -232,6 +237,14 @@ class CommandRunner(Job):
             self._show_hint(_PATH_HINT if is_path else HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))
+
+    async def _unavailable_space(self, refused: Refused) -> str | None:
+        """Return the space with which an unknown path begins, if it is gone or closed to the user."""
+        space = (refused.name or "").rpartition("/")[0]
+        if refused.refusal.code is Code.NO_SUCH_CHANNEL and space and self.link.caller.token:
+            with suppress(Refused, NoAnswer):  # the explanation is optional
+                return space if await unavailable_names(self.board, [space]) else None
+        return None
 
     async def _suggest_path(self, refused: Refused) -> str | None:
         """Return the channels of the user's spaces that an unknown name may mean."""

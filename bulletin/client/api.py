@@ -14,7 +14,7 @@ from itertools import chain, zip_longest
 from math import inf
 from pathlib import Path
 from secrets import token_hex, token_urlsafe
-from typing import Any, Final, TypedDict, Unpack, overload
+from typing import Any, Final, TypedDict, Unpack, cast, overload
 from urllib.parse import quote
 
 import attrs
@@ -46,13 +46,13 @@ from bulletin.client.connection import (
     Refused,
     as_definite,
 )
+from bulletin.client.deletions import outlast_deletion
 from bulletin.client.downloads import save
 from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown_arguments
 from bulletin.client.outages import retry_in_handler
 from bulletin.client.outgoing_files import Files, PostUploader, Progress, is_final, sources_of
 from bulletin.client.polls import refused_option
 from bulletin.client.reports import ReportOperations
-from bulletin.client.spaces import SpaceOperations
 from bulletin.client.suggestions import closest_match
 from bulletin.client.trash import TrashOperations
 from bulletin.core.board.commands import Value
@@ -135,7 +135,7 @@ class NewWebhook:
     address: str
 
 
-class Board(ReportOperations, SpaceOperations, TrashOperations, BotOperations):
+class Board(ReportOperations, TrashOperations, BotOperations):
     """A client that acts as one user of a board, with a coroutine for each operation.
 
     :param link: the open connection to the board.
@@ -841,7 +841,7 @@ class Board(ReportOperations, SpaceOperations, TrashOperations, BotOperations):
                 self.last_id = id or self.link.caller.next_id()
             id_ = self.last_id if isinstance(corrected, Write) else None
             try:
-                return await retry_in_handler(self.link, partial(self.link.ask, corrected, expected, id=id_))
+                return await retry_in_handler(self.link, partial(self._ask_once, corrected, expected, id_))
             except Refused as refused:
                 refused.name = refused.refusal.member or _refused_name(corrected, refused.refusal.field)
                 if not self._recover_from(refused):
@@ -850,6 +850,16 @@ class Board(ReportOperations, SpaceOperations, TrashOperations, BotOperations):
                     ):
                         refused.add_note(f"Name: {refused.name!r}")  # for tracebacks; the text is stable
                     raise self._blame_token(refused) from None
+
+    async def _ask_once(
+        self, request: Write | Query, expected: type[AnyResult], id_: str | None
+    ) -> AnyResult:
+        try:
+            return await self.link.ask(request, expected, id=id_)
+        except (NoAnswer, Refused) as error:
+            if not await outlast_deletion(self.link, request, error):
+                raise
+        return cast("AnyResult", replies.Noted())
 
     def _blame_token(self, refused: Refused) -> Refused:
         """Explain a missing login by the token that was rejected earlier, if there was one."""

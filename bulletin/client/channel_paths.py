@@ -8,7 +8,7 @@ import attrs
 from bulletin.client.connection import Refused
 from bulletin.client.outages import retry_in_handler
 from bulletin.client.space_names import fetch_space_names, is_valid_name
-from bulletin.client.spaces import SpaceOperations
+from bulletin.client.trash import TrashOperations
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.setting_rules import Key
@@ -38,7 +38,7 @@ class ChannelPaths:
     A path is looked up every time, because titles change, and a new channel's exact name must win.
     """
 
-    def __init__(self, board: SpaceOperations) -> None:
+    def __init__(self, board: TrashOperations) -> None:
         self._board: Final = board
         self.exact_names: Final[set[str]] = set()
         """The existing channels that have a slash in their own names. They need no further lookup."""

@@ -1,7 +1,7 @@
 """Resolves a space's typed name or title, and the paths ``SPACE/TITLE`` that name its channels."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import Any, Final, NamedTuple
 from unicodedata import normalize
 
@@ -10,6 +10,7 @@ import attrs
 from bulletin.client.directory import if_supported
 from bulletin.client.spaces import SpaceOperations
 from bulletin.client.suggestions import closest_match
+from bulletin.client.trash import TrashOperations
 from bulletin.core.board.settings import ADMINISTRATOR, SPACE, SPACE_TITLE, TITLE
 from bulletin.core.board.text import validation
 from bulletin.core.client.naming import normalize_name
@@ -19,6 +20,7 @@ from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import ListChannels
 from bulletin.core.wire.space_replies import Space, SpaceList
 from bulletin.core.wire.space_requests import SPACES_PER_PAGE, ListSpaces
+from bulletin.core.wire.trash_requests import TrashedItem
 from bulletin.i18n import UserError
 
 SUGGESTIONS_MAX: Final = 5
@@ -53,11 +55,15 @@ async def unavailable_names(
 
     Such a name never means a similar space. Otherwise, repeating a deletion would delete that one too.
     """
-    wanted, found = tuple(filter(is_valid_name, sorted(set(names)))), set[str]()
-    for start in range(0, len(wanted), SPACES_PER_PAGE):
-        request = ListSpaces(level, board.user, wanted[start : start + SPACES_PER_PAGE])
-        found.update((await board.ask(request, SpaceList)).unavailable)
-    return found
+    return {name for page in await _look_up(board, names, level) for name in page.unavailable}
+
+
+async def _look_up(board: SpaceOperations, names: Iterable[str], level: ReadLevel) -> list[SpaceList]:
+    wanted = tuple(filter(is_valid_name, sorted(set(names))))
+    return [
+        await board.ask(ListSpaces(level, board.user, wanted[start : start + SPACES_PER_PAGE]), SpaceList)
+        for start in range(0, len(wanted), SPACES_PER_PAGE)
+    ]
 
 
 async def find_space(board: SpaceOperations, typed: str, *, exact: bool = False) -> Space | None:
@@ -83,6 +89,10 @@ class SpaceChannel(NamedTuple):
     def path(self) -> str:
         return f"{self.space_label}/{self.title}"
 
+    @property
+    def folded_paths(self) -> tuple[str, str]:
+        return folded(self.path), folded(f"{self.space}/{self.title}")
+
     def typed_space(self, path: str) -> str:
         """Return the part of a typed path to this channel that names the space. Both may have slashes."""
         return normalize_name(path.removeprefix("#").rsplit("/", self.title.count("/") + 1)[0])
@@ -106,6 +116,13 @@ class SpaceNames:
     def add(self, space: Space) -> None:
         for channel, title in zip(space.channels, space.titles, strict=False):
             self.channels[channel] = SpaceChannel(space.name, space.title or space.name, title)
+
+    def add_trashed(self, item: TrashedItem, paths: Container[str]) -> None:
+        """Add a space's trashed channel if one of these folded paths means it."""
+        label = self.channels[item.space].space_label if item.space in self.channels else item.space
+        place = SpaceChannel(item.space, label, item.title or item.name)
+        if item.space and any(each in paths for each in place.folded_paths):
+            self.channels[item.name] = place
 
     def label(self, channel: str) -> str:
         """Return a channel's path if it is in a space, and otherwise its name."""
@@ -137,7 +154,7 @@ class SpaceNames:
                 "{channel} can mean several channels: {names}. Use one of these names, with --exact."
             )
             raise UserError(message, channel=typed, names=", ".join(found + others))
-        return next(iter(found), None)
+        return next((name for name in found if not self._names_another_space(typed, name)), None)
 
     def first_channel(self, typed: str) -> SpaceChannel | None:
         """Return the channel that a space's bare name or title means, if the space has other channels too."""
@@ -160,14 +177,24 @@ class SpaceNames:
             return closest_match(typed, map(self.label, self.channels))
         return ", ".join(map(self.label, self.titled(typed)[-SUGGESTIONS_MAX:])) or None
 
+    def _names_another_space(self, path: str, channel: str) -> bool:
+        """Return whether a path has another space's exact name: ``Física/Lab`` is never ``Fisica/Lab``."""
+        place = self.channels[channel]
+        typed = place.typed_space(path)
+        spaces = {each.space for each in self.channels.values() if typed in (each.space, each.space_label)}
+        return bool(spaces) and place.space not in spaces
+
     def _with_path(self, wanted: str) -> Iterator[str]:
         for name, each in self.channels.items():
-            if wanted in (folded(each.path), folded(f"{each.space}/{each.title}")):
+            if wanted in each.folded_paths:
                 yield name
 
 
-async def fetch_space_names(board: SpaceOperations, *paths: str, local: bool = False) -> SpaceNames:
-    """Load the user's own spaces. An administrator also gets any other that one of ``paths`` begins with."""
+async def fetch_space_names(board: TrashOperations, *paths: str, local: bool = False) -> SpaceNames:
+    """Load the user's own spaces. An administrator also gets any other that one of ``paths`` begins with.
+
+    A path that means no other channel can mean one in the user's trash.
+    """
     names, level = SpaceNames(), ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE
     while len(names.readable) < LISTED_CHANNELS_MAX:  # A broker might always report more.
         after = names.readable[-1] if names.readable else None
@@ -179,10 +206,22 @@ async def fetch_space_names(board: SpaceOperations, *paths: str, local: bool = F
         if not (page.more and page.names):
             break
     unresolved = [folded(path.removeprefix("#")) for path in paths if "/" in path and not names.resolve(path)]
-    if unresolved and not local and (await board.settings(mine=True))[ADMINISTRATOR]:
+    if unresolved and not local:
+        await _add_unlisted(board, names, unresolved)
+    for listed in await _look_up(board, names.corrected_spaces(paths), level):
+        names.unavailable.update(listed.unavailable)
+        for each in listed.spaces:  # An administrator may have typed the exact name of somebody else's.
+            names.add(each)
+    return names
+
+
+async def _add_unlisted(board: TrashOperations, names: SpaceNames, paths: list[str]) -> None:
+    """Add the spaces of other people, and the trashed channels, that these folded paths may mean."""
+    if (await board.settings(mine=True))[ADMINISTRATOR]:
         for each in await if_supported(board.spaces(everything=True)) or ():
             prefixes = f"{folded(each.name)}/", f"{folded(each.title or each.name)}/"
-            if any(path.startswith(prefixes) for path in unresolved):
+            if any(path.startswith(prefixes) for path in paths):
                 names.add(each)
-    names.unavailable = await unavailable_names(board, names.corrected_spaces(paths), level)
-    return names
+    if unknown := set(paths).difference(map(folded, names.readable)):
+        for item in await if_supported(board.trashed()) or ():
+            names.add_trashed(item, unknown)

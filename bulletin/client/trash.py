@@ -1,12 +1,12 @@
 """The coroutines of `Board` that use the trash."""
 
-from bulletin.client.directory import DirectoryOperations
+from bulletin.client.spaces import SpaceOperations
 from bulletin.core.wire import trash_requests as requests
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import Noted
 
 
-class TrashOperations(DirectoryOperations):
+class TrashOperations(SpaceOperations):
     """A base class of `bulletin.client.Board`."""
 
     async def trash_space(self, space: str) -> None:
@@ -24,7 +24,7 @@ class TrashOperations(DirectoryOperations):
     async def delete_trashed(self, name: str) -> None:
         """Permanently delete a space or a channel that is in the trash.
 
-        A very large deletion can outlast the timeout. The board still finishes it.
+        This waits until the name is free, even if that takes longer than the timeout.
         """
         await self.ask(requests.DeleteTrashed(self.user, name), Noted)
 

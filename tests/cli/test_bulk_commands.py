@@ -86,6 +86,14 @@ class BulkTests(BulkCase):
         self.do("channel Geral delete --yes", f"export Geral --to {self.mktemp()}", status=1)
         self.do("publish GERAL oi")
 
+    def test_a_path_with_an_exact_space_never_means_a_similar_space(self):
+        self.do("space create Física", "space create Fisica", "channel Física-chat delete --yes")
+        self.do("channel Física/Chat delete --yes", status=1)
+        self.board.configure("administrador", True, "ana")
+        self.run_as("bia", "space create Fisíca")
+        self.do("channel Fisíca/Chat delete --yes", status=1)
+        self.do("history Fisica-chat")
+
     def test_a_result_for_only_the_first_channel_says_so(self):
         self.do("space create 7A", "publish 7A oi")
         for line in (
@@ -126,6 +134,15 @@ class TrashTests(BulkCase):
         for line in "space delete 7A", "channel 7A delete":
             self.do(line, status=1)  # Nobody confirms it.
             self.assertIn("7A/Chat", " ".join(self.screen.stderr_lines), line)
+
+    def test_a_path_into_the_trash_suggests_no_other_channel(self):
+        self.do("space create 7A", "space create 7B", "space rename 7A 8A", "channel 7A/Chat trash --yes")
+        self.assertEqual(self.values("name", "ana", "trash restore 8A/Chat --dry-run"), ["7A-chat"])
+        self.do("space trash 7A --yes")
+        for path in "7A/Chat", "7A/Questions":
+            self.do(f"publish {path} oi", status=1)
+            self.assertIn("trash", self.screen.stderr_lines[-1])
+            self.assertNotIn("7B", " ".join(self.screen.stderr_lines))
 
     def test_yes_needs_exact_names_and_a_repetition_changes_nothing(self):
         self.do("space create Física", "space rename Física Ondas")

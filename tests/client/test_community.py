@@ -110,6 +110,8 @@ class SpaceTests(SynchronousTestCase):
                 self.assertEqual((await ana.publish(path, "oi", id=space[:4])).stream, lab)
             await ana.edit(path, 1, "olá")
             await ana.set_notifications(path, "none")
+            await ana.trash_channel(path)
+            await ana.restore(path)
             self.assertEqual([post.text for post in (await ana.history(path)).posts], ["olá"])
         self.assertTrue(await ana.create(path))
         self.assertEqual((await ana.publish(path, "oi")).stream, path)

@@ -14,14 +14,9 @@ from bulletin.cli.moderation import setting_for
 from bulletin.cli.progress import with_progress
 from bulletin.cli.spaces.preview import show_spaces
 from bulletin.cli.spaces.selection import is_pattern, select_spaces
-from bulletin.cli.spaces.trash import (
-    POLL_SECONDS,
-    finish_deletion,
-    offer_trash,
-    say_how_to_restore,
-    warn_of_trashed_channels,
-)
+from bulletin.cli.spaces.trash import offer_trash, say_how_to_restore, warn_of_trashed_channels
 from bulletin.client.connection import Refused
+from bulletin.client.deletions import POLL_SECONDS
 from bulletin.client.directory import if_supported
 from bulletin.core.board.settings import KEEP_POSTS, REMOVED
 from bulletin.core.errors import N_, Code, Reason, Refusal
@@ -126,7 +121,7 @@ async def delete(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry
         if trashed is None and space.posts > POSTS_AT_ONCE_MAX:
             await _shrink(client, space)
         for channel in reversed(space.channels):  # The first one has the roster, and must go last.
-            await finish_deletion(client, channel, board.set(REMOVED, True, channel=channel))
+            await board.set(REMOVED, True, channel=channel)
         client.show.record(type="deleted", space=space.name)
     client.show.say(N_("Spaces deleted: {number}"), number=len(chosen))
 

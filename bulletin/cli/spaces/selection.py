@@ -6,7 +6,13 @@ from fnmatch import fnmatchcase
 from bulletin import invocation
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.client.directory import if_supported
-from bulletin.client.space_names import find_space, folded, unavailable_names, visible_spaces
+from bulletin.client.space_names import (
+    fetch_space_names,
+    find_space,
+    folded,
+    unavailable_names,
+    visible_spaces,
+)
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.settings import ADMINISTRATOR
 from bulletin.core.client.naming import normalize_name
@@ -142,8 +148,11 @@ async def _find_trashed(
         return found
     found = [each for each in items if path_of(each) == typed]
     if not (found or exact):
+        channel = (await fetch_space_names(client.board, typed)).resolve(typed) if "/" in typed else None
         found = [
-            each for each in items if folded(typed) in map(folded, (each.name, each.title, path_of(each)))
+            each
+            for each in items
+            if each.name == channel or folded(typed) in (folded(each.name), folded(each.title))
         ]
     if len(found) > 1:
         message = N_("Nothing was changed, because {name} is ambiguous. Use one of these names: {names}")

@@ -13,15 +13,13 @@ from bulletin.cli.progress import with_progress
 from bulletin.cli.signs_of_use import format_date
 from bulletin.cli.spaces.preview import label_of, show_spaces
 from bulletin.cli.spaces.selection import select_trashed
-from bulletin.client.connection import NoAnswer, Refused
+from bulletin.client.connection import Refused
 from bulletin.client.directory import if_supported
 from bulletin.core.client.naming import normalize_name
-from bulletin.core.errors import N_, Code, Reason
+from bulletin.core.errors import N_, Code
 from bulletin.core.wire.trash_requests import TrashedItem
 from bulletin.i18n import UserError
 from bulletin.system import SYSTEM
-
-POLL_SECONDS: Final = 1.0
 
 _NAMES: Final = Argument(N_("NAME"), "words", many=True)
 
@@ -43,7 +41,8 @@ async def offer_trash(client: CommandRunner, *words: str) -> None:
     """Before asking about a permanent deletion, offer the trash, if the board has one."""
     if client.link.caller.token and await if_supported(client.board.trashed()) is not None:
         message = N_("To be able to undo it for 30 days, run this instead: {command}")
-        client.show.notice(message, command=client_command(*words))
+        exact = ["--exact"] if client.options["exact"] else []
+        client.show.notice(message, command=client_command(*words, *exact))
 
 
 def warn_of_trashed_channels(
@@ -69,31 +68,6 @@ async def trash_channel(client: CommandRunner, channel: str, *, yes: bool) -> No
     show.say(N_("{channel} is in the trash."), channel=channel)
     show.record(type="trashed", channel=channel)
     say_how_to_restore(client, "trash", channel)
-
-
-async def finish_deletion(client: CommandRunner, channel: str, request: Awaitable[None]) -> None:
-    """Await a permanent deletion. A large one outlasts the request's timeout, so then watch the channel."""
-    try:
-        await request
-    except (NoAnswer, Refused) as error:
-        is_timeout = isinstance(error, NoAnswer) or error.refusal.code is Code.TIMED_OUT
-        if not (is_timeout and await _wait_until_deleted(client, channel)):
-            raise
-
-
-async def _wait_until_deleted(client: CommandRunner, channel: str) -> bool:
-    """Wait while a channel is being deleted, and return whether it is known to be gone."""
-    while True:
-        try:
-            await client.board.history(channel, limit=1)
-        except Refused as refused:
-            if refused.refusal.reason is not Reason.BEING_DELETED:
-                return refused.refusal.code is Code.NO_SUCH_CHANNEL
-        except NoAnswer:
-            return False
-        else:
-            return False
-        await client.link.sleep(POLL_SECONDS)
 
 
 async def _list(client: CommandRunner) -> None:
@@ -165,12 +139,7 @@ async def _delete(client: CommandRunner, words: Sequence[str], *, yes: bool, dry
     client.show.notice(N_("This permanently deletes them, with all their posts and attachments."))
     if not await client.approve_plan(yes=yes, dry_run=dry_run):
         return EXIT_OK
-    done = await _apply_to_each(
-        client,
-        items,
-        lambda name: finish_deletion(client, name, client.board.delete_trashed(name)),
-        "deleted",
-    )
+    done = await _apply_to_each(client, items, client.board.delete_trashed, "deleted")
     client.show.say(N_("Permanently deleted: {number} of {total}."), number=done, total=len(items))
     return EXIT_OK if done == len(items) else EXIT_REFUSED
 
