@@ -520,12 +520,15 @@ def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[i
 
 
 def with_attachments(connection: apsw.Connection, posts: Iterable[Post]) -> set[tuple[str, int]]:
-    """Return the stream and ``seq`` of the posts with attachments, among these posts or between them."""
+    """Return the stream and ``seq`` of those of the posts that have attachments."""
     seqs: defaultdict[str, list[int]] = defaultdict(list)
     for post in posts:
         seqs[post.stream].append(post.seq)
-    statement = "SELECT stream, seq FROM attachments WHERE stream = ? AND seq BETWEEN ? AND ?"
-    rows: Any = connection.executemany(statement, [(name, min(one), max(one)) for name, one in seqs.items()])
+    # The "+" makes SQLite scan the range, which is usually empty, instead of looking up each post.
+    statement = """SELECT stream, seq FROM attachments
+        WHERE stream = ? AND seq BETWEEN ? AND ? AND +seq IN (SELECT value FROM json_each(?))"""
+    ranges = [(name, min(each), max(each), json.dumps(each)) for name, each in seqs.items()]
+    rows: Any = connection.executemany(statement, ranges)
     return set(rows)
 
 
