@@ -12,6 +12,7 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.logger import Logger
 
 from bulletin.cli.arguments import CHANNEL
+from bulletin.cli.chat.contact_warning import ContactWarning
 from bulletin.cli.chat.draft_warning import DraftWarning
 from bulletin.cli.chat.first_channel import obvious_channel
 from bulletin.cli.chat.groups import Groups
@@ -93,6 +94,7 @@ class Session:
         self.outbox = Outbox(self.board, self.subscriptions, self.people, self._state, exact=exact)
         self._groups = Groups(self.board, self.people, self.subscriptions)
         self._draft_warning = DraftWarning(self.board)
+        self._contact_warning = ContactWarning(self.board)
         self.presence: Presence | None = None
         self.has_quit = False
         """Whether the user has quit."""
@@ -122,10 +124,12 @@ class Session:
         shown = [f"{mark} {self.show.summary(entry.request)}" for entry in entries[:PENDING_ROWS_MAX]]
         if more := len(entries) - len(shown):
             shown.append(self.show.language.count("({number} more)", "({number} more)", more))
-        return [((Style.WAITING, text),) for text in shown] + self._draft_warning.rows()
+        warnings = self._contact_warning.rows() or self._draft_warning.rows()
+        return [((Style.WAITING, text),) for text in shown] + warnings
 
     def on_input_changed(self, text: str) -> None:
         self._draft_warning.update(self.outbox.channel, text)
+        self._contact_warning.update(self.outbox.channel, text)
 
     def completions(self, before: str) -> Iterator[Completion]:
         """Yield the completions for the text before the cursor, using the cached names."""
@@ -188,6 +192,7 @@ class Session:
         """Start the timers, and show the unread counts and a hint on how to begin."""
         show, client = self.show, self.client
         self.presence = Presence(client)
+        self._contact_warning.update(self.outbox.channel)
         client.every(SAVE_STATE_INTERVAL_SECONDS, self.save_state)
         client.every(
             SAVE_POSITIONS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.positions.save())
@@ -313,7 +318,9 @@ class Session:
                 await self._run_command(parsed, text)
             elif parsed is not None:
                 self.post(parsed)
-        if not self.is_interactive:
+        if self.is_interactive:
+            self._contact_warning.update(self.outbox.channel)
+        else:
             await self.outbox.drained
 
     def post(self, text: str, request: Callable[[str, str], QueuedRequest] | None = None) -> None:
