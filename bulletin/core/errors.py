@@ -888,7 +888,7 @@ class Reason(Enum):
         "contato_restrito",
         (
             "Este mural não permite mensagens privadas entre estas pessoas. "
-            "Escreva na sua turma ou para um professor."
+            "Escreva na sua turma ou para um docente."
         ),
         (
             "This board doesn't allow private messages between these people. "
@@ -898,8 +898,8 @@ class Reason(Enum):
     NEEDS_TEACHER = (
         "falta_professor",
         (
-            "Este canal é só para leitura até que um professor participe dele e o aprove. "
-            "Peça a um professor ou administrador."
+            "Este canal é só para leitura até que um docente participe dele e o aprove. "
+            "Peça a um docente ou administrador."
         ),
         (
             "This channel is read-only until a teacher is in it and has approved it. "
@@ -909,8 +909,8 @@ class Reason(Enum):
     TEACHERS_ONLY = (
         "so_professores",
         (
-            "Neste mural, só professores criam canais e espaços e decidem quem entra neles. "
-            "Peça a um professor."
+            "Neste mural, só docentes criam canais e espaços e decidem quem entra neles. "
+            "Peça a um docente."
         ),
         "On this board, only teachers create channels and spaces, and decide who joins them. Ask a teacher.",
     )

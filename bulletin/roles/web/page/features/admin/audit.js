@@ -3,6 +3,7 @@
 
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { isPermanent } from '../../model/mute-durations.js';
+import { hasTeachers } from '../../model/names/teachers.js';
 import { time } from './times.js';
 
 /**
@@ -90,6 +91,8 @@ const ENGLISH = {
   convida: '{by} allowed {whom} to invite people',
   'convida off': '{by} no longer allows {whom} to invite people',
   'link = teacher': '{by} created an invitation for a teacher',
+  teacher: '{by} made {whom} a teacher',
+  'teacher off': '{by} revoked the teacher’s role of {whom}',
   aceitar_convite: '{whom} became a teacher with an invitation from {by}',
   'finalidade = escola': '{by} set the purpose of the board: a school',
   'finalidade = universidade': '{by} set the purpose of the board: a university',
@@ -178,8 +181,8 @@ const say = sentenceTable(ENGLISH, {
   'politica = contas': '{by} permitiu a entrada de qualquer pessoa com senha',
   'politica = convite': '{by} restringiu o mural a pessoas convidadas',
   'contato = todos': '{by} permitiu mensagens privadas entre todos',
-  'contato = colegas': '{by} limitou as mensagens privadas a colegas de turma e professores',
-  'contato = professores': '{by} limitou as mensagens privadas a conversas com professores',
+  'contato = colegas': '{by} limitou as mensagens privadas a colegas de turma e docentes',
+  'contato = professores': '{by} limitou as mensagens privadas a conversas com docentes',
   'contato off': '{by} restaurou o padrão de quem pode trocar mensagens privadas: todos',
   aprovado: '{by} aprovou {channel}',
   'aprovado off': '{by} retirou a aprovação de {channel}',
@@ -238,6 +241,8 @@ const say = sentenceTable(ENGLISH, {
   convida: '{by} permitiu que {whom} convide pessoas',
   'convida off': '{by} não permite mais que {whom} convide pessoas',
   'link = teacher': '{by} criou um convite para docente',
+  teacher: '{by} tornou {whom} docente',
+  'teacher off': '{by} revogou o papel de docente de {whom}',
   aceitar_convite: '{whom} tornou-se docente com um convite de {by}',
   'finalidade = escola': '{by} definiu a finalidade do mural: uma escola',
   'finalidade = universidade': '{by} definiu a finalidade do mural: uma universidade',
@@ -320,7 +325,8 @@ const say = sentenceTable(ENGLISH, {
  * @param {Entry} entry
  * @param {{user: (name: string) => string, channel: (name: string) => string}} shown How users and channels are named.
  */
-export function describeEntry({ user, ajuste: setting, canal, qual: which, valor: value }, shown) {
+export function describeEntry({ user, ajuste, canal, qual: which, valor: value }, shown) {
+  const setting = ajuste === 'convida' && hasTeachers() ? 'teacher' : ajuste;
   const until = setting === 'silenciado' && typeof value === 'number' ? value : 0;
   const variant = !value ? 'off' : isPermanent(until) ? 'permanent' : `= ${value}`;
   const keys = [`${setting} ${variant}`, canal ? setting : `${setting} without channel`, setting];

@@ -22,16 +22,16 @@ const say = sentenceTable(
       'A space with a teacher on its staff also counts as a class.',
   },
   {
-    classmates: 'Neste mural, alunos só trocam mensagens privadas com professores e colegas de turma.',
-    teachers: 'Neste mural, alunos só trocam mensagens privadas com professores.',
+    classmates: 'Neste mural, alunos só trocam mensagens privadas com docentes e colegas de turma.',
+    teachers: 'Neste mural, alunos só trocam mensagens privadas com docentes.',
     classmatesGroup: 'Este grupo é só para leitura, porque seus alunos não são todos da mesma turma.',
     teachersGroup:
-      'Este grupo é só para leitura. Um grupo precisa de um professor, e de alunos da mesma turma.',
-    channel: 'Este canal é só para leitura até que um professor participe dele e o aprove.',
+      'Este grupo é só para leitura. Um grupo precisa de um docente, e de alunos da mesma turma.',
+    channel: 'Este canal é só para leitura até que um docente participe dele e o aprove.',
     approve: 'Aprovar',
     approveTitle: 'Aprovar {name}?',
-    approveHelp: 'Os membros poderão escrever uns aos outros aqui, enquanto houver um professor ' +
-      'entre eles. Um espaço com um professor na equipe também conta como turma.',
+    approveHelp: 'Os membros poderão escrever uns aos outros aqui, enquanto houver um docente ' +
+      'entre eles. Um espaço com um docente na equipe também conta como turma.',
   },
 );
 

@@ -42,7 +42,7 @@ export const say = sentenceTable({
   password: 'Sua senha neste mural',
   summaries: 'Enviar resumos',
   summariesHelp: 'No máximo alguns por dia, e só de notificações não lidas. Eles citam os avisos dos ' +
-    'professores e só contam o resto.',
+    'docentes e só contam o resto.',
   resets: 'Permitir redefinir minha senha por e-mail',
   resetsHelp: 'Qualquer pessoa que leia essa caixa de e-mail poderá entrar na sua conta.',
   sendCode: 'Enviar código',
