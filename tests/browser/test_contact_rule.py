@@ -53,3 +53,22 @@ class ContactRuleTests(BrowserCase):
         write("set_roles", **prof, space="turma", members=["bia"])
         pupil.wait_until_gone("#contact-notice")
         pupil.expect_value("#text").to_equal("rascunho")
+
+        write("set", **prof, setting="contato", value="professores")
+        pupil.find("#contact-notice")
+        pupil.run("location.hash = '#turma'")
+        pupil.find("#space-open").click()
+        pupil.find("#space-members .person[data-user=caio]").click()
+        pupil.find("#card-restricted")
+        pupil.find("#card-remove")
+        refused = (
+            "#card-write, #card-promote, #space-members .add, #space-members select:has([value=dono]), "
+            "#create-invitation, #add-channel"
+        )
+        visible = f"return [...document.querySelectorAll('{refused}')].filter(e => e.checkVisibility())"
+        pupil.expect(lambda: pupil.run(visible)).to_equal([])
+        pupil.find("#person-card header button").click()
+        for position, shown in (2, "#space-panel .caution"), (3, "#archive-space"):
+            pupil.find(f"#space [role=tab]:nth-child({position})").click()
+            pupil.find(shown)
+            pupil.expect(lambda: pupil.run(visible)).to_equal([])

@@ -54,6 +54,7 @@ class SchoolTests(BrowserCase):
         head, teacher = self.head, self.person("marta", language=self.language, size=(375, 700))
         self.fill_in_setup("escola")
         self.check_screen(head, "school-setup")
+        self.assertFalse(head.run("return document.querySelector('#setup-channels').checkVisibility()"))
         click(head, "#setup > button")
         head.menu_entry("#open-board").click()
         self.assertEqual(self.stored(), PROPOSED)

@@ -454,6 +454,7 @@ export class Chat {
         react: (post, emoji) => this.actions.react(post, emoji),
         vote: async (post, options) => this.sender.change('vote', post, { options }),
         pins: this.topic.pins,
+        isReadOnly: () => Boolean(this.topic.contactNotice),
         missing: () => toast(say('noPost')),
         chain,
         root: this.threads.rootAt(chain),
@@ -532,7 +533,8 @@ export class Chat {
       const { chain, isThreaded } = conversation;
       if (chain) find('chain-back').href = isThreaded ? address(conversation.name) : this.#postAddress({ name: conversation.name, post: chain.seq });
       this.threads.show(chain?.first);
-      this.threadButtons.show(chain?.root, { isThreaded, moderates: this.topic.moderates });
+      const { moderates, contactNotice } = this.topic;
+      this.threadButtons.show(chain?.root, { isThreaded, moderates, isReadOnly: Boolean(contactNotice) });
       find('new-poll').hidden = conversation.name[0] !== '#';
       showHeading(this.board, conversation, this.composer); // the title may have changed
       const below = chain ? 0 : this.board.unread.count(conversation.name);

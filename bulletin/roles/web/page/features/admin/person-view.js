@@ -21,7 +21,8 @@ const INVITING_WORDS = /** @type {const} */ ({
   title: 'inviting', grant: 'allowInviting', revoke: 'forbidInviting', on: 'mayInvite', off: 'mayNotInvite',
 });
 const TEACHER_WORDS = /** @type {const} */ ({
-  title: 'teacher', grant: 'makeTeacher', revoke: 'revokeTeacher', on: 'teacherHelp', off: 'teacherHelp',
+  title: 'teacher', grant: 'makeTeacher', revoke: 'revokeTeacher',
+  on: 'revokeTeacherHelp', off: 'teacherHelp',
 });
 
 /**

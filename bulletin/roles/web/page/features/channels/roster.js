@@ -138,7 +138,7 @@ export class Roster {
     this.members.hidden = false;
     this.members.firstChild.textContent =
       isUnlisted ? say('members') : sayOfChannels('memberCount', { count });
-    this.members.querySelector('.add').hidden = !this.#mayEnrol;
+    this.members.querySelector('.add').hidden = !this.#mayEnrol || board.isRestricted;
     this.#search.hidden = count <= FEW && !settings.espaco && !words.length;
     this.expand.hidden = this.#isExpanded || listed.length >= total;
     this.expand.textContent = say('allMembers', { count: total });
@@ -154,9 +154,10 @@ export class Roster {
    * @param {(user: string) => HTMLElement} create
    */
   #fill(form, users, stateOf, create) {
-    const { owns, moderates } = this.view.source;
+    const { board: { isRestricted }, source: { owns, moderates } } = this.view;
+    const rights = [owns, moderates, isRestricted];
     const rows = users.map((user) =>
-      ({ user, key: JSON.stringify([user, displayName(user), stateOf(user), owns, moderates]) }));
+      ({ user, key: JSON.stringify([user, displayName(user), stateOf(user), rights]) }));
     arrange(form.querySelector('.rows'), rows, (/** @type {{user: string}} */ { user }) => create(user));
   }
 
@@ -174,9 +175,10 @@ export class Roster {
     if (!source.owns && !(this.#mayEnrol && role === 'membro')) return personRow(user, label);
     const remove = rowButton('remove', 'removeWho', user, () => this.#remove(user));
     Object.assign(remove, { className: 'plain icon', title: say('remove') }).replaceChildren(icon(CLOSE));
-    if (!source.owns) return personRow(user, label, remove);
+    const highest = Object.keys(ROLES).indexOf(board.isRestricted ? role : 'dono'); // only teachers promote
+    if (!source.owns || !highest) return personRow(user, label, remove);
     const select = element('select', { 'aria-label': say('roleOf', { name: displayName(user) }) },
-      ...Object.entries(ROLES).map(([value, name]) =>
+      ...Object.entries(ROLES).slice(0, highest + 1).map(([value, name]) =>
         element('option', { value, defaultSelected: value === role }, say(name))));
     select.onchange = () => {
       this.#askToChangeRole(user, role, select.value);

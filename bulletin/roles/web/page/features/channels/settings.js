@@ -84,6 +84,13 @@ export class Settings {
     find('settings-form').hidden = find('settings-edit').hidden = !describes;
     find('settings-edit').textContent = say(owns ? 'editChannel' : 'editTopic');
     for (const each of this.dialog.querySelectorAll('.for-owners')) each.hidden = !owns;
+    const [{ isRestricted }, isReadOnly] = [this.board, Boolean(this.topic.contactNotice)];
+    find('settings-private').parentElement.hidden ||= isRestricted;
+    find('settings-name').parentElement.hidden ||= isRestricted && isReadOnly;
+    find('settings-topic').parentElement.hidden = isRestricted && isReadOnly;
+    find('settings-edit').hidden ||= isRestricted && isReadOnly;
+    find('settings-form').hidden ||= isRestricted && isReadOnly && !owns;
+    this.dialog.querySelector('#webhooks .add').hidden = isReadOnly;
     this.space.show(this.topic);
     const space = settings.espaco;
     if (!space) return this.roster.show();

@@ -20,10 +20,13 @@ export class Conversation {
    * name: '#geral' or '@bia'. changed() is called when there is something else to see.
    * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back; vote(post, choices) votes.
    * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
+   * isReadOnly() says whether the contact rule forbids writing here.
    * `root`: that chain's first post, if it is known.
    * `isThreaded`: the channel is, so the chain has a read position of its own.
    */
-  constructor(name, { board, log, sender, changed, actions, react, vote, pins, missing, chain, root, isThreaded = false }) {
+  constructor(name, { board, log, sender, changed, actions, react, vote, pins, missing, chain, root,
+    isThreaded = false, isReadOnly = () => false }) {
+    this.isReadOnly = isReadOnly;
     Object.assign(this, { name, board, log, sender, changed, actions, react, vote, pins, missing, isThreaded });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
@@ -388,7 +391,8 @@ export class Conversation {
     this.sent = this.sent.filter((entry) => !there.has(entry.id));
     const belongs = (entry) => entry.to === this.name && (!this.chain || entry.reply === this.chain.root?.seq || this.posts.items.some((post) => post.seq === entry.reply));
     const waiting = [...this.sent, ...this.sender.outbox.entries()].filter(belongs);
-    const { name, board, actions, react, archived } = this;
+    const { name, board, actions, react } = this;
+    const archived = this.archived || this.isReadOnly(); // either disables reactions and votes
     const { user: me, people } = board;
     this.counts?.update();
     const isCurrent = this.open && board.isLoaded && board.exists(name) && !this.loading && !this.isOutdated;

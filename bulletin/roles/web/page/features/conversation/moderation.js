@@ -75,7 +75,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   return name === board.user ? [] : [
     mayMute && !isMuted && change('mute', 'silenciado', () => Number(duration.value), duration),
     mayMute && isMuted && change('unmute', 'silenciado', () => null),
-    mayAssign && role !== 'moderador' && change('promote', 'papel', () => 'moderador'),
+    mayAssign && !board.isRestricted && role !== 'moderador' && change('promote', 'papel', () => 'moderador'),
     mayAssign && role === 'moderador' && change('demote', 'papel', () => 'membro'),
     !space && mayAssign && role && settings.privado && change('remove', 'papel', () => null),
     space && role && (mayAssign || (moderates && role === 'membro'))

@@ -1,7 +1,7 @@
 // @ts-check
 // The card that a click on a person's name opens: who that is, as the board knows them now.
 
-import { read } from '../../api/ask.js';
+import { ignoreRefusal, read } from '../../api/ask.js';
 import { address } from '../../basics/address.js';
 import { element } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
@@ -66,7 +66,10 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
       dialog.close();
       navigate(address(`@${user}`));
     };
-    dialog.append(element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
+    const verdict = board.isRestricted && (await read('check_contact', { with: user }).catch(ignoreRefusal));
+    dialog.append(verdict?.allowed === false
+      ? element('p', { id: 'card-restricted', className: 'muted' }, say('mayNotWrite'))
+      : element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
     // Only a member can be removed, and a large channel's brief settings don't name them.
     const complete =
       moderates && settings.total_membros ? (await read('settings', { channel })).settings : settings;

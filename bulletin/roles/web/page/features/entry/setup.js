@@ -123,7 +123,14 @@ export async function setUp({ key }, knownUser) {
   const asksPurpose = !about.has_administrator;
   const fields =
     [labelled(say('boardName'), board), founder, ...(asksPurpose ? choice.fields : []), policies];
-  if (channelPolicy) fields.push(channelPolicyChoice('setup-channels', channelPolicy));
+  if (channelPolicy) {
+    const channels = channelPolicyChoice('setup-channels', channelPolicy);
+    // Under a contact rule, pupils create no channels, whatever this field says.
+    for (const field of choice.fields) {
+      field.addEventListener('change', () => (channels.hidden = choice.accepted().has('contato')));
+    }
+    fields.push(channels);
+  }
   const texts = { title: say('setupTitle'), help: say('setupHelp'), action: say('setUp') };
   const user = await showScreen({ id: 'setup', ...texts, fields, mayCancel: Boolean(knownUser), submit });
   if (asksPurpose) await savePurpose(user, choice).catch((error) => explainUnsaved(reason(error)));

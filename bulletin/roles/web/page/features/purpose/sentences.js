@@ -28,7 +28,8 @@ export const say = sentenceTable({
   review: 'Review',
   whoTeaches: 'Who is a teacher?',
   whoTeachesHelp: 'The ticked people have the badge “Teacher”, and can invite newcomers. '
-    + 'A pupil can own a space too, so tick only people whom you know.',
+    + 'A pupil can own a space too, so tick only people whom you know. '
+    + 'If private messages are restricted, a class without a teacher becomes read-only.',
   nobody: 'There are no teachers yet. Invite them under “Invite people” in your menu.',
   owns: 'Owner of {spaces}',
   evidenceDays: 'Days to keep a reported post after its deletion',
@@ -61,7 +62,8 @@ export const say = sentenceTable({
   review: 'Revisar',
   whoTeaches: 'Quem é docente?',
   whoTeachesHelp: 'As pessoas marcadas têm o selo “Docente” e podem convidar pessoas novas. '
-    + 'Um aluno também pode ser dono de um espaço, então marque só quem você conhece.',
+    + 'Um aluno também pode ser dono de um espaço, então marque só quem você conhece. '
+    + 'Com as mensagens privadas restritas, uma turma sem docente fica só para leitura.',
   nobody: 'Ainda não há docentes. Convide-os em “Convidar pessoas”, no seu menu.',
   owns: 'Responsável por {spaces}',
   evidenceDays: 'Dias para guardar uma mensagem denunciada depois de apagada',

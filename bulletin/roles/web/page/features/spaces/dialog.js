@@ -120,7 +120,8 @@ export class SpaceDialog extends TabbedDialog {
     question({
       title: sayOfModeration('removeQuestion', names),
       help: say('removeHelp') + (shown?.settings.silencio_oculto ? `\n\n${sayCommon('removalIdentifies')}` : ''),
-      details: hasLinks ? [element('label', { className: 'tick' }, replaces, say('replaceLink'))] : [],
+      details: hasLinks && !board.isRestricted
+        ? [element('label', { className: 'tick' }, replaces, say('replaceLink'))] : [],
       button: sayCommon('remove'),
       send,
     });
@@ -159,12 +160,16 @@ export class SpaceDialog extends TabbedDialog {
   #linksTab() {
     const view = invitations(this, { space: this.channel });
     const caution = element('p', { className: 'caution' });
+    const [help, controls] = view.content.children;
     view.content.prepend(caution);
     const load = async () => {
       const { politica: policy, administrador: administers, convida: mayInvite } = this.host.board.settings;
       const isArchived = Boolean(this.settings.arquivado);
       const createsAccounts = policy !== 'convite' || administers || mayInvite;
-      caution.textContent = isArchived ? say('linksStopped') : createsAccounts ? '' : say('onlyAccounts');
+      const { isRestricted } = this.host.board;
+      const limit = isRestricted ? say('onlyTeachersInvite') : createsAccounts ? '' : say('onlyAccounts');
+      caution.textContent = isArchived ? say('linksStopped') : limit;
+      help.hidden = controls.hidden = isRestricted;
       view.content.querySelector('#create-invitation').disabled = isArchived;
       await view.load();
     };

@@ -20,6 +20,8 @@ export const say = sentenceTable({
     + 'Their posts stay.',
   replaceLink: 'Also replace the invitation link, so that they can’t return under another name',
   linksStopped: 'This space is archived, so its links don’t work.',
+  onlyTeachersInvite: 'On this board, only teachers invite and add people. You can revoke a link here.',
+  onlyTeachersReopen: 'This space is archived. Ask a teacher or an administrator to reopen it.',
   onlyAccounts: 'Your links work only for people who have an account. To invite newcomers, '
     + 'ask an administrator for permission.',
   rename: 'Rename',
@@ -64,6 +66,8 @@ export const say = sentenceTable({
     + 'As mensagens dela ficam.',
   replaceLink: 'Trocar também o link de convite, para que ela não volte com outro nome',
   linksStopped: 'Este espaço está arquivado, então os links dele não funcionam.',
+  onlyTeachersInvite: 'Neste mural, só docentes convidam e incluem pessoas. Aqui você pode revogar um link.',
+  onlyTeachersReopen: 'Este espaço está arquivado. Peça a um docente ou administrador que o reabra.',
   onlyAccounts: 'Seus links só funcionam para quem já tem conta. Para convidar pessoas novas, '
     + 'peça permissão a quem administra o mural.',
   rename: 'Renomear',

@@ -46,13 +46,17 @@ export function settingsTab(view) {
     const isArchived = Boolean(view.settings.arquivado);
     const own = [...board.spaces.keys()].filter((channel) => board.spaces.get(channel) === space);
     const titles = inSpaceOrder(board, own).map((channel) => board.title(`#${channel}`)).join(', ');
-    name.update({ label: say('rename'), explanation: view.title() });
+    const isReadOnly = board.isRestricted && !isArchived && view.settings.pode_publicar === false;
+    name.update({ label: say('rename'), explanation: view.title(), disabled: isReadOnly });
     channels.update({
       label: sayCommon('newChannel'), explanation: say('channelsHelp', { titles }), disabled: isArchived,
+      hidden: board.isRestricted,
     });
+    const needsTeacher = isArchived && board.isRestricted;
     term.update({
       label: say(isArchived ? 'reopen' : 'archive'),
-      explanation: say(isArchived ? 'reopenHelp' : 'archiveHelp'),
+      explanation: say(needsTeacher ? 'onlyTeachersReopen' : isArchived ? 'reopenHelp' : 'archiveHelp'),
+      disabled: needsTeacher,
     });
   };
   show();

@@ -47,15 +47,16 @@ export class ThreadButtons {
 
   /**
    * @param {Post | undefined} first The first post of the open thread, if that is loaded.
-   * @param {{isThreaded: boolean, moderates: boolean}} channel
+   * @param {{isThreaded: boolean, moderates: boolean, isReadOnly: boolean}} channel
    */
-  show(first, { isThreaded, moderates }) {
+  show(first, { isThreaded, moderates, isReadOnly }) {
     const { board } = this;
     const root = first && withChanges(first, this.hooks.pending(), board.user);
     this.#root = root;
     this.#state.hidden = !(isThreaded && root?.resolved);
     this.#follow.hidden = !root;
     this.#resolve.hidden = !(root && isThreaded && !root.deleted && !root.responde && !board.archived.has(root.channel ?? '') && (moderates || this.#isMine(root)));
+    this.#resolve.hidden ||= isReadOnly;
     if (!root) return;
     const follows = this.#follows(root);
     paint(this.#follow, LEVEL_ICONS[follows ? MENTIONS : MUTED], say(follows ? 'unfollow' : 'follow'));

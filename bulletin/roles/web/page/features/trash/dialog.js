@@ -130,7 +130,8 @@ class TrashDialog {
     ];
     const name = item.trashed_by ? displayName(item.trashed_by) : say('operator');
     const origin = say('trashed', { name, date: date(item.trashed_at), until: date(item.expires_at) });
-    const state = item.deleting ? say('deleting') : item.may_restore ? origin : `${origin} ${say('held')}`;
+    const mayRestore = item.may_restore && !this.board.isRestricted;
+    const state = item.deleting ? say('deleting') : mayRestore ? origin : `${origin} ${say('held')}`;
     /** @type {(action: 'restore' | 'delete', className: string, onclick: () => unknown) => HTMLElement} */
     const button = (action, className, onclick) => element('button',
       { type: 'button', className, onclick, 'aria-label': `${say(action)}: ${titleOf(item)}` }, say(action));
@@ -139,7 +140,7 @@ class TrashDialog {
         element('small', { className: 'muted' }, facts.filter(Boolean).join(' · ')),
         element('small', { className: 'muted' }, state)),
       element('div', { hidden: item.deleting || !item.may_restore },
-        button('restore', 'restore', () => this.#restore(item)),
+        mayRestore ? button('restore', 'restore', () => this.#restore(item)) : '',
         button('delete', 'plain', () => confirmDeletion(titleOf(item), () => this.#delete(item)))));
   }
 
