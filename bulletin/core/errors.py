@@ -908,10 +908,7 @@ class Reason(Enum):
     )
     TEACHERS_ONLY = (
         "so_professores",
-        (
-            "Neste mural, só docentes criam canais e espaços e decidem quem entra neles. "
-            "Peça a um docente."
-        ),
+        "Neste mural, só docentes criam canais e espaços e decidem quem entra neles. Peça a um docente.",
         "On this board, only teachers create channels and spaces, and decide who joins them. Ask a teacher.",
     )
     CONTACT_OPEN_POLICY = (
