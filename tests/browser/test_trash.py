@@ -37,6 +37,7 @@ class TrashTests(BrowserCase):
 
         ana.wait_until_gone("#question")
         ana.find("#trash [data-name='fisica-conversa'] .plain").click()
+        ana.wait_until(lambda: "Física 7B" in ana.find("#question").text, "the channel's space")
         ana.confirm()
         ana.wait_until_gone("#trash li")
         self.assertEqual(write("channels", **member)["channels"], ["geral", "fisica", "fisica-duvidas"])

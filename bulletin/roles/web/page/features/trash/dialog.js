@@ -16,7 +16,7 @@ import { say } from './sentences.js';
  * @typedef {import('../../state/store.js').Store} Store
  * @typedef {{name: string, title: string, is_space: boolean, space: string, member_count: number,
  *   posts: number, file_bytes: number, trashed_by: string, trashed_at: number, expires_at: number,
- *   may_restore: boolean, deleting: boolean, keep_days?: number}} Item
+ *   may_restore: boolean, deleting: boolean, keep_days?: number, last_post_at?: number}} Item
  */
 
 const UNFILTERED_MAX = 8;
@@ -127,7 +127,8 @@ class TrashDialog {
       item.is_space && say('members', { count: item.member_count }),
       say('posts', { count: item.posts }),
       item.file_bytes && size(item.file_bytes),
-    ];
+      item.last_post_at && say('lastPost', { date: date(item.last_post_at) }),
+    ].filter(Boolean).join(' · ');
     const name = item.trashed_by ? displayName(item.trashed_by) : say('operator');
     const origin = say('trashed', { name, date: date(item.trashed_at), until: date(item.expires_at) });
     const mayRestore = item.may_restore && !this.board.isRestricted;
@@ -137,11 +138,13 @@ class TrashDialog {
       { type: 'button', className, onclick, 'aria-label': `${say(action)}: ${titleOf(item)}` }, say(action));
     return element('li', { 'data-name': item.name },
       element('div', {}, element('strong', { dir: 'auto' }, titleOf(item)),
-        element('small', { className: 'muted' }, facts.filter(Boolean).join(' · ')),
+        element('small', { className: 'muted' }, facts),
         element('small', { className: 'muted' }, state)),
       element('div', { hidden: item.deleting || !item.may_restore },
         mayRestore ? button('restore', 'restore', () => this.#restore(item)) : '',
-        button('delete', 'plain', () => confirmDeletion(titleOf(item), () => this.#delete(item)))));
+        // The question repeats the facts, because many classes have a channel with the same title.
+        button('delete', 'plain', () =>
+          confirmDeletion(titleOf(item), () => this.#delete(item), [element('p', {}, facts)]))));
   }
 
   /** @param {Item} item */
