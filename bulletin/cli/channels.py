@@ -89,7 +89,9 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
         if client.link.caller.token:  # Deleting a space's first channel deletes the space.
             trashed = await if_supported(client.board.trashed())
             trash.warn_of_trashed_channels(client, trashed or (), [channel])
-        await trash.offer_trash(client, "channel", channel, "trash")
+            is_space = await if_supported(client.board.spaces([channel]))
+            words = ("space", "trash", channel) if is_space else ("channel", channel, "trash")
+            await trash.offer_trash(client, *words)
         await client.confirm(N_("Continue? [y/N]"))
     await client.board.set(REMOVED, True, channel=channel)
     client.show.say(N_("{channel} was deleted."), channel=channel)

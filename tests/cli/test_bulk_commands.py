@@ -134,6 +134,7 @@ class TrashTests(BulkCase):
         for line in "space delete 7A", "channel 7A delete":
             self.do(line, status=1)  # Nobody confirms it.
             self.assertIn("7A/Chat", " ".join(self.screen.stderr_lines), line)
+            self.assertIn("space trash 7A", " ".join(self.screen.stderr_lines), line)
 
     def test_a_path_into_the_trash_suggests_no_other_channel(self):
         self.do("space create 7A", "space create 7B", "space rename 7A 8A", "channel 7A/Chat trash --yes")
