@@ -9,8 +9,12 @@ const TESTS = 'tests/browser/unit/**/*.js';
 // A script may import only from its own layer and from earlier ones.
 const LAYERS = ['basics', 'api', 'model', 'state', 'widgets', 'features', 'app', 'cluster', 'laboratory'];
 const WITHOUT_DOM = ['api', 'model', 'state'];
-// These features build on many others, so an import from another feature would close a circle.
-const TOP_FEATURE = /^\.\.\/(spaces|sso)\//;
+// Likewise, a feature may import only from earlier features. Those in one entry import each other.
+const FEATURES = [
+  'account', 'bots', 'email', 'groups', 'pins', 'polls', 'privacy', 'push', 'trash', 'voice', 'welcome',
+  'admin entry purpose', 'person', 'reports', 'inbox', 'conversation', 'threads', 'questions',
+  'composer pasting', 'channels', 'sidebar', 'home', 'spaces', 'sso',
+];
 
 // These predate the linter. Only their imports are checked.
 const UNTYPED = [
@@ -25,17 +29,22 @@ const UNTYPED = [
   'widgets/posts/pictures', 'widgets/question',
 ].map((name) => `${PAGE}/${name}.js`);
 
-const layerOf = (path) => relative(PAGE, path).split(sep)[0];
+const foldersOf = (path) => relative(PAGE, path).split(sep);
+const rankOf = (feature) => FEATURES.findIndex((entry) => entry.split(' ').includes(feature));
 
 const layers = {
   create: (context) => ({
     'ImportDeclaration, ImportExpression'({ source }) {
-      const from = layerOf(context.filename);
-      const to = layerOf(resolve(dirname(context.filename), source.value));
+      const [from, fromFeature] = foldersOf(context.filename);
+      const [to, toFeature] = foldersOf(resolve(dirname(context.filename), source.value));
       const isAllowed = LAYERS.slice(0, LAYERS.indexOf(from) + 1).includes(to)
-        && !TOP_FEATURE.test(source.value)
         && !(WITHOUT_DOM.includes(from) && source.value.endsWith('/dom.js'));
       if (!isAllowed) context.report({ node: source, message: `The layer "${from}" must not import this.` });
+      if (from !== 'features' || to !== 'features' || fromFeature === toFeature) return;
+      if (rankOf(toFeature) < 0 || rankOf(toFeature) > rankOf(fromFeature)) {
+        const message = `"${toFeature}" must precede "${fromFeature}" in FEATURES of eslint.config.js.`;
+        context.report({ node: source, message });
+      }
     },
   }),
 };

@@ -19,14 +19,13 @@ import { showReadOnly } from '../features/composer/read-only-notice.js';
 import { Sender } from '../features/composer/sender.js';
 import { Unsent } from '../features/composer/unsent.js';
 import { Conversation } from '../features/conversation/conversation.js';
-import { showHeading } from '../features/conversation/heading.js';
 import { Log } from '../features/conversation/log.js';
-import { openCard } from '../features/conversation/person-card.js';
 import { PostActions } from '../features/conversation/post-actions.js';
 import { GroupMembers } from '../features/groups/members.js';
 import { NewMessage } from '../features/groups/new-message.js';
 import { Inbox } from '../features/inbox/inbox.js';
 import { Search } from '../features/inbox/search.js';
+import { openCard } from '../features/person/person-card.js';
 import { createPoll } from '../features/polls/create.js';
 import { say as sayOfCatchUp } from '../features/sidebar/sentences.js';
 import { Sidebar } from '../features/sidebar/sidebar.js';
@@ -50,6 +49,7 @@ import { spokenAuthor } from '../widgets/people/badge.js';
 import { retryFiles } from '../widgets/posts/pictures.js';
 import { reason } from '../widgets/question.js';
 import { toast } from '../widgets/toast.js';
+import { showHeading } from './heading.js';
 import { noteServedBuild } from './new-build.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it

@@ -6,7 +6,7 @@ import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 
 /**
- * @typedef {import('../conversation/moderation.js').Channel} Channel
+ * @typedef {import('../person/moderation.js').Channel} Channel
  *
  * @typedef {object} ChannelView A dialog about a channel or a space.
  * @property {import('../../state/store.js').Store} board

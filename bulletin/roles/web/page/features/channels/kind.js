@@ -6,9 +6,6 @@ import { say } from '../threads/sentences.js';
 
 /** @typedef {'discussion' | 'announcements' | 'threads'} Kind */
 
-/** A drawing for `icon`. */
-export const THREADS_SIGN = 'M2.5 3.5h11v7.5H8l-3 2.5V11H2.5zM16 7.5h1.5V15H15v2.5L12 15H9v-1.2';
-
 /** @type {Kind[]} */
 const KINDS = ['discussion', 'threads', 'announcements'];
 const SETTINGS = { announcements: 'anuncios', threads: 'fios' };

@@ -12,8 +12,8 @@ import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
 import { deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
-import { say as sayOfModeration } from '../conversation/moderation.js';
 import { removeFromSpace, rosterTitle } from '../../widgets/space-buttons.js';
+import { say as sayOfModeration } from '../person/moderation.js';
 import { attempt, onSubmit } from './forms.js';
 import { say as sayOfChannels } from './sentences.js';
 

@@ -19,6 +19,7 @@ import { withChanges } from '../../model/pending.js';
 import { questionBlocks } from '../../model/questions.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
+import { DRAWINGS } from '../../widgets/drawings.js';
 import { inColor } from '../../widgets/emoji/picker.js';
 import { avatar, botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
@@ -30,7 +31,7 @@ import { tableOf } from '../../widgets/posts/table.js';
 import { formula, render } from '../../widgets/posts/rendered.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { pollOf } from '../polls/view.js';
-import { Actions, DRAWINGS } from './actions.js';
+import { Actions } from './actions.js';
 import { labelChip } from './reaction-names.js';
 import { showUploadState } from './upload-state.js';
 

@@ -16,7 +16,7 @@ import { orOfferReload } from '../../widgets/lazy.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
-import { askToReveal } from '../questions/reveal.js';
+import { askToReveal } from '../person/reveal.js';
 import { openSheet } from './sheet.js';
 
 /** How long a post can be changed without a password. The board's clock may be a little ahead. */

@@ -5,11 +5,11 @@ import { element, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { displayName } from '../../model/names/directory.js';
 import { keyOf, reactionCount } from '../../model/reactions.js';
+import { DRAWINGS } from '../../widgets/drawings.js';
 import { COMMON, inColor } from '../../widgets/emoji/picker.js';
 import { showOnce } from '../../widgets/panel.js';
 import { shieldOf } from '../../widgets/people/badge.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
-import { DRAWINGS } from './actions.js';
 import { fetchWhoReacted, whoReacted } from './reaction-names.js';
 
 const QUICK = 6; // emoji that fit beside the button for all others on a narrow phone

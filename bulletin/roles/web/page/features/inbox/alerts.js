@@ -8,9 +8,9 @@ import { displayName } from '../../model/names/directory.js';
 import { groupLabel, notificationTitle } from '../../model/names/push-title.js';
 import { placeOf } from '../../model/places.js';
 import { isInBackground, notify, speak } from '../../widgets/attention.js';
+import { chime } from '../../widgets/chime.js';
 import { spokenAuthor } from '../../widgets/people/badge.js';
 import { isPushOn } from '../push/subscription.js';
-import { chime } from './chime.js';
 import { say } from './sentences.js';
 
 const GRACE_SECONDS = 0.5; // for another tab, in which the user is reading the post, to say so

@@ -6,11 +6,11 @@ import { coalesced } from '../../basics/coalesced.js';
 import { arrange, element, icon } from '../../basics/dom.js';
 import { spread } from '../../basics/spread.js';
 import { displayName } from '../../model/names/directory.js';
+import { DRAWINGS } from '../../widgets/drawings.js';
 import { panel, showBeside } from '../../widgets/panel.js';
 import { shieldOf } from '../../widgets/people/badge.js';
 import { preview, previewKey, renderedExcerpt } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
-import { DRAWINGS } from '../conversation/actions.js';
 import { say } from './sentences.js';
 
 export class Pins {

@@ -23,10 +23,6 @@ export const say = sentenceTable({
   similar: 'Similar questions',
   staysAnonymous: 'You reply anonymously here.',
   reopen: 'I still need help: reopen the question',
-  revealQuestion: 'Show who wrote this?',
-  revealHelp: 'The audit log records that you looked. Make sure that no pupil can see your screen.',
-  revealed: 'Classmates can work out who asked if this person is removed, is muted on the whole board, or '
-    + 'has their recent posts deleted. A mute in this channel or space stays hidden.',
 }, {
   title: 'Faça uma pergunta',
   titleForStaff: 'Comece um tópico',
@@ -48,8 +44,4 @@ export const say = sentenceTable({
   similar: 'Perguntas parecidas',
   staysAnonymous: 'Aqui você responde anonimamente.',
   reopen: 'Ainda preciso de ajuda: reabrir a pergunta',
-  revealQuestion: 'Ver quem escreveu isto?',
-  revealHelp: 'O registro de auditoria anota sua consulta. Confira se nenhum aluno vê sua tela.',
-  revealed: 'Os colegas podem deduzir quem perguntou se esta pessoa for removida, silenciada em todo o mural '
-    + 'ou tiver as mensagens recentes apagadas. Silenciar neste canal ou espaço fica oculto.',
 });

@@ -4,11 +4,11 @@
 import { element, find, icon } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { isInBackground, notify } from '../../widgets/attention.js';
+import { chime } from '../../widgets/chime.js';
 import { newCount } from '../../widgets/count.js';
+import { DRAWINGS } from '../../widgets/drawings.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { toast } from '../../widgets/toast.js';
-import { DRAWINGS } from '../conversation/actions.js';
-import { chime } from '../inbox/chime.js';
 import { isPushOn } from '../push/subscription.js';
 
 const say = sentenceTable(

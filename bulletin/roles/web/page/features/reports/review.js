@@ -15,7 +15,7 @@ import { readable } from '../../model/names/readable.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
-import { askToReveal } from '../questions/reveal.js';
+import { askToReveal } from '../person/reveal.js';
 import { formatDays, say } from './sentences.js';
 
 /**

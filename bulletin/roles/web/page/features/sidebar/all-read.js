@@ -3,11 +3,10 @@
 
 import { find, icon } from '../../basics/dom.js';
 import { savePositions } from '../../state/unread/requests.js';
+import { CHECKS } from '../../widgets/drawings.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
-
-export const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
 
 /**
  * Returns a function that updates the button, which is there only while something may be unread.

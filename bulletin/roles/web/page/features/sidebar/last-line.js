@@ -7,7 +7,7 @@ import { say as sayCommon, wanted } from '../../basics/sentences.js';
 import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { writtenAt } from '../../model/posts.js';
-import { DRAWINGS } from '../conversation/actions.js';
+import { DRAWINGS } from '../../widgets/drawings.js';
 import { say } from './sentences.js';
 
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@
 // The icon before a channel's name.
 
 import { icon } from '../../basics/dom.js';
-import { THREADS_SIGN } from '../channels/kind.js';
+import { THREADS_SIGN } from '../../widgets/drawings.js';
 
 /** @type {Record<string, string>} */
 const SIGNS = {

@@ -5,8 +5,8 @@ import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { size } from '../../model/files.js';
 import { durationInName, formatDuration } from '../../model/recordings.js';
+import { DRAWINGS } from '../../widgets/drawings.js';
 import { audioPlayer, pauseAudio } from '../../widgets/posts/audio-player.js';
-import { DRAWINGS } from '../conversation/actions.js';
 import { RecordingFailed, durationLimit, record } from './recorder.js';
 import { say } from './sentences.js';
 

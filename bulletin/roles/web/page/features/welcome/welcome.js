@@ -4,8 +4,8 @@
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { local } from '../../basics/storage.js';
+import { DRAWINGS } from '../../widgets/drawings.js';
 import { needsHomeScreen } from '../push/menu.js';
-import { CHECK } from '../threads/card.js';
 
 const say = sentenceTable({
   steps: 'Next steps', done: 'Done', dismiss: 'Dismiss',
@@ -34,7 +34,7 @@ export const STEPS_DISMISSED = 'steps-dismissed';
  */
 const step = (name, onclick) =>
   element('button', { type: 'button', id: `step-${name}`, className: 'plain', onclick },
-    element('span', { className: 'done', role: 'img', 'aria-label': say('done') }, icon(CHECK)),
+    element('span', { className: 'done', role: 'img', 'aria-label': say('done') }, icon(DRAWINGS.accept)),
     element('b', {}, say(name)),
     element('small', { className: 'muted' }, say(`${name}Help`)));
 

@@ -1,14 +1,14 @@
 // @ts-check
 // Names the open conversation in the heading, and in the labels around it.
 
-import { find } from '../../basics/dom.js';
-import { say } from '../../basics/sentences.js';
-import { say as sayOfQuestions } from '../questions/sentences.js';
-import { say as sayOfThreads } from '../threads/sentences.js';
+import { find } from '../basics/dom.js';
+import { say } from '../basics/sentences.js';
+import { say as sayOfQuestions } from '../features/questions/sentences.js';
+import { say as sayOfThreads } from '../features/threads/sentences.js';
 
 /**
  * Does nothing while the heading is current. The heading omits the space, which its tooltip names.
- * @param {import('../../state/store.js').Store} board
+ * @param {import('../state/store.js').Store} board
  * @param {{name: string, chain?: object, isThreaded: boolean}} conversation
  * @param {{call: (label: string) => void}} composer
  */

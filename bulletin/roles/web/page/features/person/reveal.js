@@ -3,11 +3,23 @@
 
 import { Refused, read, write } from '../../api/ask.js';
 import { find } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { loadNames } from '../../model/names/directory.js';
 import { question } from '../../widgets/question.js';
-import { openCard } from '../conversation/person-card.js';
-import { say } from './sentences.js';
+import { openCard } from './person-card.js';
+
+const say = sentenceTable({
+  revealQuestion: 'Show who wrote this?',
+  revealHelp: 'The audit log records that you looked. Make sure that no pupil can see your screen.',
+  revealed: 'Classmates can work out who asked if this person is removed, is muted on the whole board, or '
+    + 'has their recent posts deleted. A mute in this channel or space stays hidden.',
+}, {
+  revealQuestion: 'Ver quem escreveu isto?',
+  revealHelp: 'O registro de auditoria anota sua consulta. Confira se nenhum aluno vê sua tela.',
+  revealed: 'Os colegas podem deduzir quem perguntou se esta pessoa for removida, silenciada em todo o mural '
+    + 'ou tiver as mensagens recentes apagadas. Silenciar neste canal ou espaço fica oculto.',
+});
 
 /**
  * @param {import('../../state/store.js').Store} board

@@ -1,10 +1,16 @@
 // @ts-check
 // The sound for a hidden tab, and its switch in the avatar menu. Unlike notifications, it needs no HTTPS.
 
-import { element } from '../../basics/dom.js';
-import { local, onChange } from '../../basics/storage.js';
-import { addToMenu } from '../../widgets/menu.js';
-import { say } from './sentences.js';
+import { element } from '../basics/dom.js';
+import { sentenceTable } from '../basics/sentence-table.js';
+import { local, onChange } from '../basics/storage.js';
+import { addToMenu } from './menu.js';
+
+const say = sentenceTable({
+  sound: 'Sound in the background',
+}, {
+  sound: 'Som em segundo plano',
+});
 
 const SILENT = 'silent';
 const LAST_PLAYED = 'chimed'; // shared by all tabs, which would otherwise each play it
