@@ -55,6 +55,7 @@ interface Post {
   resolved?: boolean;
   /** The accepted answer of that thread. */
   accepted?: number;
+  accepted_by?: 'staff' | 'asker';
   /** `user` is the pseudonym of the person who asked its thread's question. */
   anonymous?: boolean;
   arquivos?: Attachment[];

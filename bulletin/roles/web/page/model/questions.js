@@ -1,8 +1,18 @@
 // @ts-check
-// The title of a question, and whether it waits for the staff.
+// The title of a question, its state, and how replies change that.
 
 import { formulaAround } from './formatting/formulas.js';
 import { blocks } from './formatting/markup.js';
+
+/**
+ * @typedef {object} Summary
+ * @property {number} replies
+ * @property {number} last
+ * @property {boolean} answered Whether the staff have replied.
+ * @property {number} [waiting_since] The asker's post that the staff have yet to reply to.
+ *
+ * @typedef {Summary & {post: Post}} Thread
+ */
 
 export const TITLE_LENGTH_MAX = 150;
 
@@ -39,4 +49,37 @@ export function stateOf({ post, answered, waiting_since: waitingSince }) {
   if (post.resolved) return 'resolved';
   if (waitingSince) return 'unanswered';
   return answered ? 'answered' : 'open';
+}
+
+/**
+ * Returns the key of the label for a question's accepted answer. Before level 22, nobody's role was stored.
+ * @param {Post} question
+ */
+export const acceptanceOf = ({ accepted_by: role }) =>
+  (role === 'staff' ? 'confirmedByStaff' : role === 'asker' ? 'acceptedByAsker' : 'acceptedAnswer');
+
+/** @type {(post: Post, moderators: string[]) => boolean} Only a member's question can wait for the staff. */
+export const isByMember = ({ user, bot, imported, administrator }, moderators) =>
+  !(bot || imported || administrator || moderators.includes(user));
+
+/** @type {(post: Post, moderators: string[]) => Summary} Returns the summary of a new thread. */
+export const firstSummary = (post, moderators) =>
+  ({ replies: 0, last: 0, answered: false, waiting_since: isByMember(post, moderators) ? post.seq : 0 });
+
+/**
+ * Adds a reply to its thread's summary, unless it is deleted or already counted.
+ * @param {Thread} thread
+ * @param {Post} reply
+ * @param {string[]} moderators
+ */
+export function countReply(thread, reply, moderators) {
+  const { seq, user, deleted, administrator, bot } = reply;
+  if (deleted || seq <= thread.last) return;
+  thread.replies += 1;
+  thread.last = seq;
+  if (administrator || (!bot && moderators.includes(user))) {
+    Object.assign(thread, { answered: true, waiting_since: 0 });
+  } else if (thread.answered && user === thread.post.user && isByMember(reply, moderators)) {
+    thread.waiting_since ||= seq;
+  }
 }

@@ -6,6 +6,7 @@ import { retryDelay } from '../api/backoff.js';
 import { spreadWindow } from '../basics/spread.js';
 import { moderatorsIn } from '../model/channel-settings.js';
 import { LIST, placeKey } from '../model/places.js';
+import { countReply, firstSummary, isByMember } from '../model/questions.js';
 
 const PAGE = 50;
 const PAGE_MAX = 500;
@@ -14,13 +15,8 @@ const RELOAD_SECONDS = 3; // the mean delay of a reload, which every page that s
 const RELOAD_REQUESTS = 2;
 
 /**
- * @typedef {object} Summary
- * @property {number} replies
- * @property {number} last
- * @property {boolean} answered
- * @property {number} [waiting_since] The asker's post that the staff have yet to reply to.
- *
- * @typedef {Summary & {post: Post}} Thread
+ * @typedef {import('../model/questions.js').Summary} Summary
+ * @typedef {import('../model/questions.js').Thread} Thread
  * @typedef {'all' | 'open' | 'replies' | 'unanswered'} View `open` has no resolved threads. `replies` is ordered
  *   by the last reply, and `unanswered` by the longest wait. The board sends that one as a single page.
  */
@@ -225,7 +221,7 @@ export class ThreadList {
    * @param {Post} post It may be in the loaded list already.
    * @param {Summary} summary
    */
-  #add(post, summary = { ...NO_REPLIES, waiting_since: this.#isByMember(post) ? post.seq : 0 }) {
+  #add(post, summary = firstSummary(post, this.#moderators)) {
     if (post.responde) return this.#count(post);
     if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
     const threads = [{ ...summary, post }, ...this.#threads].sort(
@@ -235,20 +231,16 @@ export class ThreadList {
     this.hasOlder ||= this.#threads.length < threads.length;
   }
 
-  /** @param {Post} post */
-  #isByMember({ user, bot, imported, administrator }) {
-    return !(bot || imported || administrator || this.#moderators.includes(user));
-  }
-
   /** @param {Post} reply The asker's follow-up returns an open question to the queue. */
   #mayBeFollowUp(reply) {
     const question = this.findElsewhere(reply.thread);
-    return this.#isByMember(reply) && (!question || (question.user === reply.user && !question.resolved));
+    return isByMember(reply, this.#moderators)
+      && (!question || (question.user === reply.user && !question.resolved));
   }
 
   /** @param {Post} reply */
   #count(reply) {
-    const { seq, thread: root, user, deleted, administrator, bot } = reply;
+    const { seq, thread: root, deleted, bot } = reply;
     const thread = this.#find(root);
     if (!thread && this.view === 'unanswered' && this.#mayBeFollowUp(reply)) return this.#expire();
     // A thread whose first post is deleted is listed again once it has a reply.
@@ -259,13 +251,7 @@ export class ThreadList {
     if (board.isOwn(reply) && !bot && thread.last <= board.unread.readTo(`#${channel}`, root)) {
       board.unread.see(`#${channel}`, seq, root);
     }
-    thread.replies += 1;
-    thread.last = seq;
-    if (administrator || (!bot && this.#moderators.includes(user))) {
-      Object.assign(thread, { answered: true, waiting_since: 0 });
-    } else if (thread.answered && user === thread.post.user && this.#isByMember(reply)) {
-      thread.waiting_since ||= seq;
-    }
+    countReply(thread, reply, this.#moderators);
   }
 
   /**

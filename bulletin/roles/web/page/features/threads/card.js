@@ -4,6 +4,7 @@
 import { postAddress } from '../../basics/address.js';
 import { element, icon } from '../../basics/dom.js';
 import { say as sayOfPage } from '../../basics/sentences.js';
+import { ago } from '../../model/ago.js';
 import { captionOf } from '../../model/caption.js';
 import { displayName } from '../../model/names/directory.js';
 import { writtenAt } from '../../model/posts.js';
@@ -27,6 +28,8 @@ const EXCERPT_LENGTH = 200;
  * @property {string} [href] Missing while the first post is in the outbox.
  * @property {() => void} [cancel] Takes that post out of the outbox.
  * @property {'' | 'newThread' | 'newReplies'} [news]
+ * @property {string} [place] The title of its space, in a list that covers several.
+ * @property {number} [time] The time whose age is shown, if not that of the first post.
  * @property {number} [calls] How many of its unread posts are for the user.
  */
 
@@ -71,9 +74,10 @@ export const newCard = ({ href }) => element('li', {},
  * @param {Store} board
  */
 export function updateCard(item, card, board) {
-  const { thread, thread: { post, replies }, news, calls } = card;
+  const { thread, thread: { post, replies }, news, calls, place, time = writtenAt(post) } = card;
   const isByStaff = board.isByStaff(post);
-  const version = previewKey(post, post.deleted, stateOf(thread), replies, news, calls, isByStaff);
+  const version = previewKey(post, post.deleted, stateOf(thread), replies, news, calls, isByStaff,
+    place, ago(time));
   if (item.dataset.version === version) return;
   item.dataset.version = version;
   item.classList.toggle('deleted', Boolean(post.deleted));
@@ -83,5 +87,7 @@ export function updateCard(item, card, board) {
     element('span', { className: 'facts' }, ...progress(card),
       ...(isByStaff ? badgeOf(post, true) : shieldOf(post)), ...botTag(post),
       element('span', { className: 'byline' },
-        element('bdi', {}, displayName(post.user)), ` · ${moment(new Date(writtenAt(post) * 1000))}`)));
+        ...(place ? [element('b', { className: 'place' }, place), ' · '] : []),
+        element('bdi', {}, displayName(post.user))),
+      element('time', { title: moment(new Date(time * 1000)) }, ago(time))));
 }
