@@ -11,7 +11,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.cluster import ProcessCluster, free_base_port
 from bulletin.torture.waiting import until
 from tests.browser.driver import WebRole
 from tests.support.optional import CADDY, require
@@ -51,6 +51,11 @@ class ProgramTests(SynchronousTestCase):
 
     def test_example_bots_finish_each_answer_once_despite_kills(self):
         self.assertIn("19 finished", self.python("-m", "tests.processes.example_bots", "--posts=20").stdout)
+
+    def test_example_test_of_a_bot_passes(self):
+        self.environment["TEST_PORT"] = str(free_base_port())
+        examples = Path(__file__).parents[2] / "examples"
+        self.assertIn("Ran 1 test", self.python("-m", "unittest", "discover", examples).stderr)
 
     def test_commands_and_the_printed_bot_need_only_the_web_port(self):
         self.start_board()
