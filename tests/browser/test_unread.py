@@ -72,6 +72,10 @@ class UnreadTests(BrowserCase):
         ana.run("document.getElementById('scroller').scrollTop = 1e6")
         ana.wait_until(lambda: ana.post_numbers()[-1] > last, "the next page")
         ana.expect(lambda: ana.run(IN_VIEW)).to_contain(f"n{last}")
+        ana.send_posts("cheguei")
+        self.wait_for_view("cheguei")
+        ana.find("#newest.up")
+        ana.expect(lambda: self.unread("#prova") > 100).to_remain(True)
         ana.find("#text").send_keys(Keys.ESCAPE)
         self.wait_for_unread("#prova", 0)
 
