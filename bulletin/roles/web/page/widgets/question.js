@@ -15,13 +15,15 @@ export function reason(error) {
 /**
  * `fields` are properties of inputs, each with a label. send(...values) is called for the answer. If it throws because the board refuses,
  * the dialog stays and says why. `user` is for password managers. `details` come after the help.
+ * Without `send`, it is a notice, which has no Cancel. `isDestructive` makes the button red.
  */
 export function question({ title, help = /** @type {string | Node} */ (''), user = '',
-  details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send, focusesCancel = false }) {
+  details = /** @type {HTMLElement[]} */ ([]), fields = [], button,
+  send = /** @type {Function | null} */ (null), focusesCancel = false, isDestructive = false }) {
   const dialog = find('question');
   const problem = element('p', { className: 'error', role: 'alert' });
   const inputs = fields.map(({ label, ...properties }) => element('input', { required: true, dir: 'auto', ...properties }));
-  const answer = element('button', {}, button);
+  const answer = element('button', { className: isDestructive ? 'danger' : '' }, button);
   const cancel = element('button', { type: 'button', className: 'plain', onclick: () => dialog.close() }, say('cancel'));
   const form = element('form', {},
     element('h2', { id: 'question-title' }, title),
@@ -30,7 +32,7 @@ export function question({ title, help = /** @type {string | Node} */ (''), user
     ...(user ? [element('input', { className: 'spoken', value: user, autocomplete: 'username', tabIndex: -1, readOnly: true, 'aria-hidden': 'true' })] : []),
     ...inputs.map((input, index) => element('label', {}, fields[index].label, input)),
     problem,
-    element('footer', {}, cancel, answer),
+    element('footer', {}, send ? cancel : '', answer),
   );
   form.onsubmit = async (event) => {
     event.preventDefault();
@@ -38,7 +40,7 @@ export function question({ title, help = /** @type {string | Node} */ (''), user
     cancel.textContent = say('close'); // a request can't be called back
     problem.textContent = '';
     try {
-      await send(...inputs.map((input) => input.value));
+      await send?.(...inputs.map((input) => input.value));
       if (form.isConnected) dialog.close(); // else the dialog may hold another question by now
     } catch (error) {
       problem.textContent = reason(error);

@@ -32,14 +32,16 @@ export function devices(user) {
       button.parentElement.remove();
       heading.focus();
     });
-    const button = element('button', { type: 'button', className: 'plain', 'aria-label': say('logOutWhere', { name, time }), onclick: end }, say('logOut'));
+    const button = element('button', { type: 'button', className: 'plain danger',
+      'aria-label': say('logOutWhere', { name, time }), onclick: end }, say('logOut'));
     return row(name, say('since', { time }), button);
   };
   patiently(async () => {
     const { settings } = await read('settings');
     list.replaceChildren(...Object.entries(settings.ficha).sort(([, a], [, b]) => b.desde - a.desde).map(item));
   });
-  const everywhere = element('button', { type: 'button', id: 'log-out-everywhere' }, sayAccount('logOutEverywhere'));
+  const everywhere = element('button', { type: 'button', id: 'log-out-everywhere', className: 'danger' },
+    sayAccount('logOutEverywhere'));
   everywhere.onclick = () =>
     patiently(async () => (await orOfferReload(import('./take-back.js')))?.logOutEverywhere(user));
   return element('section', {}, heading, list, element('footer', {}, everywhere), problem);

@@ -49,12 +49,14 @@ function postRow(user, post, deleted) {
     item.remove();
     deleted();
   };
-  const onclick = () => question({ title: sayCommon('deleteQuestion'), help: text, button: label, send });
+  const onclick = () => question({ title: sayCommon('deleteQuestion'), help: text, button: label, send,
+    isDestructive: true });
   const day = new Date(writtenAt(post) * 1000).toLocaleDateString(wanted, { dateStyle: 'medium' });
   const item = row(
     text,
     `${GROUP_NAME.test(channel) ? say('group') : `#${channel}`} · ${day}`,
-    element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${text}`, onclick },
+    element('button',
+      { type: 'button', className: 'plain danger', 'aria-label': `${label}: ${text}`, onclick },
       label),
   );
   return item;

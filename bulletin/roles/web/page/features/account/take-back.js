@@ -136,7 +136,8 @@ export async function reviewGrants(user) {
   const { details, apply } = checklist(user, list);
   if (!details.length) return;
   const button = say(list.grants.length ? 'revoke' : 'proceed');
-  question({ title: say('changed'), help: say('changedHelp'), details, button, send: apply });
+  question({ title: say('changed'), help: say('changedHelp'), details, button, send: apply,
+    isDestructive: list.grants.length > 0 });
 }
 
 /** @param {string} user */
@@ -147,5 +148,6 @@ export async function logOutEverywhere(user) {
     find('leave')?.click();
   };
   const title = sayAccount('logOutEverywhere');
-  question({ title, help: say('everywhereHelp'), details, button: sayCommon('logOut'), send });
+  question({ title, help: say('everywhereHelp'), details, button: sayCommon('logOut'), send,
+    isDestructive: true });
 }

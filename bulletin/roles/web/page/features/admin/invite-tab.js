@@ -86,7 +86,8 @@ export function invitations(dialog, scope = {}, teacher = false) {
     });
     const onclick = () => {
       create.focus(); // the question returns the focus there, since this row may be gone
-      question({ title: say('revokeQuestion'), help: say('revokeHelp'), button: say('revoke'), send });
+      question({ title: say('revokeQuestion'), help: say('revokeHelp'), button: say('revoke'), send,
+        isDestructive: true });
     };
     const until = element('span', { id: `invitation-${id}` }, say('validUntil', { time: time(expires) }));
     return element('li', {},

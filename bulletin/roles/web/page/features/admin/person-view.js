@@ -43,6 +43,7 @@ export function personView(admin, person, back) {
       title: say(`${act}Question`, values),
       help: say(`${act}Consequence`, values),
       button: say(act),
+      isDestructive: act === 'resign',
       send,
     });
   };
@@ -79,6 +80,7 @@ export function personView(admin, person, back) {
       title: say('deleteRecentQuestion', { name: shownName(person) }),
       help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'),
       button: sayCommon('delete'),
+      isDestructive: true,
       send: deletePosts,
     }),
   );
@@ -113,6 +115,7 @@ export function personView(admin, person, back) {
     title: say('release'),
     help: say('releaseHelp'),
     button: say('release'),
+    isDestructive: true,
     send: async () => {
       await write('sso_release', { user: admin.user, which: name, id: random(16) });
       isReleased = true;
@@ -166,6 +169,9 @@ export function personView(admin, person, back) {
       disabled: isReleased,
     });
     removal.button.classList.toggle('danger', !removed);
+    role.button.classList.toggle('danger', Boolean(person.administrator));
+    inviting.button.classList.toggle('danger', Boolean(person.may_invite));
+    identity.button.classList.add('danger');
   };
   show();
 

@@ -29,6 +29,7 @@ export async function askForRemoval(admin, person, deletePosts) {
     help: say('removeConsequence', values),
     details: [...(created.length ? [details] : []), deletion.label],
     button: say('remove'),
+    isDestructive: true,
     async send() {
       const deletes = deletion.box.checked;
       await write('set', { user: admin.user, setting: 'banido', which: person.name, value: true, keep_webhooks: keep.checked });

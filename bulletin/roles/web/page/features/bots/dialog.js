@@ -110,10 +110,12 @@ export class BotsDialog {
     const onclick = revoked
       ? () => this.#change(() => this.#add(name))
       : () =>
-          question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), button: label, send });
+          question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), button: label, send,
+            isDestructive: true });
     const hidden = revoked && !(mayAdd && owner === this.user);
     const button = element('button',
       { type: 'button', className: 'plain', 'aria-label': `${label}: ${name}`, hidden, onclick }, label);
+    button.classList.toggle('danger', !revoked);
     return row(name, say(revoked ? 'revoked' : 'ownedBy', { name: displayName(owner) }), button);
   }
 

@@ -8,6 +8,8 @@ import { fold } from '../../basics/text.js';
 import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
 import { displayName } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
+import { say as sayOfNames } from '../../model/names/sentences.js';
+import { isTeacher } from '../../model/names/teachers.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
@@ -26,7 +28,8 @@ const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 
 
 /** @type {(label: string, explained: string, user: string, onclick: () => unknown) => HTMLElement} */
 const rowButton = (label, explained, user, onclick) => element('button', {
-  type: 'button', className: 'plain', 'aria-label': say(explained, { name: displayName(user) }), onclick,
+  type: 'button', className: label === 'unmute' ? 'plain' : 'plain danger',
+  'aria-label': say(explained, { name: displayName(user) }), onclick,
 }, say(label));
 
 export class Roster {
@@ -157,7 +160,7 @@ export class Roster {
     const { board: { isRestricted }, source: { owns, moderates } } = this.view;
     const rights = [owns, moderates, isRestricted];
     const rows = users.map((user) =>
-      ({ user, key: JSON.stringify([user, displayName(user), stateOf(user), rights]) }));
+      ({ user, key: JSON.stringify([user, displayName(user), this.#titleOf(user), stateOf(user), rights]) }));
     arrange(form.querySelector('.rows'), rows, (/** @type {{user: string}} */ { user }) => create(user));
   }
 
@@ -167,14 +170,17 @@ export class Roster {
    */
   #row(user, role) {
     const { board, source } = this.view;
-    if (!role) return personRow(user, '');
-    const label = say(ROLES[role]);
+    const title = this.#titleOf(user);
+    if (!role) return personRow(user, title);
+    // Teachers normally own their classes, so only another role needs naming.
+    const label = title && role === 'dono' ? title : [title, say(ROLES[role])].filter(Boolean).join(' · ');
     if (user === board.user) {
       return personRow(user, label, rowButton('leaveChannel', 'leaveChannel', user, () => this.#leave()));
     }
     if (!source.owns && !(this.#mayEnrol && role === 'membro')) return personRow(user, label);
     const remove = rowButton('remove', 'removeWho', user, () => this.#remove(user));
-    Object.assign(remove, { className: 'plain icon', title: say('remove') }).replaceChildren(icon(CLOSE));
+    Object.assign(remove, { className: 'plain icon danger', title: say('remove') })
+      .replaceChildren(icon(CLOSE));
     const highest = Object.keys(ROLES).indexOf(board.isRestricted ? role : 'dono'); // only teachers promote
     if (!source.owns || !highest) return personRow(user, label, remove);
     const select = element('select', { 'aria-label': say('roleOf', { name: displayName(user) }) },
@@ -184,8 +190,11 @@ export class Roster {
       this.#askToChangeRole(user, role, select.value);
       select.value = role; // an accepted role gets a new row
     };
-    return personRow(user, '', select, remove);
+    return personRow(user, title, select, remove);
   }
+
+  /** @type {(user: string) => string} */
+  #titleOf = (user) => (isTeacher(this.view.board.profiles.get(user)) ? sayOfNames('teacher') : '');
 
   /** @type {(user: string, before: string, after: string) => void} A stray arrow key also changes a menu. */
   #askToChangeRole = (user, before, after) => {
@@ -221,7 +230,8 @@ export class Roster {
     if (!settings.privado) return attempt(this.members, this.view, send); // they lose only their role
     const names = { name: displayName(user), channel: rosterTitle(board, channel) };
     const help = settings.silencio_oculto ? say('removalIdentifies') : '';
-    question({ title: sayOfModeration('removeQuestion', names), help, button: say('remove'), send });
+    question({ title: sayOfModeration('removeQuestion', names), help, button: say('remove'), send,
+      isDestructive: true });
   }
 
   #leave() {
@@ -232,6 +242,7 @@ export class Roster {
       title: say('leaveQuestion', { name: rosterTitle(board, channel) }),
       help: isLastOwner ? say('lastOwnerHelp') : space ? sayOfChannels('leaveSpaceHelp') : say('leaveHelp'),
       button: say('leaveChannel'),
+      isDestructive: true,
       send: () => this.#set(channel, 'papel', board.user, null),
     });
   }

@@ -131,7 +131,9 @@ export class Settings {
     const changes = this.#changes(channel);
     const send = () => this.#apply(channel, changes);
     const help = consequences(changes, this.topic.settings, this.board).join('\n\n');
-    if (help) question({ title: say('saveQuestion', { name: this.board.shown(`#${channel}`) }), help, button: say('save'), send });
+    const name = this.board.shown(`#${channel}`);
+    const texts = { title: say('saveQuestion', { name }), help, button: say('save') };
+    if (help) question({ ...texts, send, isDestructive: true });
     else await send();
   }
 

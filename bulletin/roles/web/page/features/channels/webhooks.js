@@ -81,10 +81,12 @@ export class Webhooks {
         title: say('revokeQuestion', { name }),
         help: say('revokeHelp'),
         button: say('revoke'),
+        isDestructive: true,
         send: revoke,
       });
     const detail = say(creator ? 'createdBy' : 'created', { name: displayName(creator), time: day.format(created * 1000) });
-    return row(name, detail, element('button', { type: 'button', className: 'plain', 'aria-label': say('revokeWhich', { name }), onclick }, say('revoke')));
+    return row(name, detail, element('button', { type: 'button', className: 'plain danger',
+      'aria-label': say('revokeWhich', { name }), onclick }, say('revoke')));
   }
 
   /** @param {string} name */

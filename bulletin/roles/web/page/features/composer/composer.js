@@ -180,7 +180,8 @@ export class Composer {
       this.#endEdit();
       proceed();
     };
-    question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'), send });
+    question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'), send,
+      isDestructive: true });
   }
 
   #endEdit() {

@@ -71,6 +71,7 @@ export class Unsent {
       element('p', { role: 'alert' }, reason),
       element('blockquote', { dir: 'auto', tabIndex: 0, hidden: !text }, text),
       element('footer', {}, ...links, copyButton,
-        element('button', { type: 'button', className: 'plain', onclick: discard }, say(text ? 'discard' : 'close'))));
+        element('button', { type: 'button', className: text ? 'plain danger' : 'plain', onclick: discard },
+          say(text ? 'discard' : 'close'))));
   }
 }

@@ -173,6 +173,7 @@ export class PostActions {
   /** @param {Post} post */
   #delete(post) {
     const send = () => this.sender.change('delete', post, {});
-    question({ title: say('deleteQuestion'), help: renderedExcerpt(post, 200), button: say('delete'), send });
+    question({ title: say('deleteQuestion'), help: renderedExcerpt(post, 200), button: say('delete'), send,
+      isDestructive: true });
   }
 }

@@ -48,8 +48,9 @@ function controls(current, offersResets) {
 }
 
 /** @type {(key: 'change' | 'remove' | 'again', onclick: () => void) => HTMLElement} */
-const action = (key, onclick) =>
-  element('button', { type: 'button', className: 'plain', id: `email-${key}`, onclick }, say(key));
+const action = (key, onclick) => element('button', {
+  type: 'button', className: key === 'remove' ? 'plain danger' : 'plain', id: `email-${key}`, onclick,
+}, say(key));
 
 /** @type {(user: string, current: Email, typed?: string) => void} */
 function askForAddress(user, current, typed = '') {
@@ -84,7 +85,7 @@ function askToRemove(user, address) {
     toast(say('removed'));
   };
   const [title, help] = [say('remove'), say('removeHelp', { address })];
-  question({ title, help, button: title, send, focusesCancel: true });
+  question({ title, help, button: title, send, focusesCancel: true, isDestructive: true });
 }
 
 /** @type {(user: string, current: Email) => void} */
@@ -124,7 +125,7 @@ export function askForReset(typed) {
   const send = async () => {
     const which = name.value.trim().normalize();
     await write('request_reset', { which });
-    question({ title: say('checkMail'), help: say('resetSent', { name: which }), button: 'OK', send() {} });
+    question({ title: say('checkMail'), help: say('resetSent', { name: which }), button: 'OK' });
   };
   const details = [element('label', {}, say('name'), name)];
   question({ title: say('resetTitle'), help: say('resetHelp'), details, button: say('sendLink'), send });

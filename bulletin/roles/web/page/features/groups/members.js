@@ -23,7 +23,8 @@ export class GroupMembers {
     this.#heading,
     this.#list,
     element('button',
-      { type: 'button', id: 'group-leave', className: 'plain', onclick: () => this.#leave() }, say('leave')),
+      { type: 'button', id: 'group-leave', className: 'plain danger', onclick: () => this.#leave() },
+      say('leave')),
   );
 
   /**
@@ -61,6 +62,7 @@ export class GroupMembers {
       await write('set', { user, channel, setting: 'papel', which: user, value: null });
       await this.reload();
     };
-    question({ title: say('leaveQuestion'), help: say('leaveHelp'), button: say('leave'), send });
+    question({ title: say('leaveQuestion'), help: say('leaveHelp'), button: say('leave'), send,
+      isDestructive: true });
   }
 }

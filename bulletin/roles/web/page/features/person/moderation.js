@@ -58,9 +58,9 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   const names = { name: displayName(name), channel: rosterTitle(board, channel) };
 
   /** @type {(action: Change | 'manage', onclick: () => void) => HTMLElement} */
-  const button = (action, onclick) =>
-    element('button', { type: 'button', id: `card-${action}`, className: 'plain', onclick },
-      say(action, names));
+  const button = (action, onclick) => element('button', {
+    type: 'button', id: `card-${action}`, className: action === 'remove' ? 'plain danger' : 'plain', onclick,
+  }, say(action, names));
   /** @type {(action: Change, setting: string, value: () => unknown, ...all: HTMLElement[]) => HTMLElement} */
   const change = (action, setting, value, ...details) => {
     const send = async () => {
@@ -70,7 +70,9 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
     const title = say(`${action}Question`, names);
     const changesRole = board.hasLevel21 && (action === 'promote' || action === 'demote');
     const help = changesRole ? say(action === 'promote' ? 'moderatorHelp' : 'demoteHelp') : '';
-    return button(action, () => question({ title, help, details, button: say('confirm'), send }));
+    const isDestructive = action === 'remove';
+    return button(action, () =>
+      question({ title, help, details, button: say('confirm'), send, isDestructive }));
   };
   return name === board.user ? [] : [
     mayMute && !isMuted && change('mute', 'silenciado', () => Number(duration.value), duration),

@@ -138,9 +138,10 @@ export class ReviewDialog {
       outcome.textContent = say('keptUntil', { date });
     }
     /** @type {(action: 'reveal' | Parameters<typeof say>[0], onclick: () => void) => HTMLElement} */
-    const button = (action, onclick) =>
-      element('button', { type: 'button', className: 'plain', 'data-action': action, onclick },
-        action === 'reveal' ? sayCommon(action) : say(action));
+    const button = (action, onclick) => element('button', {
+      type: 'button', 'data-action': action, onclick,
+      className: action === 'delete' || action === 'discard' ? 'plain danger' : 'plain',
+    }, action === 'reveal' ? sayCommon(action) : say(action));
     const isAnonymous = author === ANONYMOUS_USER && !board.people.has(author);
     const actions = report.kept_until
       ? [button('extend', () => this.#extend(report)), button('discard', () => this.#discard(report))]
@@ -189,7 +190,8 @@ export class ReviewDialog {
     };
     const days = action === 'delete' && this.board.settings.provas_dias;
     const help = days ? say('keepHelp', { period: formatDays(days) }) : say('closeHelp');
-    question({ title: say(`${action}Question`), help, button: say(action), send });
+    question({ title: say(`${action}Question`), help, button: say(action), send,
+      isDestructive: action === 'delete' });
   }
 
   /** @param {Report} report */
@@ -206,7 +208,7 @@ export class ReviewDialog {
   /** @param {Report} report */
   #discard(report) {
     const texts = { title: say('discardQuestion'), help: say('closeHelp'), button: say('discard') };
-    question({ ...texts, send: () => this.#keep(report, 0), focusesCancel: true });
+    question({ ...texts, send: () => this.#keep(report, 0), focusesCancel: true, isDestructive: true });
   }
 
   /**

@@ -123,6 +123,7 @@ export class SpaceDialog extends TabbedDialog {
       details: hasLinks && !board.isRestricted
         ? [element('label', { className: 'tick' }, replaces, say('replaceLink'))] : [],
       button: sayCommon('remove'),
+      isDestructive: true,
       send,
     });
   }

@@ -40,6 +40,7 @@ export function settingsTab(view) {
   });
   const trash = actionRow('trash-space', say('delete'), () =>
     askToTrash(board, space, () => view.dialog.close()));
+  trash.button.classList.add('danger');
   trash.update({ label: sayCommon('delete'), explanation: say('deleteHelp') });
 
   const show = () => {

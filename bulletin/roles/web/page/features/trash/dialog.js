@@ -30,7 +30,7 @@ const fold = (/** @type {string} */ text) =>
 /** @type {(name: string, send: () => Promise<unknown>, details?: HTMLElement[]) => void} */
 const confirmDeletion = (name, send, details = []) => question({
   title: say('deleteQuestion', { name }), help: say('deleteHelp'), details, button: say('delete'),
-  send, focusesCancel: true,
+  send, focusesCancel: true, isDestructive: true,
 });
 
 /**
@@ -57,7 +57,7 @@ export function confirmTrashing(board, channel, done) {
     toast(say('moved'));
   };
   const title = say(isSpace ? 'spaceQuestion' : 'channelQuestion', { name });
-  question({ title, help: say('trashHelp'), button: say('move'), send });
+  question({ title, help: say('trashHelp'), button: say('move'), send, isDestructive: true });
 }
 
 async function readTrash() {
@@ -143,7 +143,7 @@ class TrashDialog {
       element('div', { hidden: item.deleting || !item.may_restore },
         mayRestore ? button('restore', 'restore', () => this.#restore(item)) : '',
         // The question repeats the facts, because many classes have a channel with the same title.
-        button('delete', 'plain', () =>
+        button('delete', 'plain danger', () =>
           confirmDeletion(titleOf(item), () => this.#delete(item), [element('p', {}, facts)]))));
   }
 

@@ -68,6 +68,7 @@ export class VoiceDrafts {
     const stop = element('button', { type: 'button', className: 'stop', hidden: true }, say('stop'));
     stop.onclick = () => stopper.abort();
     const discard = discardButton(say('discard'), DRAWINGS.delete, () => this.#remove(voice));
+    discard.classList.add('danger');
     const bar = element('div', { role: 'group', 'aria-label': say('title') }, discard, status, clock, stop);
     /** @type {VoiceDraft} */
     const voice = { bar, status, stopper };

@@ -41,4 +41,7 @@ export function shieldOf(post) {
  * Returns how a screen reader announces the author of a new post.
  * @param {Post} post
  */
-export const spokenAuthor = (post) => say(post.administrator ? 'fromAdministrator' : 'from', { name: displayName(post.src ?? post.user) });
+export function spokenAuthor(post) {
+  const sentence = post.administrator ? 'fromAdministrator' : isByTeacher(post) ? 'fromTeacher' : 'from';
+  return say(sentence, { name: displayName(post.src ?? post.user) });
+}
