@@ -20,7 +20,7 @@ import { Unread } from './unread/unread.js';
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
   'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
-  'latest', 'spaces', 'spaceTitles', 'details', 'hasLevel21',
+  'latest', 'spaces', 'spaceTitles', 'details', 'hasLevel21', 'hasLevel22',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
@@ -64,6 +64,8 @@ export class Store {
   details = new Map();
   /** Whether the board has the operations of level 21, such as `accept`. */
   hasLevel21 = false;
+  /** Whether it has those of level 22, such as `home`. */
+  hasLevel22 = false;
   directory = new Directory(() => this.signal({ event: 'names' }));
   profiles = this.directory.profiles;
   people = this.directory.people;
@@ -197,6 +199,7 @@ export class Store {
     const reply = await request().finally(() => (this.#sinceCount = null));
     this.#isCounted = true;
     this.hasLevel21 = Boolean(reply.questions);
+    this.hasLevel22 = Boolean(reply.home);
     this.#isLatestStale = events.some(({ event }) => event === 'stale');
     const news = this.unread.load(reply, asked);
     this.latest = new Map(reply.latest?.map((post) => [placeOf(post, this.user), post]));
@@ -389,6 +392,11 @@ export class Store {
 
   /** The channels that people know by a name: all but the groups. */
   namedChannels = () => [...this.channels.keys()].filter((channel) => !this.groups.has(channel));
+
+  /** Whether the user is in a space that is not archived. */
+  get isInSpace() {
+    return [...this.spaces.keys()].some((name) => this.channels.has(name) && !this.archived.has(name));
+  }
 
   /** Returns a conversation's space, or ''. */
   spaceOf = (name = '') => (name[0] === '#' && this.spaces.get(name.slice(1))) || '';
