@@ -94,6 +94,8 @@ class Report:
     :param case: the same for all reports of one version of a post, which are closed together.
     :param accused: whom to mute: a bot's owner, a webhook's creator if known, or else the author.
     :param kept_until: when a kept report ends. It is 0 for an open one.
+    :param space_title: the title of the channel's space. Like ``channel_title``, it is empty outside a space,
+        and once the post has expired or its channel is deleted.
     """
 
     id: Annotated[int, Field("id", Integer(1, CLOCK_MAX))]
@@ -112,6 +114,8 @@ class Report:
     message: Annotated[str, Field("message", string, "", always=True)]
     files: Annotated[tuple[File, ...], _FILES] = ()
     kept_until: Annotated[float, Field("guardada_ate kept_until", TIMESTAMP.check, 0.0)] = 0.0
+    space_title: Annotated[str, Field("space_title", validation.name, "")] = ""
+    channel_title: Annotated[str, Field("channel_title", validation.name, "")] = ""
 
 
 @value

@@ -4,9 +4,11 @@ from operator import attrgetter
 from typing import Final
 
 from bulletin.core.board.access.reviewers import Reviewers, kept_reports_for, reports_for, route_report
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.content.attachments import held_stream_name
 from bulletin.core.board.handlers.reports import named_channel
 from bulletin.core.board.reading.history import take_within_size
+from bulletin.core.board.settings import SPACE_TITLE, TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.subjects.reports import KeptReport, OpenReport
 from bulletin.core.limits import KIB
@@ -60,10 +62,20 @@ def _version(report: OpenReport | KeptReport) -> tuple[str, int, str]:
     return *report.post, report.stored.text
 
 
+def _titles(settings: BoardSettings, channel: str, seq: int) -> tuple[str, str]:
+    """Return the titles of a post's space and channel. Other private channels' titles are for members."""
+    space = settings.spaces.roster_of(channel)
+    # After a purge, another class may have taken the channel's name.
+    if not settings.spaces.is_space(space) or seq <= settings.posts.purged_seq(channel):
+        return "", ""
+    return settings.get(SPACE_TITLE, space) or space, settings.get(TITLE, channel) or channel
+
+
 def _describe(
     board: StateMachine, reviewers: Reviewers, report: OpenReport | KeptReport, case: int
 ) -> Report:
     settings, (stream, seq), channel = board.settings, report.post, named_channel(board, report)
+    space_title, channel_title = _titles(settings, channel, seq)
     return Report(
         id=report.id,
         case=case,
@@ -81,4 +93,6 @@ def _describe(
         message=report.stored.text,
         files=settings.files.files_at(stream, seq) or settings.files.files_at(held_stream_name(stream), seq),
         kept_until=report.stored.kept_until if isinstance(report, KeptReport) else 0.0,
+        space_title=space_title,
+        channel_title=channel_title,
     )
