@@ -504,8 +504,19 @@ class Reason(Enum):
     )
     HAS_EVIDENCE = (
         "tem_provas",
-        "Há uma denúncia guardada sobre esta pessoa. Espere o fim do prazo, ou use --discard-evidence.",
-        "A report about this person is being kept. Wait until it ends, or add --discard-evidence.",
+        (
+            "Uma denúncia aberta ou guardada envolve esta pessoa. "
+            "Espere a análise ou o fim do prazo, ou use --discard-evidence."
+        ),
+        (
+            "An open or kept report involves this person. "
+            "Wait for its review or the end of its period, or add --discard-evidence."
+        ),
+    )
+    TEACHERS_DISMISS = (
+        "so_docentes_descartam",
+        "Neste mural, só docentes encerram uma denúncia sem apagar a mensagem. Deixe-a para um docente.",
+        "On this board, only teachers dismiss a report. Leave it open for a teacher.",
     )
     OTHER_DATE = (
         "outra_data",

@@ -64,7 +64,7 @@ class UnsupportedError(UserError):
 
 
 class EvidenceError(UserError):
-    """A kept report prevents an erasure."""
+    """An open or kept report prevents an erasure."""
 
 
 async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> AsyncIterator[str]:

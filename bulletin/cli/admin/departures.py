@@ -166,7 +166,7 @@ async def _erase_listed(admin: Admin, chosen: Mapping[str, Account]) -> None:
         admin, list(chosen), {name for name in chosen if chosen[name].is_erased}
     )
     if skipped:
-        message = N_("Skipped, because a report about them is being kept ({number}): {users}")
+        message = N_("Skipped, because an open or kept report involves them ({number}): {users}")
         show.notice(message, number=len(skipped), users=name_list(skipped, len(skipped)))
         show.record(type="skipped", reason="evidence", users=skipped)
         chosen = {name: each for name, each in chosen.items() if name not in skipped}

@@ -79,7 +79,7 @@ async def fetch_last_post_times(admin: Admin, names: Sequence[str]) -> dict[str,
 async def erase_accounts(
     admin: Admin, names: Sequence[str], locked_out: Container[str] = ()
 ) -> tuple[int, list[str]]:
-    """Erase users with their bots. Return the number of deleted posts, and the users whom a kept report spares.
+    """Erase users with their bots. Return the number of deleted posts, and the users whom a report spares.
 
     Their passwords go last, so an erased account that has one is unfinished.
 

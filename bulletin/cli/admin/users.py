@@ -103,7 +103,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
     options=(
         YES,
         Option("keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")),
-        Option("discard-evidence", FLAG, N_("with NAME erase: also discard the kept reports about the user")),
+        Option("discard-evidence", FLAG, N_("with NAME erase: discard the reports that would prevent it")),
         Option("names-from", TEXT, N_("remove or erase the people in this file, instead of NAME")),
         Option("columns", COLUMNS, N_("with --names-from: the headings, as in user=Login,status=Phase")),
         Option("map", WORDS, N_("with --names-from: what other statuses mean, as in G=left-school")),

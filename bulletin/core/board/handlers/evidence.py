@@ -7,6 +7,7 @@ from collections.abc import Set as AbstractSet
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.contact import has_teacher_on_staff
 from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -45,6 +46,17 @@ def keep_reports(board: BoardState, actor: Actor, stream: str, seq: int) -> None
     for report in Reviewers(settings).visible_to(actor.user, reports):
         if report.stored.text in versions:
             settings.set(REPORT, report.queue, report.key, None)
+
+
+def check_may_dismiss(settings: BoardSettings, user: str, report: OpenReport) -> None:
+    """Refuse to let a student assistant destroy a report's copy that the teacher may want to keep."""
+    if (
+        settings.contact_restriction
+        and settings.get(EVIDENCE_DAYS) is not None
+        and not settings.users.is_teacher(user)
+        and has_teacher_on_staff(settings, report.queue)
+    ):
+        raise Refusal(Code.FORBIDDEN, "denuncia", Reason.TEACHERS_DISMISS)
 
 
 def _as_evidence(report: OpenReport, kept_until: float) -> StoredEvidence:
@@ -98,9 +110,15 @@ on_change(KEPT_REPORT, ChangeRule(handler=_remove_if_ended))
 
 
 def permit_erasure(settings: BoardSettings, actor: Actor, names: AbstractSet[str], *, discards: bool) -> None:
-    """Refuse to erase the accused of a kept report or, if the operator ``discards`` it, audit that."""
-    kept = settings.reports.kept.by_id.values()
-    if any(not names.isdisjoint((each.stored.author, *each.accused.names)) for each in kept):
+    """Refuse an erasure that would destroy evidence or, if the operator ``discards`` it, audit that."""
+    index = settings.reports
+    involved = [(each.stored.author, *each.accused.names) for each in index.kept.by_id.values()]
+    if settings.get(EVIDENCE_DAYS) is not None:
+        # An open report may yet be kept, and the operator can't see those in the moderators' queues.
+        involved += [
+            (each.stored.reporter, each.stored.author, *each.accused.names) for each in index.by_id.values()
+        ]
+    if not all(map(names.isdisjoint, involved)):
         if not discards:
             raise Refusal(Code.FORBIDDEN, "qual", Reason.HAS_EVIDENCE)
         audit(settings, actor, KEPT_REPORT, "", "", None, section=STAFFING)

@@ -13,7 +13,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers.evidence import keep_reports
+from bulletin.core.board.handlers.evidence import check_may_dismiss, keep_reports
 from bulletin.core.board.handlers.posts import clean_up_deleted_post, record_deletions
 from bulletin.core.board.handlers.uploads import release_held_files
 from bulletin.core.board.results import Routed
@@ -117,6 +117,8 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     is_muted = settings.roles.is_muted(actor.user, report.queue, actor.time)
     if is_muted and not settings.users.is_administrator(actor.user):
         raise Refusal(Code.MUTED, "user")
+    if not verdict.deletes:
+        check_may_dismiss(settings, actor.user, report)
     if verdict.deletes and settings.get(EVIDENCE_DAYS) is not None:
         keep_reports(board, actor, *report.post)
     else:

@@ -59,7 +59,7 @@ ENROLMENT_WRITES = (
 )
 
 OTHER_WRITES = {
-    "has a test of its own below": "join_space login report",
+    "has a test of its own below": "close_report join_space login report",
     "shares the check of join links with `login`": "sso_login",
     "concerns e-mail, which carries no text from one member to another": (
         "set_email confirm_email email_options request_reset stop_summaries "
@@ -74,7 +74,7 @@ OTHER_WRITES = {
     ),
     "is public": "apelido",
     "moderates, without a text": (
-        "close_report reveal_asker silenciado guardar_dias guardar_posts anuncios fios mencao_todos anonimas"
+        "reveal_asker silenciado guardar_dias guardar_posts anuncios fios mencao_todos anonimas"
     ),
     "needs an administrator or the operator": (
         "audit_export busiest delete_recent erase_user import_channel import_post import_user lockouts setup "
@@ -257,6 +257,24 @@ class RuleTests(SchoolCase):
         board.do("ana", "report", channel="7a", seq=1, reason="rude")
         for user, reasons in {"ana": [], "root": ["para ana"], "moni": ["rude"]}.items():
             self.assertEqual([each["reason"] for each in board.do(user, "reports")["reports"]], reasons)
+
+    def test_assistant_cannot_dismiss_what_the_teacher_could_keep(self):
+        board = self.board
+        for rule, days, reviewer, deletes, refusal in (
+            ("todos", 185, "moni", False, None),
+            ("colegas", None, "moni", False, None),
+            ("colegas", 185, "prof", False, None),
+            ("colegas", 185, "moni", True, None),
+            ("colegas", 185, "moni", False, Reason.TEACHERS_DISMISS.word),
+        ):
+            self.restrict(rule)
+            board.set("root", "provas_dias", days)
+            seq = board.do("caio", "publish", channel="7a", message="oi")["seq"]
+            board.do("ana", "report", channel="7a", seq=seq)
+            [report] = board.do(reviewer, "reports")["reports"]
+            self.expect(refusal, write("close_report", reviewer, report=report["id"], delete=deletes))
+        board.set("root", "convida", None, which="prof")
+        self.expect(None, write("close_report", "moni", report=report["id"]))
 
     def test_approval_opens_a_channel_while_a_teacher_is_in_it(self):
         board, post = self.board, CHANNEL_WRITES[0]

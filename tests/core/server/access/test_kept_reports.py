@@ -114,6 +114,28 @@ class KeptReportTests(ReportTestCase):
         self.erase("author", discard_evidence=True)
         self.assertEqual((self.kept(), self.has_file()), ([], False))
 
+    def test_open_report_prevents_an_erasure_only_while_a_period_is_set(self):
+        self.by("author", "delete", **self.report())
+        for user in "author", "victim":
+            self.assertEqual(self.administer("erase_user", which=user)["motivo"], "tem_provas")
+        self.erase("friend")
+        self.by("head", "set", setting="provas_dias", value=None)
+        self.erase("author")
+        self.assertEqual(self.listed("teacher"), [])
+
+    def test_it_has_the_titles_of_its_class_until_that_is_deleted(self):
+        space = {"space": "mat101", "channels": [{"title": "Conversa"}], "members": ["author", "victim"]}
+        self.by("teacher", "create_space", **space)
+        self.by("teacher", "set", setting="titulo_espaco", channel="mat101", value="Cálculo")
+        self.keep_one("author", "mat101")
+        self.by("teacher", "trash", channel="mat101", whole_space=True)
+        [report] = self.kept()
+        self.assertEqual((report["space_title"], report["channel_title"]), ("Cálculo", "Conversa"))
+        self.by("teacher", "delete_trashed", channel="mat101")
+        self.by("friend", "create_space", **space)
+        self.assertNotIn("space_title", self.kept()[0])
+        self.by("head", "download", file=PHOTO)
+
     def test_asker_stays_hidden_and_can_be_looked_up_after_the_channel_is_deleted(self):
         for setting in "fios", "anonimas":
             self.by("teacher", "set", setting=setting, value=True, **ROOM)
