@@ -11,6 +11,7 @@ from tests.browser.test_running_a_class import StartedBoard, fill, wait_for_text
 
 PASSWORD = "chalk and talk"
 PHONE = (375, 667)
+OPEN_TAB = "#spaces [aria-current] bdi, #space-tabs [aria-current] bdi"
 TEXTS = "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)"
 IS_CUT = """
     const overflows = (each) => each.scrollWidth > each.clientWidth || each.scrollHeight > each.clientHeight;
@@ -55,7 +56,9 @@ class TermTests(BrowserCase):
         return WebRole.write(self.page, operation, user=user, token=self.tokens[user], **fields)
 
     def open_space(self, space):
-        click(self.teacher, "#menu", f".space[data-key='{space}'] > button")
+        click(self.teacher, "#menu", f".space[data-key='{space}'] a")
+        wait_for_texts(self.teacher, "#space-open", [space])
+        click(self.teacher, "#space-about")
 
     def close_space(self):
         click(self.teacher, "#space > header button")
@@ -84,11 +87,36 @@ class TermTests(BrowserCase):
         pupil.open("/#geral")
         log_in(pupil)
         click(pupil, "#menu:has(#elsewhere:not([hidden]))", "#archive-toggle.prominent")
-        click(pupil, "#archived-spaces .fold.prominent")
+        wait_for_texts(pupil, "#elsewhere, #archived-spaces .count", ["2", "2"])
         self.check_screen(pupil, "archived-unread")
         click(pupil, "#archived-spaces a.unread")
         pupil.wait_until_gone("#elsewhere")
         pupil.wait_until(lambda: not pupil.find_all("#side a.unread"), "everything read")
+
+    def test_eight_classes_fit_on_a_phone_and_their_channels_are_tabs(self):
+        teacher = self.teacher
+        teacher.set_viewport(360, 700)
+        for letter in "ABCDEFGH":
+            self.write("root", "create_space", space=f"7{letter}", moderators=["marta"])
+        self.write("root", "publish", channel="7H", message="Aula cancelada!")
+        teacher.open("/#7A")
+        log_in(teacher)
+        teacher.find("#space-tabs [aria-current]").send_keys(Keys.ARROW_RIGHT)
+        teacher.press(Keys.ENTER)
+        wait_for_texts(teacher, OPEN_TAB, ["7A", "Dúvidas"])
+        teacher.find("#ask-title:focus").send_keys(Keys.ALT, Keys.ARROW_DOWN)
+        wait_for_texts(teacher, OPEN_TAB, ["7A", "Conversa"])
+        teacher.find("#text").send_keys("rascunho", Keys.ALT, Keys.ARROW_DOWN)
+        wait_for_texts(teacher, OPEN_TAB, ["7B", "Avisos"])
+
+        click(teacher, "#menu:has(#elsewhere:not([hidden]))")
+        row, lists = teacher.find(".space[data-key='7H'] .unread").rect, teacher.find("#lists").rect
+        self.assertLessEqual(row["y"] + row["height"], lists["y"] + lists["height"])
+        click(teacher, ".space[data-key='7A'] .draft")
+        wait_for_texts(teacher, OPEN_TAB, ["7A", "Conversa"])
+        click(teacher, "#menu")
+        fill(teacher, "#filter", "duv 7c", Keys.ENTER)
+        wait_for_texts(teacher, OPEN_TAB, ["7C", "Dúvidas"])
 
     def test_abandoned_join_link_can_be_declined(self):
         teacher = self.teacher
@@ -141,7 +169,7 @@ class TermTests(BrowserCase):
             click(teacher, "#create-invitation")
             self.links[space] = teacher.find(".share input").get_property("value")
             self.close_space()
-        wait_for_texts(teacher, "#spaces li bdi", ["Avisos", "Dúvidas", "Conversa"] * 3)
+        wait_for_texts(teacher, "#spaces li bdi", ["7A", "7B", "7C"])
 
     def join_by_link(self):
         pupil = self.pupil
@@ -168,7 +196,7 @@ class TermTests(BrowserCase):
         wait_for_text(teacher, "#move-muted", "bia")
         self.check_screen(teacher, "space-move")
         teacher.confirm()
-        wait_for_texts(self.pupil, "#spaces li bdi", ["Avisos", "Dúvidas", "lab", "Conversa"])
+        wait_for_texts(self.pupil, "#space-tabs bdi", ["Avisos", "Dúvidas", "lab", "Conversa"])
         self.write("marta", "set", channel="7A", setting="silenciado", which="bia")
         click(teacher, "#settings > header button")
 
@@ -176,17 +204,14 @@ class TermTests(BrowserCase):
         teacher = self.teacher
         self.write("zeca", "message", to="marta", message="Posso entregar amanhã?")
         click(teacher, "#menu:has(#elsewhere:not([hidden]))")
-        teacher.expect(lambda: len(teacher.find_all("#side [data-key^='#']"))).to_equal(11)
+        teacher.expect(lambda: len(teacher.find_all("#side li"))).to_equal(5)
         row, lists = teacher.find("#side [data-key='@zeca']").rect, teacher.find("#lists").rect
         self.assertTrue(0 <= row["y"] - lists["y"] <= lists["height"] - row["height"], (row, lists))
-        click(teacher, ".space[data-key='7B'] .fold")
-        wait_for_texts(teacher, ".space[data-key='7B'] li", [])
         self.check_screen(teacher, "space-sidebar")
         teacher.press(Keys.ESCAPE)
 
     def change_class(self):
         teacher, pupil = self.teacher, self.pupil
-        teacher.open("/#7C")  # the dialog's actions must not apply to the open channel
         self.open_space("7A")
         wait_for_texts(teacher, "#space-members .rows bdi", ["marta", "Álvaro", "bia", "zeca"])
         self.check_screen(teacher, "space-members")
@@ -196,7 +221,7 @@ class TermTests(BrowserCase):
         teacher.confirm()
         replacement = teacher.find(".share input").get_property("value")
         self.check_screen(teacher, "space-link")
-        wait_for_texts(pupil, "#spaces li", [])
+        wait_for_texts(pupil, "#spaces li, #space-tabs li", [])
 
         pupil.driver.get(self.links["7A"])
         click(pupil, "#dead-link button")
@@ -204,7 +229,7 @@ class TermTests(BrowserCase):
         click(pupil, "#join button", "#not-joined button")
         pupil.driver.get(self.links["7B"])
         click(pupil, "#join button")
-        wait_for_texts(pupil, "#space-open, #spaces h2 bdi", ["7B", "7B"])
+        wait_for_texts(pupil, "#space-open, #spaces bdi", ["7B", "7B"])
 
     def end_term(self):
         teacher, pupil = self.teacher, self.pupil
@@ -213,11 +238,11 @@ class TermTests(BrowserCase):
         self.open_space("7B")
         click(teacher, "#tab-settings", "#archive-space")
         teacher.confirm()
-        wait_for_texts(teacher, "#side .space h2 bdi", ["7A", "7C"])
+        wait_for_texts(teacher, "#spaces bdi", ["7A", "7C"])
         self.check_screen(teacher, "space-archived")
         pupil.find("#conversation.archived")
         click(pupil, "#search-open")
         fill(pupil, "#search-text", "ferias", Keys.ENTER)
         wait_for_text(pupil, "#found", "#Avisos · 7B")
         click(teacher, "#archive-space")
-        wait_for_texts(pupil, "#spaces li bdi", ["Avisos", "Dúvidas", "Conversa"])
+        wait_for_texts(pupil, "#spaces bdi, #space-tabs bdi", ["7B", "Avisos", "Dúvidas", "Conversa"])

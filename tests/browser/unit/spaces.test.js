@@ -3,7 +3,10 @@ import test from 'node:test';
 
 import { load, newStorage, newStore } from './page.js';
 
-const { Store, groupChannels, linkChannels, notificationTitle } = await load(
+const {
+  Store, countImportant, groupChannels, linkChannels, notificationTitle, rememberTab, tabToOpen, tabsOf,
+} = await load(
+  'features/sidebar/space-summary',
   'state/store', 'features/sidebar/channel-groups', 'model/formatting/channel-links', 'model/names/push-title',
 );
 
@@ -74,5 +77,26 @@ test('an archived channel keeps its unread mentions and announcements until they
 
 test('the filter takes words of the space and the channel in any order', () => {
   const { active, count } = groupChannels(school(), 'fisica duv', undefined, 10);
-  assert.deepEqual([active.spaces, count], [[{ key: '7B', channels: ['7B-d'] }], 1]);
+  assert.deepEqual([active.spaces, active.channels, count], [[], ['7B-d'], 1]);
+});
+
+test('a channel that was archived alone has a tab only while it is open', () => {
+  const store = school();
+  describe(store, '7B-c', { privado: true, espaco: '7B', arquivado: true });
+  assert.deepEqual(tabsOf(store, '7B', '#7B'), ['7B', '7B-d']);
+  assert.deepEqual(tabsOf(store, '7B', '#7B-c'), ['7B', '7B-d', '7B-c']);
+});
+
+test('a row counts announcements and mentions once, and opens announcements before the last tab', () => {
+  const [store, tabs] = [school(), ['#7A', '#7A-d', '#7A-c']];
+  const row = () => [countImportant(store, tabs), tabToOpen(store, tabs)];
+  assert.deepEqual(row(), [0, '#7A']);
+  rememberTab(store, '#7A-d');
+  for (const [channel, seq, attention] of [['7A', 1, 2], ['7A', 2, 3], ['7A-c', 1, 0], ['7A-c', 2, 3]]) {
+    store.apply({ event: 'post', post: { channel, seq, clock: seq, user: 'bia' }, attention });
+  }
+  assert.deepEqual(row(), [3, '#7A']);
+  store.unread.see('#7A', 2);
+  assert.deepEqual(row(), [1, '#7A-d']);
+  assert.equal(tabToOpen(store, ['#7A', '#7A-c']), '#7A');
 });

@@ -122,6 +122,7 @@ export function erase(user) {
   keys.push(`saved-read/${user}`, `lowered-read/${user}`, `threads-read/${user}`, `active/${user}`, `positions/${user}`);
   keys.push(...local.keys(`anonymous-outbox/${person}/`), ...local.keys(`audience/${person}/`));
   keys.push(...local.keys(`folded/${person}/`), `notifications-offered/${user}`, `large-board/${user}`);
+  keys.push(...local.keys(`tab/${person}/`));
   if (local.get('name') === user) keys.push('name');
   for (const key of keys) local.remove(key);
   document.cookie = `${COOKIE}=; Max-Age=0`;

@@ -22,6 +22,26 @@ export function inSpaceOrder(board, channels) {
 }
 
 /**
+ * Returns the space whose row stands for a channel, or ''. A channel that was archived alone has its own row.
+ * @param {Store} board
+ * @param {string} channel
+ */
+function rowOf(board, channel) {
+  const space = board.spaces.get(channel) ?? '';
+  return board.archived.has(channel) && !board.archived.has(space) ? '' : space;
+}
+
+/**
+ * Returns the channels that are a space's tabs, in their order.
+ * @param {Store} board
+ * @param {string} space
+ * @param {string} [current] A conversation of this space, which has a tab even if it was archived alone.
+ */
+export const tabsOf = (board, space, current) => inSpaceOrder(
+  board, board.namedChannels().filter((each) => rowOf(board, each) === space || `#${each}` === current));
+
+/**
+ * Groups channels by space. With a filter, every matching channel is listed on its own.
  * @param {Store} board
  * @param {string | null} filter Its words may come in any order, as in "7b chat". Null matches nothing.
  * @param {string | undefined} current The open conversation.
@@ -37,8 +57,7 @@ export function groupChannels(board, filter, current, limit) {
   /** @type {Map<string, string[]>} The key '' has the channels that are listed outside any space. */
   const bySpace = new Map([['', []]]);
   for (const channel of found) {
-    const space = board.spaces.get(channel) ?? '';
-    const key = board.archived.has(channel) && !board.archived.has(space) ? '' : space;
+    const key = filter ? '' : rowOf(board, channel);
     if (!bySpace.has(key)) bySpace.set(key, []);
     bySpace.get(key)?.push(channel);
   }

@@ -23,9 +23,12 @@ function shortTime(date) {
   return (Date.now() - date.getTime() < 6 * DAY_MS ? WEEKDAY : DATE).format(date);
 }
 
-export const newDetails = () => [
+export const newDraftMark = () =>
   element('span', { className: 'draft', role: 'img', title: say('draft'), 'aria-label': say('draft') },
-    icon(DRAWINGS.edit)),
+    icon(DRAWINGS.edit));
+
+export const newDetails = () => [
+  newDraftMark(),
   element('time'),
   element('span', { className: 'last-line', dir: 'auto' }),
 ];

@@ -1,15 +1,11 @@
 // @ts-check
-// The sidebar's sections of channels. Spaces, muted channels and the archive can be folded.
+// The sidebar's sections of channels. Muted channels and the archive can be folded.
 
-import { FILE, arrange, element, find, icon } from '../../basics/dom.js';
-import { local } from '../../basics/storage.js';
-import { GROUP_ICON } from '../../model/names/group-title.js';
+import { element, find, icon } from '../../basics/dom.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
-import { openSpace, say as sayOfSpaces } from '../../widgets/space-buttons.js';
 import { say } from './sentences.js';
-
-/** @typedef {import('./channel-groups.js').SpaceGroup} SpaceGroup */
+import { showSpaceRows } from './space-rows.js';
 
 /** @type {(properties: object) => HTMLElement} */
 const newToggle = (properties) =>
@@ -20,19 +16,19 @@ const newToggle = (properties) =>
 export class ChannelSections {
   #muted = newToggle({ id: 'muted-toggle', hidden: true });
   #archive = newToggle({ id: 'archive-toggle' });
-  /** @type {WeakSet<HTMLElement>} The toggles that the user opened, of sections that start folded. */
+  /** @type {WeakSet<HTMLElement>} The toggles that the user opened. */
   #opened = new WeakSet();
   #current = '';
   #isFiltered = false;
 
   /**
    * @param {import('../../state/store.js').Store} board
-   * @param {(list: Element | null, channels: string[], titleOf?: (name: string) => string) => void} fill
+   * @param {(list: Element | null, channels: string[]) => void} fill
    * @param {() => void} redraw
-   * @param {(space: string) => void} showFiles
+   * @param {import('./space-rows.js').Waiting} [waiting]
    */
-  constructor(board, fill, redraw, showFiles) {
-    this.showFiles = showFiles;
+  constructor(board, fill, redraw, waiting) {
+    this.waiting = waiting;
     this.board = board;
     this.fill = fill;
     this.redraw = redraw;
@@ -50,7 +46,7 @@ export class ChannelSections {
     const { board, fill } = this;
     this.#current = current ?? '';
     this.#isFiltered = isFiltered;
-    this.#showSpaces('spaces', active.spaces);
+    showSpaceRows(find('spaces'), active.spaces, board, this.#current, this.waiting);
     fill(find('channels'), active.channels.filter((channel) => !board.isMuted(channel)));
 
     const muted = active.channels.filter(board.isMuted);
@@ -62,35 +58,9 @@ export class ChannelSections {
     const all = [...archived.channels, ...archived.spaces.flatMap(({ channels }) => channels)];
     const isVisible = this.#fold(this.#archive, say('archive', { count }), all);
     find('archive')?.toggleAttribute('hidden', !count);
-    this.#showSpaces('archived-spaces', archived.spaces.filter(({ channels }) => channels.some(isVisible)));
+    const spaces = archived.spaces.filter(({ channels }) => channels.some(isVisible));
+    showSpaceRows(find('archived-spaces'), spaces, board, this.#current, this.waiting);
     fill(find('archived-channels'), archived.channels.filter(isVisible));
-  }
-
-  /**
-   * @param {string} id
-   * @param {SpaceGroup[]} spaces
-   */
-  #showSpaces(id, spaces) {
-    const { board } = this;
-    const create = (/** @type {SpaceGroup} */ { key }) => element('section', { className: 'space' },
-      element('h2', {}, newToggle({})),
-      element('button', { className: 'plain icon', 'aria-haspopup': 'dialog', onclick: () => openSpace(key) },
-        icon(GROUP_ICON)),
-      element('ul'),
-      element('button', { className: 'plain space-files', onclick: () => this.showFiles(key) },
-        element('span', { className: 'hash' }, icon(FILE)), say('files')));
-    /** @type {(section: HTMLElement, space: SpaceGroup) => void} */
-    const update = (section, { key, channels }) => {
-      const [toggle, about, files] = section.querySelectorAll('button');
-      const name = board.spaceTitle(key);
-      about.title = sayOfSpaces('about', { name });
-      about.setAttribute('aria-label', about.title);
-      const storageKey = board.archived.has(key) ? '' : `folded/${encodeURIComponent(board.user)}/${key}`;
-      const isVisible = this.#fold(toggle, name, channels, storageKey);
-      files.hidden = this.#isFiltered || toggle.getAttribute('aria-expanded') !== 'true';
-      this.fill(section.querySelector('ul'), channels.filter(isVisible), board.title);
-    };
-    arrange(find(id), spaces, create, update);
   }
 
   /**
@@ -98,18 +68,15 @@ export class ChannelSections {
    * @param {HTMLElement} toggle
    * @param {string} label
    * @param {string[]} channels The toggle counts the unread posts of those that it hides.
-   * @param {string} storageKey With one, the section starts open, and stays folded after a reload.
    */
-  #fold(toggle, label, channels, storageKey = '') {
-    const isOpen = this.#isFiltered || (storageKey ? !local.get(storageKey) : this.#opened.has(toggle));
+  #fold(toggle, label, channels) {
+    const isOpen = this.#isFiltered || this.#opened.has(toggle);
     toggle.setAttribute('aria-expanded', String(isOpen));
     toggle.onclick = () => {
       if (this.#isFiltered) return;
-      if (!storageKey) this.#opened[isOpen ? 'delete' : 'add'](toggle);
-      else if (isOpen) local.set(storageKey, 'yes');
-      else local.remove(storageKey);
+      this.#opened[isOpen ? 'delete' : 'add'](toggle);
       this.redraw();
-      if (!isOpen) toggle.closest('.space, #archive')?.scrollIntoView({ block: 'nearest' });
+      if (!isOpen) toggle.closest('#archive')?.scrollIntoView({ block: 'nearest' });
     };
     const isVisible = (/** @type {string} */ channel) => isOpen || this.#current === `#${channel}`;
     const [, text, unreadBadge, callsBadge] = /** @type {HTMLElement[]} */ ([...toggle.children]);

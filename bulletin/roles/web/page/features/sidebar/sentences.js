@@ -12,6 +12,10 @@ export const say = sentenceTable({
   you: 'You',
   archive: 'Archived ({count})',
   files: 'Files',
+  members: 'Members',
+  tabs: 'Channels of {name}',
+  waiting: '{count} waiting',
+  hasUnread: '(unread posts)',
 }, {
   markAllRead: 'Marcar tudo como lido',
   allReadQuestion: 'Marcar tudo como lido?',
@@ -22,4 +26,8 @@ export const say = sentenceTable({
   you: 'Você',
   archive: 'Arquivados ({count})',
   files: 'Arquivos',
+  members: 'Membros',
+  tabs: 'Canais de {name}',
+  waiting: '{count} aguardando',
+  hasUnread: '(mensagens não lidas)',
 });

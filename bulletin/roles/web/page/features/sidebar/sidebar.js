@@ -12,22 +12,23 @@ import { say as sayOfPeople } from '../../widgets/people/sentences.js';
 import { askForChannel } from '../channels/new-channel.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
 import { offerAllRead } from './all-read.js';
-import { groupChannels } from './channel-groups.js';
+import { groupChannels, tabsOf } from './channel-groups.js';
 import { findConversations, recentConversations, withDrafts } from './conversations.js';
 import { newDetails, showDetails } from './last-line.js';
 import { bestMatch, parseFilter } from './match.js';
 import { ChannelSections } from './sections.js';
 import { showSign } from './sign.js';
+import { countImportant } from './space-summary.js';
+import { SpaceTabs } from './space-tabs.js';
 import { unreadCue } from './unread-cue.js';
 
 const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
 const FOUND_PEOPLE = 20;
-const CHANNELS_ABOVE_MAX = 4; // more would push the conversations off a small phone's first screen
 
 export class Sidebar {
   /** current() is the open conversation's name, go(name) opens one, ready() is called after the person chose one. */
-  constructor(board, account, { current, go, ready, sender, showFiles }) {
+  constructor(board, account, { current, go, ready, sender, showFiles, waiting }) {
     Object.assign(this, { board, account, current, ready });
     this.peopleSearch = new PeopleSearch(board, FOUND_PEOPLE, () => this.show());
     this.narrow = matchMedia('(max-width: 48rem)');
@@ -50,13 +51,13 @@ export class Sidebar {
       if (!link) return;
       if (!(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)) {
         event.preventDefault(); // the browser would follow the link only after the open conversation is uncovered, and so read
-        go(link.closest('li').dataset.key);
+        go(link.dataset.opens ?? link.closest('li').dataset.key);
       }
       this.chosen();
     };
-    this.sections = new ChannelSections(
-      board, (list, ...rest) => this.#list(list, '#', ...rest), () => this.show(), showFiles,
-    );
+    const fill = (list, names) => this.#list(list, '#', names);
+    this.sections = new ChannelSections(board, fill, () => this.show(), waiting);
+    this.tabs = new SpaceTabs(board, (list, names) => this.#list(list, '#', names, board.title), showFiles);
     this.dot = element('span', { className: 'dot', role: 'img', 'aria-label': sayOfInbox('isUnread'), hidden: true });
     find('menu').append(this.dot);
     find('menu').onclick = () => this.drawer(true);
@@ -82,7 +83,7 @@ export class Sidebar {
     find('conversation').inert = covers;
     find('curtain').hidden = !covers;
     find('menu').setAttribute('aria-expanded', covers);
-    if (covers) (find('side').querySelector('#unread-people a, [aria-current]') ?? find('me')).focus();
+    if (covers) (find('side').querySelector('[aria-current]') ?? find('me')).focus();
     else if (covered) find('menu').focus();
     return covered;
   }
@@ -111,9 +112,10 @@ export class Sidebar {
     find('filter').select();
   }
 
-  /** The names in the order of the screen. */
+  /** The names in the order of the screen. A space's row stands for all its tabs. */
   names() {
-    return [...find('side').querySelectorAll('li')].map((item) => item.dataset.key);
+    return [...find('side').querySelectorAll('li')].flatMap(({ dataset: { key }, classList }) =>
+      classList.contains('space') ? tabsOf(this.board, key).map((channel) => `#${channel}`) : key);
   }
 
   show() {
@@ -127,10 +129,8 @@ export class Sidebar {
     const people = filter && sign !== '#' ? findConversations(board, text, MOST) : { names: filter ? [] : recentConversations(board, this.current()), left: 0 };
 
     this.sections.show(channels, this.current(), Boolean(filter));
-    const isCrowded = this.narrow.matches && !filter && channels.count > CHANNELS_ABOVE_MAX;
-    const first = isCrowded ? people.names.filter((name) => board.unread.calls(name)) : [];
-    this.#list(find('unread-people'), '', first);
-    this.#list(find('people'), '', people.names.filter((name) => !first.includes(name)));
+    this.tabs.show(this.current());
+    this.#list(find('people'), '', people.names);
     const isLarge = board.directory.isLive && !board.directory.isComplete;
     const alone = !isLarge && !board.others().length && !people.names.length;
     const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
@@ -149,8 +149,9 @@ export class Sidebar {
       this.inSight = here; // once: the person may scroll away from it
       open.scrollIntoView({ block: 'nearest' });
     }
-    const waiting = board.unread.totals().calls + (board.settings.denuncias ?? 0);
-    showCount(find('elsewhere'), waiting - (here && !board.isThreaded(here) ? board.unread.calls(here) : 0), 'unreadForYou');
+    const others = [...board.unread.posts.keys()].filter((name) => name !== here || board.isThreaded(name));
+    const reports = board.settings.denuncias ?? 0;
+    showCount(find('elsewhere'), countImportant(board, others) + reports, 'unreadForYou');
     const hasNotified = (channel) => `#${channel}` !== here && board.unread.isProminent(`#${channel}`) && board.unread.count(`#${channel}`) > 0;
     this.dot.hidden = !find('elsewhere').hidden || !board.namedChannels().some(hasNotified);
     this.showAllRead();

@@ -1,5 +1,5 @@
 // @ts-check
-// Points to mentions and private messages that are scrolled out of the sidebar's view.
+// Points to mentions, announcements and private messages that are scrolled out of the sidebar's view.
 
 /**
  * Returns a function that updates the two buttons, which must be called after the list has changed.

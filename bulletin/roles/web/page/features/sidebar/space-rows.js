@@ -1,0 +1,68 @@
+// @ts-check
+// Draws one sidebar row for each space.
+
+import { address } from '../../basics/address.js';
+import { arrange, element } from '../../basics/dom.js';
+import { hue } from '../../basics/text.js';
+import { initials } from '../../model/names/initials.js';
+import { newCount, showCount } from '../../widgets/count.js';
+import { withDrafts } from './conversations.js';
+import { newDraftMark } from './last-line.js';
+import { say } from './sentences.js';
+import { countImportant, tabToOpen } from './space-summary.js';
+
+/**
+ * @typedef {import('./channel-groups.js').SpaceGroup} SpaceGroup
+ * @typedef {(channel: string) => {count: number, isCut: boolean}} Waiting Counts the questions in a channel
+ *   that wait for the user. `isCut` means that there may be more.
+ */
+
+const newRow = () => element('li', { className: 'space' }, element('a', {},
+  element('span', { className: 'face', 'aria-hidden': 'true' }),
+  element('span', { className: 'label' }, element('bdi'), element('small')),
+  element('span', { className: 'spoken' }, say('hasUnread')),
+  newDraftMark(),
+  newCount('calls')));
+
+/**
+ * @param {Element | null} list
+ * @param {SpaceGroup[]} spaces
+ * @param {import('../../state/store.js').Store} board
+ * @param {string} current The open conversation.
+ * @param {Waiting} [waiting]
+ */
+export function showSpaceRows(list, spaces, board, current, waiting) {
+  const drafted = withDrafts(board).filter((name) => name !== current);
+  /** @type {(row: HTMLElement, space: SpaceGroup) => void} */
+  const update = (row, { key, channels }) => {
+    const [link, face, title, queue, spoken, draft, badge] = /** @type {NodeListOf<HTMLElement>} */ (
+      row.querySelectorAll('a, .face, bdi, small, .spoken, .draft, .count')
+    );
+    const tabs = channels.map((channel) => `#${channel}`);
+    const target = tabToOpen(board, tabs);
+    link.dataset.opens = target;
+    link.setAttribute('href', address(target));
+    if (tabs.includes(current)) link.setAttribute('aria-current', 'true');
+    else link.removeAttribute('aria-current');
+
+    const name = board.spaceTitle(key);
+    if (title.textContent !== name) {
+      title.textContent = name;
+      face.textContent = initials(name);
+      face.style.setProperty('--hue', `${hue(key)}`);
+    }
+    const queues = waiting ? channels.map(waiting) : [];
+    const count = queues.reduce((sum, each) => sum + each.count, 0);
+    const isCut = queues.some((each) => each.isCut);
+    const note = count ? say('waiting', { count: isCut ? `${count}+` : count }) : '';
+    if (queue.textContent !== note) queue.textContent = note;
+
+    const [important, isUnread] = [countImportant(board, tabs), tabs.some(board.unread.count)];
+    showCount(badge, important, 'unreadForYou');
+    link.classList.toggle('unread', isUnread);
+    link.classList.toggle('muted', board.archived.has(key) || channels.every(board.isMuted));
+    spoken.hidden = !isUnread || important > 0;
+    draft.hidden = !tabs.some((tab) => drafted.includes(tab));
+  };
+  arrange(list, spaces, newRow, update);
+}

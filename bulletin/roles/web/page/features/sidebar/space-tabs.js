@@ -1,0 +1,70 @@
+// @ts-check
+// The open space's channels, as tabs in the conversation's header. Each has an address, so they are links.
+
+import { element, find, icon } from '../../basics/dom.js';
+import { GROUP_ICON } from '../../model/names/group-title.js';
+import { itemForKey } from '../../widgets/arrows.js';
+import { openSpace, say as sayOfSpaces } from '../../widgets/space-buttons.js';
+import { tabsOf } from './channel-groups.js';
+import { say } from './sentences.js';
+import { rememberTab } from './space-summary.js';
+
+/** @type {(id: string, ...children: (Node | string)[]) => HTMLElement} */
+const dialogButton = (id, ...children) =>
+  element('button', { type: 'button', id, className: 'plain', 'aria-haspopup': 'dialog' }, ...children);
+
+export class SpaceTabs {
+  #list = element('ul');
+  #files = dialogButton('space-files', say('files'));
+  #about = dialogButton('space-about', icon(GROUP_ICON), element('span', {}, say('members')));
+  #bar = element('nav', { id: 'space-tabs', hidden: true }, this.#list, this.#files, this.#about);
+  /** The open tab's conversation, or '' outside a space. */
+  #current = '';
+
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {(list: Element, channels: string[]) => void} fill Draws the channels' links.
+   * @param {(space: string) => void} showFiles
+   */
+  constructor(board, fill, showFiles) {
+    this.board = board;
+    this.fill = fill;
+    this.#files.onclick = () => showFiles(board.spaceOf(this.#current));
+    this.#about.onclick = () => openSpace(board.spaceOf(this.#current));
+    this.#bar.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#moveFocus(event);
+    find('about')?.parentElement?.append(this.#bar);
+    new ResizeObserver(() => this.#revealCurrent()).observe(this.#bar); // a phone hides the bar in a thread
+  }
+
+  /** @param {string} current The open conversation. */
+  show(current = '') {
+    const { board } = this;
+    const [space, before] = [board.spaceOf(current), this.#current];
+    this.#current = space && current;
+    this.#bar.hidden = !space;
+    this.fill(this.#list, space ? tabsOf(board, space, current) : []);
+    const name = board.spaceTitle(space);
+    this.#bar.setAttribute('aria-label', say('tabs', { name }));
+    this.#about.title = sayOfSpaces('about', { name });
+    if (!space || current === before) return;
+    rememberTab(board, current);
+    this.#revealCurrent();
+  }
+
+  /** Avoids `scrollIntoView`, which also moves the point from which the Tab key continues. */
+  #revealCurrent() {
+    const tab = this.#list.querySelector('[aria-current]');
+    if (tab) this.#bar.scrollLeft = tab.offsetLeft - (this.#bar.clientWidth - tab.offsetWidth) / 2;
+  }
+
+  /** @param {KeyboardEvent} event */
+  #moveFocus(event) {
+    if (event.altKey || event.metaKey) return; // the browser's Back and Forward
+    const items = [...this.#bar.querySelectorAll('a, button')];
+    const next = itemForKey(event.key, items, items.indexOf(event.target), 'horizontal');
+    if (!next) return;
+    next.focus();
+    next.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    event.preventDefault();
+  }
+}
