@@ -22,21 +22,32 @@ const questions = readFileSync(argv[2], 'utf8').split(/^P:/m).slice(1).map((entr
 /** @type {<T>(items: T[], test: (item: T) => unknown) => number} */
 const percent = (items, test) => Math.round(1000 * items.filter(test).length / items.length) / 10;
 
+/** @param {Question[]} earlier */
+function indexOf(earlier) {
+  const index = new QuestionIndex();
+  for (const { text } of earlier) index.add(text);
+  return index;
+}
+
 /**
  * Each paraphrase is a query with a duplicate, and, with its question left out, a query without one.
  * @param {Question[]} earlier
  */
 function ask(earlier) {
-  const index = new QuestionIndex();
-  for (const { text } of earlier) index.add(text);
-  return earlier.flatMap(({ paraphrases }, own) => paraphrases.map((query) => {
-    const ranked = index.rank(query);
-    return {
-      isTop: ranked.slice(0, 3).some(({ number, score }) => number === own && score),
-      isSuggested: suggest(ranked).includes(own),
-      isNeedless: suggest(ranked.filter(({ number }) => number !== own)).length > 0,
-    };
-  }));
+  const index = indexOf(earlier);
+  return earlier.flatMap(({ paraphrases }, own) => {
+    if (!paraphrases.length) return [];
+    // Dropping the question from the ranking is not enough: its words would still affect the other scores.
+    const others = indexOf(earlier.filter((_, number) => number !== own));
+    return paraphrases.map((query) => {
+      const ranked = index.rank(query);
+      return {
+        isTop: ranked.slice(0, 3).some(({ number, score }) => number === own && score),
+        isSuggested: suggest(ranked).includes(own),
+        isNeedless: suggest(others.rank(query)).length > 0,
+      };
+    });
+  });
 }
 
 /**

@@ -47,10 +47,24 @@ test('numbers decide between exercises', () => {
     'Não entendi o ex. 4 da lista3',
     'Travei na questão 4 da Lista 03',
     'L3 Q4',
+    'Exercícios 2 a 6 da terceira lista',
+    'Questão 4a lista 3',
     'Exercícios 2, 4 e 6 da lista 3',
     'Derivada de x^2\nÉ o exercício nº 4 da lista 3',
   ]) {
     const suggested = suggester([right, ...others]);
-    for (const draft of ['lista 3 exercício 4', 'ex 4 lista3']) assert.deepEqual(suggested(draft), [0], right);
+    for (const draft of ['lista 3 exercício 4', 'ex 4 lista3', '3ª lista 4° exercício']) {
+      assert.deepEqual(suggested(draft), [0], `${draft}: ${right}`);
+    }
   }
+  assert.deepEqual(suggester(others)('lista 4 questão 4'), []);
+});
+
+test('a number that names no exercise does not hide a duplicate', () => {
+  for (const [earlier, draft] of [
+    ['O trabalho pode ser em grupo de 3?', 'trabalho pode ser em grupo de 4?'],
+    ['Qual a média para passar?\nTirei 4,5', 'tirei 3, qual a média pra passar?'],
+    ['Como instalar o Python 3.12?', 'instalar python no windows 11'],
+    ['Erro 404 ao enviar o trabalho', 'erro ao enviar o trabalho 2'],
+  ]) assert.deepEqual(suggester([earlier, ...QUESTIONS])(draft), [0], draft);
 });

@@ -10,22 +10,21 @@ const LENGTH_WEIGHT = 0.75;
 const TEXT_LENGTH_MAX = 500;
 /** Counts as further trigrams of the draft that nothing matches, so that a common word or two is too little. */
 const UNMATCHED_TRIGRAMS = 4;
-/** Among few questions, many trigrams are unknown without being rare. */
-const UNKNOWN_WEIGHT = 0.5;
 /** Favours a title that says little besides the draft. */
 const TITLE_COVERAGE_WEIGHT = 0.4;
 /** A suggestion must stand out by this much from the noise, which grows with the number of questions. */
-const MARGIN = 0.365;
-/** The noise is a share of the tenth best score, within bounds: there may be no tenth, or ten duplicates. */
-const NOISE = { rank: 10, share: 0.8, min: 0.12, max: 0.55 };
+const MARGIN = 0.295;
+/** The noise is the tenth best score, within bounds: there may be no tenth, or ten duplicates. */
+const NOISE = { rank: 10, min: 0.2, max: 0.55 };
 /** Beside a good suggestion, one with less than this share of its score only takes up room. */
 const SHARE_OF_BEST_MIN = 0.6;
 const SUGGESTIONS_MAX = 3;
 
 /** Words that introduce a question, and say nothing of its topic. */
 const FILLERS = /\b(duvidas?|pergunta|sobre|ajuda|alguem|sabe|como|prof|question|about|help|anyone|how)\b/g;
-const GREETINGS = /\b(oi|ola|bom dia|boa (tarde|noite)|por favor|obrigad[oa]|hi|hello|please|thanks)\b/g;
-const ADDRESSEE = /^\W*(professora?|pessoal|gente|everyone)\b/;
+const GREETINGS =
+  /\b(oi+e?|ola+|bom dia+|boa (tarde+|noite+)|por favor|pfvr?|obrigad[oa]+|obg|vlw|hi|hello|please|thanks)\b/g;
+const ADDRESSEE = /^\W*(professora?|prof[ae]|pessoal|gente|galera|everyone)\b/;
 
 /**
  * Folds the beginning of a text. If its first line only greets, the next one becomes the title.
@@ -81,7 +80,7 @@ class TextIndex {
     for (const trigram of trigramsOf(query).keys()) {
       const postings = this.#postings.get(trigram) ?? [];
       const rarity = this.#rarity(postings.length);
-      highest += postings.length ? rarity : rarity * UNKNOWN_WEIGHT;
+      highest += rarity;
       for (const [text, count] of postings) {
         const damping = SATURATION * (1 - LENGTH_WEIGHT + LENGTH_WEIGHT * lengths[text] / meanLength);
         scores[text] += rarity * count / (count + damping);
@@ -133,10 +132,11 @@ export class QuestionIndex {
    * @param {string} draft
    */
   rank(draft) {
-    const query = withoutGreetings(draft).replace(FILLERS, '');
+    const whole = withoutGreetings(draft);
+    const query = whole.replace(FILLERS, '');
     const [ofTitles, ofTexts] = [this.#titles.scores(query), this.#texts.scores(query)];
     const coverage = this.#titles.coverage(query);
-    const [references, tokens] = [referencesIn(query), tokensOf(query).length || 1];
+    const [references, tokens] = [referencesIn(whole), tokensOf(query).length || 1];
     return this.#references.map((question, number) => {
       const shared = sharedNumbering(references, question);
       const wording = ofTitles[number] + ofTexts[number] + TITLE_COVERAGE_WEIGHT * coverage[number];
@@ -150,7 +150,7 @@ export class QuestionIndex {
  * @param {{number: number, score: number}[]} ranked The most similar first.
  */
 export function suggest(ranked) {
-  const measured = NOISE.share * (ranked[NOISE.rank - 1]?.score ?? 0);
+  const measured = ranked[NOISE.rank - 1]?.score ?? 0;
   const noise = Math.min(NOISE.max, Math.max(NOISE.min, measured));
   const best = ranked.slice(0, SUGGESTIONS_MAX);
   return best.filter(({ score }) => score >= Math.max(noise + MARGIN, SHARE_OF_BEST_MIN * best[0].score))
