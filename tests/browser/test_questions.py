@@ -169,6 +169,8 @@ class QuestionTests(BrowserCase):
         wait_for_texts(pupil, "#found .close ~ .exact .excerpt", ["A lista 3 vale nota"] * 5)
         wait_for_texts(pupil, "#found .close .attachments", ["lista3.pdf"])
         self.check_screen(pupil, "close-matches")
+        pupil.find("#search-text").send_keys(Keys.BACKSPACE * 2)
+        wait_for_texts(pupil, "#found .attachments", ["lista3.pdf"] * 2)
 
         pupil.open(f"/#{self.channel}")
         pupil.find("#ask-title").send_keys("Atestado médico", Keys.ENTER)

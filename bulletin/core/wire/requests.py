@@ -401,8 +401,8 @@ class Search(Query):
 class SearchCloseMatches(Search):
     """A request for the posts that resemble a text, the best first. Filters and quotations must still match.
 
-    :param only_respelled: select only the posts whose text or file names have all the words, but split or
-        joined differently, such as ``lista3.pdf`` for ``lista 3``.
+    :param only_respelled: select only the posts that have all the words, but split or joined differently,
+        such as ``lista3`` for ``lista 3``. File names match in any spelling, including the typed one.
     """
 
     only_respelled: Annotated[bool, Field("outras_grafias other_spellings", is_true, default=False)] = False

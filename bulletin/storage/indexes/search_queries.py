@@ -232,13 +232,16 @@ def _close_matches(
     weights: dict[int, float] = {}
     lookup = attrs.evolve(query, limit=close_matches.CANDIDATES_PER_WORD)
     search = close_matches.CloseSearch(query.text)
-    sought = [] if query.only_respelled else [(lookup, words) for words in search.sought_words()]
+    sought = [] if query.only_respelled else [(lookup, required, words) for words in search.sought_words()]
+    # A file is older than the posts that mention it, and there may be more of those than candidates.
+    with_files = attrs.evolve(query.filters, contents=query.filters.contents | {FILES_TERM})
+    file_lookup = attrs.evolve(lookup, filters=with_files)
+    if as_typed := parse_phrases(query.text):
+        sought.append((file_lookup, as_typed, set()))
     if others := set(search.other_spellings):
-        # A file is older than the posts that mention it, and there may be more of those than candidates.
-        with_files = attrs.evolve(query.filters, contents=query.filters.contents | {FILES_TERM})
-        sought += (lookup, others), (attrs.evolve(lookup, filters=with_files), others)
-    for scope, spellings in sought:
-        matches = _matching_posts(index, tables, scope, readable, required, spellings)
+        sought += (lookup, required, others), (file_lookup, required, others)
+    for scope, phrases, spellings in sought:
+        matches = _matching_posts(index, tables, scope, readable, phrases, spellings)
         newest = {post.clock: post for post in islice(matches, lookup.limit)}
         candidates |= newest
         for clock in newest:  # A rare word weighs more.
@@ -249,7 +252,7 @@ def _close_matches(
     file_names = [" ".join(file.name for file in read_attachments(tables, post).values()) for post in posts]
     ranked = search.rank(texts, file_names)
     if query.only_respelled:
-        ranked = [each for each in ranked if any(map(search.is_respelled, (file_names[each], texts[each])))]
+        ranked = [each for each in ranked if search.is_easily_missed(texts[each], file_names[each])]
     return HistoryPage(build_search_page((posts[each] for each in ranked), query).posts, more=False)
 
 

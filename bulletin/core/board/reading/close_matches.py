@@ -76,9 +76,10 @@ class CloseSearch:
         longest = sorted(unique, key=lambda word: len(word) * (1 + (word in self._question)), reverse=True)
         return [singular_and_plural(word) for word in longest[:WORDS_MAX]]
 
-    def is_respelled(self, text: str) -> bool:
-        """Return whether the exact search misses a text only because it is spelled in another way."""
-        return self._has_all_words(text) and not text_matches(self._phrases, text)
+    def is_easily_missed(self, text: str, file_names: str) -> bool:
+        """Return whether a post's file names have all the words, or its text has them in another spelling."""
+        is_respelled = self._has_all_words(text) and not text_matches(self._phrases, text)
+        return is_respelled or self._has_all_words(file_names)
 
     def _has_all_words(self, text: str) -> bool:
         return text_matches(self._phrases, respell(split_words(_shortened(text)), self.other_spellings))

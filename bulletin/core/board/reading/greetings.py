@@ -5,11 +5,14 @@ from typing import Final
 
 from bulletin.core.board.reading.search import split_words
 
-_ADDRESSEE: Final = "prof|profa|professora?|pessoal|gente|galera|a todos|teacher|everyone|guys|folks"
+_ADDRESSEE: Final = "prof[ae]?|professora?|sora?|pessoal|gente|galera|a todos|teacher|everyone|guys|folks"
 _COURTESY: Final = (
-    "oi|ola|bom dia|boa tarde|boa noite|tudo bem|tudo bom|com licenca|desculp[ae](?: incomodar| o incomodo)?"
-    "|por favor|por gentileza|(?:muito )?obrigad[oa]|agradeco|desde ja|valeu|abracos?|atenciosamente"
-    "|alguem (?:sabe|pode (?:me )?ajudar)|(?:gostaria de|queria) saber|(?:tenho )?uma duvida"
+    "oi+e?|ola+|opa|ea[ei]|prezad[oa]s?|bom dia+|boa tarde+|boa noite+|blz"
+    "|(?:tudo|td) (?:bem|bom|certo)(?: com (?:voce|vc)s?)?|espero que estejam? bem"
+    "|com licenca|desculp[ae](?: incomodar| o incomodo)?|por favor|pfvr?|por gentileza"
+    "|(?:muito |mto? )?(?:o?brigad[oa]+|obgd?|grat[oa])|agradeco|pela atencao|desde ja"
+    "|valeu|vlw|abracos?|atenciosamente|att"
+    "|(?:alguem|algm) (?:sabe|pode(?:ria)? (?:me )?ajudar)|(?:gostaria de|queria) saber|(?:tenho )?uma duvida"
     "|hi|hello|hey|dear|good (?:morning|afternoon|evening)|sorry(?: to bother you)?|please"
     "|(?:thanks|thank you)(?: in advance| a lot)?|(?:best |kind )?regards|(?:does )?anyone know"
 )

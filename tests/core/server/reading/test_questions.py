@@ -156,6 +156,7 @@ class CloseMatchTests(QuestionsTestCase):
         self.assertIn("Segue a lista 3", first)
         self.assertEqual(set(others), {"lista3"})
         self.assertEqual(self.listed("close_matches", self.eva, text="lista 3")[0], first)
+        self.assertEqual(self.respelled("lista3.pdf"), [first])
 
     def test_greetings_around_a_question_are_ignored(self):
         texts = calculator, grade, _ = (
@@ -169,6 +170,7 @@ class CloseMatchTests(QuestionsTestCase):
             "boa tarde professora posso usar calculadora muito obrigada desde já": calculator,
             "Salve, queridos companheiros! Posso usar calculadora? Excelente feriado prolongado": calculator,
             "Oi pessoal, tudo bem? Alguém sabe quando saem as notas? Valeu!": grade,
+            "oii profe bom diaa td bem com vc, alguém poderia me ajudar, nota pfv obg": grade,
             "muito obrigado": grade,
         }.items():
             self.assertEqual(self.listed("close_matches", self.eva, text=text), [expected], text)

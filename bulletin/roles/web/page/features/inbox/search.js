@@ -149,7 +149,9 @@ export class Search {
       // They are refused to a user with very many channels, who still has the exact results.
       const page = await this.#search(number, fields, 'close_matches').catch(ignoreRefusal);
       if (number !== this.asked) return;
-      this.closeMatches = page?.messages.filter(({ clock }) => !results.some((post) => post.clock === clock)) ?? [];
+      const inSight = results.slice(0, FEW); // a file further down is repeated at the top
+      const isNew = ({ clock }) => !inSight.some((post) => post.clock === clock);
+      this.closeMatches = page?.messages.filter(isNew) ?? [];
     } else this.closeMatches = [];
     if (this.query && !results.length && !this.closeMatches.length) notes.unshift(say('nothingFound'));
     find('search-state').textContent = problem || notes.join(' ');
