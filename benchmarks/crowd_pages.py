@@ -175,19 +175,24 @@ class Page:
             elif event["event"] == "reactions":
                 self.reactions.update(*event["added"].values())
 
-    async def visit(self, channel):
-        """Load the board with a channel open. Return its posts, the list of channels, and the people."""
+    async def visit(self, channel=None):
+        """Load the board at a channel, or at Home. Return the posts, the list of channels, and the people."""
         ask = self.ask
         _, listed, near = await asyncio.gather(
             ask("settings", mine="true"),
             ask("channels", mine="true"),
             ask("find_people", write=True, near=True, limit=300),
         )
-        page, *_ = await asyncio.gather(
-            ask("history", channel=channel, limit=80),
-            ask("settings", channel=channel, brief="true"),
-            ask("unread", write=True, final=True),
-        )
+        if channel:
+            reads = [
+                ask("history", channel=channel, limit=80),
+                ask("settings", channel=channel, brief="true"),
+            ]
+        else:
+            reads = [ask("mentions", roots="true", limit=20)]
+        unread, page, *_ = await asyncio.gather(ask("unread", write=True, final=True), *reads)
+        if unread.get("home") and listed.get("espacos"):
+            await ask("home", write=True)
         people = [person["name"] for person in near["people"]]
         if near["more"] and (unknown := {post["user"] for post in page["messages"]}.difference(people)):
             await ask("find_people", write=True, names=sorted(unknown))

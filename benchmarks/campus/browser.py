@@ -111,6 +111,9 @@ def measure_browser(deployment):
             for key in TYPED:
                 student.press(key)
                 time.sleep(0.3)  # a slow typist, for whom every key causes a lookup
+        with student.step("a visit to Home", reloads=True):
+            student.open()
+            student.find("#home[aria-busy=false]")
     with Browser(deployment, ADMINISTRATOR, full_browser=True) as administrator:
         administrator.fill_login("geral")
         administrator.press(Keys.ENTER)

@@ -28,6 +28,9 @@ class Actions:
     async def visit(self):
         await self._student.load()
 
+    async def visit_home(self):
+        await self._student.visit()
+
     async def type_mention(self):
         await self._student.ask("find_people", write=True, matching=next(self._typed), channel=self._course)
 
@@ -50,7 +53,8 @@ class Actions:
 
 
 ACTIONS = (
-    ("a visit", Actions.visit, 15),
+    ("a visit to Home", Actions.visit_home, 15),
+    ("a visit to a channel", Actions.visit, 15),
     ("a key after @", Actions.type_mention, 60),
     ("a search for a common word", Actions.search_common_word, 30),
     ("a search for a word that only others use", Actions.search_others_word, 60),

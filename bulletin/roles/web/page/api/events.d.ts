@@ -90,6 +90,7 @@ interface UnreadReply {
   latest?: Post[];
   generations?: boolean;
   questions?: boolean;
+  home?: boolean;
 }
 
 interface ReactionsEvent {
@@ -143,6 +144,10 @@ type BoardEvent =
       quoted?: Post;
       attention?: number;
       summary?: import('../state/thread-list.js').Summary;
+      /** With an asker's follow-up: an excerpt of the question. `summary` counts the follow-up. */
+      question?: Post;
+      /** A busy board could not find out whether this is a follow-up. */
+      outdated?: boolean;
       people?: Profile[];
     }
   | { event: 'attention'; attention: number; clocks: number[] }
@@ -168,7 +173,7 @@ type UnreadChange =
   | { event: 'recount'; isShared?: boolean };
 
 /** What the store tells its listeners: an event of the board, or that it has loaded something. */
-type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'names' | 'loading' | 'loaded' } | { event: 'reloaded'; streams: string[] }) & {
+type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'names' | 'home' | 'loading' | 'loaded' } | { event: 'reloaded'; streams: string[] }) & {
   /** It happened while the page was disconnected. */
   missed?: boolean;
   /** For a post: it is somebody else's, and the store did not know it. */

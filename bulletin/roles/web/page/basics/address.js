@@ -3,6 +3,9 @@
 //
 // Inside the page, a conversation is named '#geral' or '@bia'.
 
+/** Stands for Home in place of a conversation's name. Its address is #@, and no person has an empty name. */
+export const HOME = '@';
+
 /**
  * @typedef {object} Place
  * @property {string} name The conversation.

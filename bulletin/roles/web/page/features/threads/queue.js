@@ -1,5 +1,6 @@
 // @ts-check
 // The staff's queue of unanswered questions in the open channel, and the button that leads through it.
+// In a space, the button leads through the queues of all the user's spaces.
 
 import { element, find, icon } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
@@ -12,7 +13,9 @@ const ARROW = 'M4 10h12M11 5l5 5-5 5';
 export class Queue {
   /** @type {ThreadList | null} */
   list = null;
-  /** The `waiting_since` of the question that was opened last. It keeps the place once that is answered. */
+  /** @type {import('../../state/home/spaces.js').Spaces | undefined} */
+  spaces;
+  /** When the question that was opened last began to wait. It keeps the place once that is answered. */
   #place = 0;
   /** @type {Post | undefined} */
   #next;
@@ -46,11 +49,14 @@ export class Queue {
       this.list?.close();
       this.list = channel ? new ThreadList(this.board, channel, 'unanswered', this.changed) : null;
     }
-    const threads = this.list?.threads ?? [];
-    const open = threads.find(({ post }) => post.seq === current);
-    this.#place = current === undefined ? 0 : (open?.waiting_since ?? this.#place);
-    const others = threads.filter((thread) => thread !== open);
-    this.#next = (others.find(({ waiting_since: since = 0 }) => since > this.#place) ?? others[0])?.post;
+    const threads = this.spaces?.hasQueue(channel)
+      ? this.spaces.waiting
+      : (this.list?.threads ?? []).map(({ post, waiting_since: since = 0 }) => ({ post, since }));
+    const index = threads.findIndex(({ post }) => post.channel === channel && post.seq === current);
+    this.#place = current === undefined ? 0 : (threads[index]?.since ?? this.#place);
+    const others = threads.filter((thread) => thread !== threads[index]);
+    const following = index < 0 ? others.find(({ since }) => since >= this.#place) : others[index];
+    this.#next = (following ?? others[0])?.post;
     this.#button.hidden = !this.#next;
     const label = say('next', { count: others.length });
     if (this.#label.textContent !== label) this.#label.textContent = label;

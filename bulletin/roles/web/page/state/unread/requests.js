@@ -11,14 +11,18 @@ const SENT_POSITIONS_MAX = 2000;
 
 /** @typedef {import('../store.js').Store} Store */
 
-/** @type {(store: Store) => Promise<UnreadReply>} */
-export const fetchUnread = async ({ user, unread }) => {
-  const positions = unread.positions
+/** @type {(store: Store) => string} Returns the `positions` of a request. */
+export const unsavedPositions = ({ unread }) =>
+  unread.positions
     .unsaved()
     .slice(-SENT_POSITIONS_MAX)
     .map(({ root = '-', generation, seq, name }) => `${root} ${generation} ${seq} ${name.slice(1)}`)
     .join('\n');
-  const reply = await write('unread', { user, final: true, positions });
+
+/** @type {(store: Store) => Promise<UnreadReply>} */
+export const fetchUnread = async (store) => {
+  const { user, unread } = store;
+  const reply = await write('unread', { user, final: true, positions: unsavedPositions(store) });
   return reply.conversations ? reply : estimateUnread(reply.channels, unread.positions);
 };
 

@@ -1,0 +1,112 @@
+// @ts-check
+// The mentions of the user, and the replies to their posts and in the threads that they follow.
+
+import { read } from '../../api/ask.js';
+import { rootOf } from '../../model/places.js';
+import { isForUser } from '../unread/attention.js';
+import { LiveRows, keyOf } from './live-rows.js';
+
+const PAGE = 20;
+const PAGE_MAX = 500;
+const UNREAD_LOADED_MAX = 200;
+
+const threadKey = (/** @type {Post} */ post) => keyOf(post, rootOf(post));
+
+export class Mentions {
+  hasOlder = false;
+  #wanted = PAGE;
+
+  /** @param {import('../store.js').Store} store */
+  constructor(store) {
+    this.store = store;
+    /** @type {LiveRows<{post: Post, isListed?: boolean}>} The other rows are the listed replies' roots. */
+    this.rows = new LiveRows(store, {
+      read: () => this.#read(),
+      fill: ({ posts, roots, more }) => {
+        for (const post of roots) this.rows.put({ post });
+        for (const post of posts) this.rows.put({ post, isListed: true });
+        this.hasOlder = more;
+      },
+      apply: (change) => this.#apply(change),
+    });
+  }
+
+  get #posts() {
+    return this.rows.all.flatMap(({ post, isListed }) => (isListed ? post : []))
+      .sort((a, b) => b.clock - a.clock);
+  }
+
+  /** Each thread's first unread post, or else its newest. Unread threads come first, then the newest. */
+  get threads() {
+    const { unread } = this.store;
+    /** @type {Map<string, Post>} */
+    const posts = new Map();
+    for (const post of this.#posts) {
+      if (!posts.has(threadKey(post)) || unread.has(post)) posts.set(threadKey(post), post);
+    }
+    return [...posts].map(([key, post]) => ({
+      key,
+      post,
+      root: post.responde ? this.rows.byKey.get(key)?.post : undefined,
+      count: this.unreadInThread(post),
+    })).sort((a, b) => Math.sign(b.count) - Math.sign(a.count));
+  }
+
+  /** @param {Post} post Returns how many unread posts of its thread are for the user. */
+  unreadInThread(post) {
+    return [...this.store.unread.mentions(`#${post.channel}`)]
+      .filter(([seq, root]) => seq === post.seq || root === (rootOf(post) ?? post.seq)).length;
+  }
+
+  loadOlder() {
+    this.#wanted = this.#posts.length + PAGE;
+    this.rows.isOutdated = true;
+    return this.rows.refresh();
+  }
+
+  async #read() {
+    const { channels, unread } = this.store;
+    // One busy thread must not push the others' unread posts out of the list.
+    const count = [...channels.keys()].reduce((sum, name) => sum + unread.mentions(`#${name}`).size, 0);
+    const wanted = Math.max(this.#wanted, Math.min(count, UNREAD_LOADED_MAX));
+    /** @type {Post[][]} */
+    const [posts, roots] = [[], []];
+    let more = true;
+    while (more && posts.length < wanted) {
+      const [limit, before] = [Math.min(PAGE_MAX, wanted - posts.length), posts.at(-1)?.clock];
+      /** @type {PostPage} */
+      const page = await read('mentions', { roots: true, limit, ...(before && { before }) });
+      posts.push(...page.messages);
+      roots.push(...(page.quoted ?? []));
+      more = page.more && page.messages.length > 0;
+    }
+    return { posts, roots, more };
+  }
+
+  /** @param {Change} change */
+  #apply(change) {
+    const { rows } = this;
+    if (change.event === 'recount') rows.isOutdated = true; // such as after a block, or unfollowing
+    if (!('post' in change) || !change.post.channel) return;
+    const { event, post, quoted } = change;
+    const [row, isMine] = [rows.byKey.get(keyOf(post)), isForUser(change)];
+    if (row) row.post = post;
+    if (post.deleted || isMine === undefined || isMine === Boolean(row?.isListed)) return;
+    // Only the board knows whom an old post is for: its @all may be from before the user joined.
+    if (event === 'edit' && !this.store.unread.has(post)) rows.isOutdated = true;
+    else {
+      if (quoted && !quoted.responde && !rows.byKey.has(keyOf(quoted))) rows.put({ post: quoted });
+      rows.put({ post, isListed: isMine });
+      this.#trim();
+    }
+  }
+
+  /** The page may be open for weeks. */
+  #trim() {
+    const posts = this.#posts;
+    const kept = posts.slice(0, this.#wanted + UNREAD_LOADED_MAX);
+    const keys = new Set(kept.flatMap((post) => [keyOf(post), threadKey(post)]));
+    this.hasOlder ||= kept.length < posts.length;
+    this.rows.drop(({ post }) => !keys.has(keyOf(post)));
+  }
+}

@@ -1,0 +1,174 @@
+// @ts-check
+// The waiting questions, the user's own questions and the unread announcements of all their spaces.
+
+import { write } from '../../api/ask.js';
+import { moderatorsIn } from '../../model/channel-settings.js';
+import { writtenAt } from '../../model/posts.js';
+import { countReply, firstSummary } from '../../model/questions.js';
+import { unsavedPositions } from '../unread/requests.js';
+import { LiveRows, keyOf } from './live-rows.js';
+
+const ROWS_MAX = 1000; // the page may be open for weeks
+const NOTHING = { waiting: [], mine: [], announcements: [], channels: [] };
+
+/**
+ * @typedef {import('../../model/questions.js').Summary} Summary
+ * @typedef {Summary & {post: Post, since: number}} Row `since` is when its wait began, in seconds.
+ *
+ * @typedef {object} QuestionChannel
+ * @property {string} name
+ * @property {string[]} moderators
+ * @property {boolean} staff Whether its questions wait for this user.
+ * @property {number} waiting How many waited at the time of the request.
+ * @property {boolean} more Whether it has open threads that the board did not examine.
+ * @property {number} unlisted How many waiting questions did not fit into the reply.
+ *
+ * @typedef {object} HomeReply
+ * @property {{post: Post, summary: Summary, since: number}[]} waiting
+ * @property {HomeReply['waiting']} mine
+ * @property {Post[]} announcements
+ * @property {Omit<QuestionChannel, 'unlisted'>[]} channels
+ */
+
+export class Spaces {
+  /** @type {Map<string | undefined, QuestionChannel>} */
+  channels = new Map();
+
+  /** @param {import('../store.js').Store} store */
+  constructor(store) {
+    this.store = store;
+    /** @type {LiveRows<Row>} */
+    this.rows = new LiveRows(store, {
+      read: async () => (store.hasLevel22 && store.isInSpace && store.proven
+        ? write('home', { user: store.user, positions: unsavedPositions(store) })
+        : NOTHING),
+      fill: (reply) => this.#fill(reply),
+      apply: (change) => this.#apply(change),
+    });
+  }
+
+  get #active() {
+    return this.rows.all.filter(({ post }) => !this.store.isArchived(`#${post.channel}`));
+  }
+
+  /** Whether Home has a channel's queue. */
+  hasQueue = (channel = '') => Boolean(this.channels.get(channel)?.staff)
+    && Boolean(this.store.settings.fios_moderados?.includes(channel)) && !this.store.archived.has(channel);
+
+  /** The questions that wait for this user, the longest wait first. */
+  get waiting() {
+    return this.#active
+      .filter(({ post, waiting_since: seq }) => seq && !post.resolved && this.hasQueue(post.channel))
+      .sort((a, b) => a.since - b.since);
+  }
+
+  /** @param {string} [channel] Without one, all are counted. `isCut` says that there may be more. */
+  countWaiting(channel) {
+    const queues = [...this.channels.values()]
+      .filter(({ name }) => name === (channel ?? name) && this.hasQueue(name));
+    const listed = queues.length
+      && this.waiting.filter(({ post }) => !channel || post.channel === channel).length;
+    return {
+      count: queues.reduce((sum, { unlisted }) => sum + unlisted, listed),
+      isCut: queues.some(({ more }) => more),
+    };
+  }
+
+  /** The user's questions: unresolved ones first, then the newest. */
+  get mine() {
+    const isResolved = (/** @type {Row} */ { post }) => Number(Boolean(post.resolved));
+    return this.#active
+      .filter(({ post }) => this.channels.get(post.channel)?.staff === false && this.store.isOwn(post))
+      .sort((a, b) => isResolved(a) - isResolved(b) || b.post.clock - a.post.clock);
+  }
+
+  /** The unread announcements. Each space's newest comes first, so that a busy one hides no other. */
+  get announcements() {
+    const { announcements, unread, spaces, isMuted } = this.store;
+    /** @type {Map<string, number>} */
+    const counts = new Map();
+    return this.#active
+      .filter(({ post, post: { channel = '' } }) =>
+        announcements.has(channel) && !isMuted(channel) && unread.has(post))
+      .sort((a, b) => b.post.clock - a.post.clock)
+      .map(({ post, post: { channel = '' } }) => {
+        const space = spaces.get(channel) ?? channel;
+        const rank = counts.get(space) ?? 0;
+        counts.set(space, rank + 1);
+        return { post, rank };
+      })
+      .sort((a, b) => a.rank - b.rank);
+  }
+
+  /** @param {HomeReply} reply */
+  #fill({ waiting, mine, announcements, channels }) {
+    this.channels = new Map(channels.map((channel) => {
+      const listed = waiting.filter(({ post }) => post.channel === channel.name).length;
+      return [channel.name, { ...channel, unlisted: channel.waiting - listed }];
+    }));
+    for (const post of announcements) this.#add(post);
+    for (const { post, summary, since } of [...waiting, ...mine]) this.rows.put({ ...summary, post, since });
+  }
+
+  /**
+   * Classmates' questions are kept too: the page may learn only later that an anonymous one is the user's.
+   * @param {Post} post
+   */
+  #add(post) {
+    const { rows } = this;
+    if (rows.byKey.size >= ROWS_MAX) {
+      const needed = [...this.waiting, ...this.mine, ...this.announcements];
+      const kept = new Set(needed.slice(0, ROWS_MAX / 2).map((row) => row.post));
+      rows.drop((row) => !kept.has(row.post));
+      rows.isOutdated ||= kept.size < needed.length;
+    }
+    const { moderators = [] } = this.channels.get(post.channel) ?? {};
+    const row = { ...firstSummary(post, moderators), post, since: writtenAt(post) };
+    rows.put(row);
+    return row;
+  }
+
+  /** @param {Change} change */
+  #apply(change) {
+    const { rows, store } = this;
+    if (change.event === 'unread') rows.isOutdated ||= store.announcements.has(change.name.slice(1));
+    if (change.event === 'channel' && change.settings && this.channels.has(change.channel)) {
+      // The earlier replies of a new moderator count as answers, and deleted ones no longer do.
+      const known = this.channels.get(change.channel)?.moderators.sort();
+      rows.isOutdated ||= `${known}` !== `${moderatorsIn(change.settings)}` || Boolean(change.em_massa);
+    }
+    if (!('post' in change)) return;
+    const { post } = change;
+    const [row, channel] = [rows.byKey.get(keyOf(post)), this.channels.get(post.channel)];
+    if (row && change.event === 'edit') row.post = post;
+    if (channel) this.#applyToThread(change, channel);
+    else if (!row && store.announcements.has(post.channel ?? '')) this.#add(post);
+  }
+
+  /**
+   * @param {Extract<Change, {post: Post}>} change
+   * @param {QuestionChannel} channel
+   */
+  #applyToThread({ event, post, question, summary, outdated }, { staff, moderators, unlisted }) {
+    const { rows } = this;
+    const isNew = event === 'post';
+    const root = post.responde ? question : post;
+    const known = rows.byKey.get(keyOf(post, post.responde ? post.thread : post.seq));
+    const row = known ?? (root && (isNew || summary) ? this.#add(root) : undefined);
+    if (row && summary) {
+      if (isNew && summary.last < row.last) return; // the reply to the request was newer
+      const isSameWait = summary.waiting_since === row.waiting_since;
+      if (isNew && !isSameWait && summary.waiting_since !== row.post.seq) row.since = writtenAt(post);
+      Object.assign(row, { waiting_since: 0 }, summary);
+    } else if (row && isNew && post.responde) {
+      const wasWaiting = row.waiting_since;
+      countReply(row, post, moderators);
+      if (!wasWaiting && row.waiting_since) row.since = writtenAt(post);
+    } else if (staff || (row && this.store.isOwn(row.post))) {
+      // A deleted answer or a reopened question may wait again.
+      const mayWait = !isNew && (post.responde ? post.deleted : !post.deleted && !post.resolved);
+      rows.isOutdated ||= Boolean(outdated || (mayWait && (!summary || summary.waiting_since)));
+    }
+    rows.isOutdated ||= unlisted > 0; // only the board knows the questions beyond the listed ones
+  }
+}

@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+
+import { load, newStore, post, reply } from './page.js';
+
+const { HomeState } = await load('state/home/home');
+
+const summary = (waiting, last = 0) =>
+  ({ replies: last && 1, last, answered: last > 0, waiting_since: waiting });
+const SETTINGS = { fios: true, espaco: 'geral', papel: { ana: 'dono' } };
+const posted = (each, more) => ({ event: 'post', post: each, attention: 0, ...more });
+const edited = (each, more) => posted(each, { event: 'edit', ...more });
+
+/** Loads ana's Home. Question 1 is answered by post 2, and question 3 waits. */
+async function openHome(t, { hasLevel22 = true, waiting = 1, duringRequest = [] } = {}) {
+  const store = newStore(3, { settings: { fios: ['geral'], fios_moderados: ['geral'] } });
+  Object.assign(store, { hasLevel22 }).spaces.set('geral', 'geral');
+  const asked = [];
+  t.mock.method(globalThis, 'fetch', async (url) => {
+    asked.push(url.match(/api\/(\w+)/)[1]);
+    store.applyAll(duringRequest.splice(0));
+    const answer = {
+      status: 'OK', messages: [], mine: [], announcements: [],
+      waiting: [{ post: post(3), summary: summary(3), since: 0 }],
+      channels: [{ name: 'geral', moderators: ['ana'], staff: true, waiting, more: false }],
+    };
+    return { ok: true, json: async () => answer };
+  });
+  const home = Object.assign(new HomeState(store), { isOpen: true });
+  store.signal({ event: 'loaded' });
+  await settled();
+  return { store, home, asked };
+}
+
+const queue = (home) => home.spaces.waiting.map((row) => row.post.seq);
+
+const CASES = [
+  ['a question', posted(post(4)), [3, 4]],
+  ["the staff's thread", posted(post(4, { user: 'ana' })), [3]],
+  ['an answer', posted(reply(4, 3, { user: 'ana' })), []],
+  ["a classmate's reply", posted(reply(4, 3, { user: 'caio' })), [3]],
+  ['a follow-up', posted(reply(4, 1), { question: post(1), summary: summary(4, 4) }), [3, 1]],
+  ['reopening', edited(post(1), { summary: summary(1, 2) }), [3, 1]],
+  ['resolving', edited(post(3, { resolved: true })), []],
+  ['a deletion', edited(post(3, { deleted: true })), []],
+  ['expiry', { event: 'channel', channel: 'geral', settings: SETTINGS, apagado_ate: 3 }, []],
+  ['a follow-up on a busy board', posted(reply(4, 1), { outdated: true }), [3], ['home']],
+  ['a deleted answer', edited(reply(2, 1, { deleted: true }), { summary: summary(1) }), [3], ['home']],
+  ['lost events', { event: 'stale', channel: 'geral', seq: 9 }, [3], ['home']],
+];
+
+for (const [name, event, expected, atNavigation = []] of CASES) {
+  test(`the queue follows ${name} without a request`, async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const { store, home, asked } = await openHome(t);
+    asked.length = 0;
+    store.applyAll([event, event]);
+    t.mock.timers.tick(60_000);
+    await settled();
+    assert.deepEqual([queue(home), asked], [expected, []]);
+    home.navigated(false);
+    await settled();
+    assert.deepEqual(asked, atNavigation);
+    assert.deepEqual(queue((await openHome(t, { duringRequest: [event] })).home), expected);
+  });
+}
+
+test('questions beyond the listed ones are counted', async (t) => {
+  const { store, home } = await openHome(t, { waiting: 250 });
+  store.apply(posted(reply(4, 3, { user: 'ana' })));
+  assert.equal(home.spaces.countWaiting('geral').count, 249);
+});
+
+test('a held level has mentions, and no queue', async (t) => {
+  const { store, home, asked } = await openHome(t, { hasLevel22: false });
+  store.applyAll([4, 5].map((seq) => posted(reply(seq, 1), { attention: 1, quoted: post(1) })));
+  assert.deepEqual([asked, home.spaces.hasQueue('geral')], [['mentions'], false]);
+  assert.deepEqual(home.mentions.threads.map((row) => [row.post.seq, row.root.seq, row.count]), [[4, 1, 2]]);
+});
+
+test('the offline copy gets no post that may have been deleted', async (t) => {
+  const { store, home } = await openHome(t);
+  assert.equal(home.snapshot().spaces.length, 1);
+  store.apply({ event: 'stale', channel: 'geral', seq: 3 });
+  assert.deepEqual(home.snapshot().spaces, []);
+});
