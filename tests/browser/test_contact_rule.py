@@ -10,9 +10,9 @@ PASSWORD = "segredos"
 class ContactRuleTests(BrowserCase):
     def test_preview_approval_notice_and_suggestions(self):
         write = self.page.write
-        prof, ana, _, _ = (
+        prof, ana, bia, *_ = (
             {"user": user, "token": write("login", user=user, password=PASSWORD)["token"]}
-            for user in ("prof", "ana", "bia", "caio")
+            for user in ("prof", "ana", "bia", "caio", "davi")
         )
         run("bulletin-admin", "--data", self.board.folder, "users", "prof", "admin")
         write("set", **prof, setting="finalidade", value="escola")
@@ -21,6 +21,7 @@ class ContactRuleTests(BrowserCase):
         write("create_space", **ana, space="xadrez", members=["prof", "bia"])
         write("create_space", **ana, space="clube", members=["bia"])
         write("message", **ana, dst="bia", message="antes")
+        write("message", **bia, dst="ana", message="oi")
         pupil, teacher = self.person("ana"), self.person("prof")
         pupil.log_in_with_password(PASSWORD, "/#@bia")
         pupil.find("#text").send_keys("rascunho")
@@ -49,7 +50,15 @@ class ContactRuleTests(BrowserCase):
             "return [...document.querySelectorAll('#new-message [role=option]')].map(o => o.dataset.user)"
         )
         pupil.expect(lambda: sorted(pupil.run(offered))).to_equal(["caio", "prof"])
+        pupil.find("#recipients").send_keys("davi")
+        pupil.find("#new-message footer button").click()
+        pupil.expect_text("#new-message .error").to_contain("davi")
+        self.check_screen(pupil, "contact-out-of-reach")
         pupil.find("#new-message header button").click()
+        pupil.find("#filter").send_keys("@")
+        found = "return [...document.querySelectorAll('#people li')].map(row => row.dataset.key)"
+        pupil.expect(lambda: pupil.run(found)).to_equal(["@bia", "@caio", "@prof"])  # bia: an old message
+        pupil.find("#filter").clear()
         write("set_roles", **prof, space="turma", members=["bia"])
         pupil.wait_until_gone("#contact-notice")
         pupil.expect_value("#text").to_equal("rascunho")

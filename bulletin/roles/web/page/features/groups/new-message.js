@@ -1,10 +1,12 @@
 // @ts-check
 // "New message": opens the private conversation with one person, or the group conversation with several.
 
-import { write } from '../../api/ask.js';
+import { read, write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
+import { ignoreFailure } from '../../state/people-requests.js';
 import { panel } from '../../widgets/panel.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
+import { say as sayOfPeople } from '../../widgets/people/sentences.js';
 import { reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
@@ -57,6 +59,17 @@ export class NewMessage {
     return users.length >= MEMBERS_MAX ? say('tooMany', { count: MEMBERS_MAX }) : '';
   }
 
+  /**
+   * Asks whether the contact rule forbids writing to one person. The picker accepts any full name, because a
+   * group with a teacher may include such a person.
+   * @param {string} user
+   */
+  async #isOutOfReach(user) {
+    if (!this.board.isRestricted) return false;
+    const verdict = await read('check_contact', { with: user }).catch(ignoreFailure);
+    return verdict?.allowed === false;
+  }
+
   /** @param {Event} event */
   async #open(event) {
     event.preventDefault();
@@ -67,7 +80,14 @@ export class NewMessage {
     this.#submit.disabled = true;
     try {
       const name = await this.conversationWith(users);
+      const isOutOfReach = users.length === 1 && (await this.#isOutOfReach(users[0]));
       if (!this.dialog.open || `${this.picker.users()}` !== `${users}`) return; // it may be open for other people by now
+      if (isOutOfReach) {
+        this.picker.remove(...users);
+        this.picker.input.focus();
+        this.#problem.textContent = sayOfPeople('outOfReach', { name: this.board.title(name) });
+        return;
+      }
       this.dialog.close();
       this.hooks.go(name);
     } catch (error) {

@@ -49,11 +49,14 @@ export function recentConversations(board, current = '') {
  * @param {Store} board
  * @param {string} text
  * @param {number} most
+ * @param {string[]} [reachable] The matches that the contact rule allows. Old conversations are found too.
  */
-export function findConversations(board, text, most) {
+export function findConversations(board, text, most, reachable) {
   const hasHistory = (/** @type {string} */ user) =>
     board.unread.posts.has(`@${user}`) || board.latest.has(`@${user}`);
-  const others = [...board.people].filter((user) => user !== board.user && (!board.removed.has(user) || hasHistory(user)));
+  const mayWriteTo = (/** @type {string} */ user) => reachable?.includes(user) ?? !board.removed.has(user);
+  const others = [...board.people]
+    .filter((user) => user !== board.user && (mayWriteTo(user) || hasHistory(user)));
   const fits = (/** @type {string} */ user) => user !== board.user && fold(`${user} ${displayName(user)}`).includes(fold(text));
   const byWords = new Set(new PeopleFinder([...board.profiles.values()]).complete(text)); // as the servers do
   const found = others.filter((user) => byWords.has(user) || fits(user));

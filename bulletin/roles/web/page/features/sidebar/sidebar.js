@@ -30,7 +30,7 @@ export class Sidebar {
   /** current() is the open conversation's name, go(name) opens one, ready() is called after the person chose one. */
   constructor(board, account, { current, go, ready, sender, showFiles, waiting }) {
     Object.assign(this, { board, account, current, ready });
-    this.peopleSearch = new PeopleSearch(board, FOUND_PEOPLE, () => this.show());
+    this.peopleSearch = new PeopleSearch(board, FOUND_PEOPLE, () => this.show(), true);
     this.narrow = matchMedia('(max-width: 48rem)');
     this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'));
     this.showAllRead = offerAllRead(board, find('all-read'), sender);
@@ -126,7 +126,11 @@ export class Sidebar {
     const { sign, text } = parseFilter(filter);
     this.peopleSearch.update(filter && sign !== '#' ? text : null);
     const channels = groupChannels(board, sign === '@' ? null : text, this.current(), MOST);
-    const people = filter && sign !== '#' ? findConversations(board, text, MOST) : { names: filter ? [] : recentConversations(board, this.current()), left: 0 };
+    const { gap, isFiltered, found } = this.peopleSearch;
+    const reachable = isFiltered && gap !== 'noSearch' ? found : undefined; // offline, nobody can tell
+    const people = filter && sign !== '#'
+      ? findConversations(board, text, MOST, reachable)
+      : { names: filter ? [] : recentConversations(board, this.current()), left: 0 };
 
     this.sections.show(channels, this.current(), Boolean(filter));
     this.tabs.show(this.current());
@@ -139,7 +143,6 @@ export class Sidebar {
     find('filter').hidden = alone && board.channels.size < FEW && !filtering;
     const left = channels.left + people.left;
     const nothing = filter && !channels.count && !people.names.length;
-    const { gap } = this.peopleSearch;
     find('left-out').textContent =
       gap ? sayOfPeople(gap) : nothing ? say('nothingFound') : left ? say('more', { count: left }) : '';
 
