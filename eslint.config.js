@@ -11,8 +11,8 @@ const LAYERS = ['basics', 'api', 'model', 'state', 'widgets', 'features', 'app',
 const WITHOUT_DOM = ['api', 'model', 'state'];
 // Likewise, a feature may import only from earlier features. Those in one entry import each other.
 const FEATURES = [
-  'account', 'bots', 'email', 'groups', 'pins', 'polls', 'privacy', 'push', 'trash', 'voice', 'welcome',
-  'admin entry purpose', 'person', 'reports', 'inbox', 'conversation', 'threads', 'questions',
+  'account', 'bots', 'email', 'files', 'groups', 'pins', 'polls', 'privacy', 'push', 'trash', 'voice',
+  'welcome', 'admin entry purpose', 'person', 'reports', 'inbox', 'conversation', 'threads', 'questions',
   'composer pasting', 'channels', 'sidebar', 'home', 'spaces', 'sso',
 ];
 

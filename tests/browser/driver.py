@@ -234,9 +234,14 @@ class Person:
         self.wait_until(lambda: self.find_all("#lists:not([aria-busy])"), "the channels")
 
     def menu_entry(self, selector):
-        """Open the menu on the avatar, and return one of its entries."""
+        """Open the menu on the avatar, and return one of its entries, from whichever submenu has it."""
         if self.find("#me").get_attribute("aria-expanded") == "false":
             self.find("#me").click()
+        self.wait_until(lambda: self.find_all(selector), selector)
+        leave = f"#submenus > [aria-expanded=true]:not(:has(+ div {selector}))"
+        enter = f"#submenus > [aria-expanded=false]:has(+ div {selector})"
+        for button in filter(self.find_all, (leave, enter)):
+            self.find(button).click()
         return self.find(selector)
 
     def log_in_with_password(self, password, path="/"):

@@ -50,7 +50,7 @@ class BlockingTests(BrowserCase):
         ana.set_viewport(390, 760)
         self.check_screen(ana, "folded")
         ana.set_viewport(1200, 760)
-        click("#me", "#open-blocked", "#unblock-0", close)
+        click("#me", "[aria-controls=menu-preferences]", "#open-blocked", "#unblock-0", close)
         ana.wait_for_posts(["ofensa", "pare", "outra"])
 
         write("set", **logins["ana"], setting="bloqueado", which="bia", value=True)
@@ -65,7 +65,7 @@ class BlockingTests(BrowserCase):
 
         click('#people a[href*="bia"]', '#level-open[data-level="tudo"]', "#toggle-mute", close)
         ana.find('#level-open[data-level="nada"]')
-        click("#me", "#open-quiet", "#quiet-save")
+        click("#me", "[aria-controls=menu-preferences]", "#open-quiet", "#quiet-save")
         ana.find("#quiet-off")
         click("#toggle-pause")
         ana.set_viewport(390, 760)

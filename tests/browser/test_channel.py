@@ -175,7 +175,9 @@ class ChannelTests(BrowserCase):
         reader = self.reader
         reader.find("#topic").click()
         reader.expect_text(".whole-topic").to_equal("Dates and rules. Questions go to #sala 3")
-        reader.expect_text(".channel-files li").to_contain("exam-topics.txt")
+        reader.find("#channel-files").click()
+        reader.expect_text("#file-list li").to_contain("exam-topics.txt")
+        reader.find("#file-list header button").click()
         reader.expect(lambda: texts(reader, "#settings .excerpt")).to_equal(["Bring a pen"])
         reader.expect(lambda: texts(reader, "#members bdi")).to_equal(["marta", "ana", "bia", "João Pedro"])
         reader.expect(

@@ -272,7 +272,7 @@ class DailyUseTests(BrowserCase):
             ("#new-channel", "#question"),
             ("#all-read", "#question"),
             ("#me", "#my-menu"),
-            ("#me", "#devices-open", "#devices"),
+            ("#me", "[aria-controls=menu-profile]", "#devices-open", "#devices"),
             ("#side",),
         ):
             for button in buttons:

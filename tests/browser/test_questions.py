@@ -107,7 +107,7 @@ class QuestionTests(BrowserCase):
         for seq in range(3, 8):
             self.act("marta", "publish", message="Veja o plano de ensino.", reply=seq)
         teacher = self.enter("marta", COMPUTER)
-        counts = "#side [aria-current] .count:not([hidden])"
+        counts = "#space-tabs [aria-current] .count:not([hidden])"
         wait_for_texts(teacher, counts, [])
         teacher.find("#threads-unanswered").click()
         wait_for_threads(teacher, [1, 2, 8])
@@ -157,9 +157,12 @@ class QuestionTests(BrowserCase):
         pupil = self.person("bia", size=COMPUTER)
         pupil.log_in_with_password(PASSWORD)
         pupil.wait_for_posts(["Para sexta"])
-        pupil.find(".space-files").click()
-        wait_for_texts(pupil, "#found .exact .attachments", ["lista3.pdf"])
-        pupil.find("#search-text").clear()
+        pupil.find("#space-files").click()
+        wait_for_texts(pupil, "#file-list .staff span > bdi", ["lista3.pdf"])
+        self.check_screen(pupil, "files")
+        pupil.find("#file-list li button").click()
+        pupil.find(".post.found")
+        pupil.find("#search-open").click()
         pupil.find("#search-text").send_keys("lista 3")
         wait_for_texts(pupil, "#found .close .attachments", ["lista3.pdf"])
         pupil.expect_all("#found .moderator-mark").to_be_absent()

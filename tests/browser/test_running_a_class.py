@@ -175,7 +175,8 @@ class ClassTests(ScreenCase):
         wait_for_text(pupil, "#pinned", "Friday")
         pupil.find("#only-reads")
         pupil.menu_entry("#password")
-        pupil.expect(lambda: pupil.find_all("#open-people")[0].is_displayed()).to_be_absent()
+        pupil.menu_entry("#leave")
+        pupil.expect(lambda: pupil.find_all("#administration")[0].is_displayed()).to_be_absent()
 
         teacher.find("#invitations button").click()
         teacher.confirm()

@@ -28,6 +28,8 @@ class TrashTests(BrowserCase):
         bia.wait_until(lambda: "lixeira" in bia.find("#nothing").text, "the notice")
         bia.wait_until_gone(".space[data-key='fisica']")
 
+        bia.menu_entry("#leave")
+        bia.expect_all("#open-trash:not([hidden])").to_be_absent()
         ana.menu_entry("#open-trash").click()
         restore = ana.find("#trash [data-name='fisica'] .restore")
         self.check_screen(ana, "trash")

@@ -72,12 +72,18 @@ class ListPins(ChannelQuery):
 @operation("listar arquivos", "files", result=PublishedPage, budget=budgets.PAGE)
 @value
 class ListFiles(ChannelQuery):
-    """A request for a channel's posts with attachments, newest first. ``before`` is a Lamport clock."""
+    """A request for a channel's posts with attachments, newest first. ``before`` is a Lamport clock.
+
+    :param whole_space: whether to include the other channels of the channel's space.
+    :param staff_only: whether to list only the posts of the channel's current staff.
+    """
 
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
+    whole_space: Annotated[bool, Field("espaco_inteiro whole_space", is_true, default=False)] = False
+    staff_only: Annotated[bool, Field("so_equipe staff_only", is_true, default=False)] = False
 
 
 @operation("contar respostas", "reply_counts", result=ReplyCounts, budget=budgets.THREAD_SUMMARIES)

@@ -5,7 +5,7 @@ from typing import Final
 from bulletin.core.board.access.permissions import may_mention_all, may_read
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import (
     Listed,
     Selection,
@@ -41,8 +41,16 @@ def _list_pins(board: StateMachine, _request: Request, query: ListPins) -> Searc
 
 
 @resolves(ListFiles, Askers.CHANNEL_READERS)
-def _list_files(_board: StateMachine, _request: Request, query: ListFiles) -> SearchQuery:
-    return _select(query, WithFiles(), query.limit, query.before)
+def _list_files(board: StateMachine, _request: Request, query: ListFiles) -> SearchQuery:
+    settings = board.settings
+    authors = settings.roles.staff_of(query.channel) if query.staff_only else frozenset()
+    if query.staff_only and not authors:
+        return _select(query, Listed(()), query.limit)  # An empty filter would select everybody.
+    # A space's channels share their members, so a reader of one may read all that aren't in the trash.
+    space = settings.spaces.space_of(query.channel) if query.whole_space else ""
+    channels = frozenset(settings.spaces.channels[space]) - settings.trash.hidden
+    filters = Filters(authors, channels, without_webhooks=query.staff_only)
+    return SearchQuery("", query.channel, frozenset(), "", query.before, query.limit, filters, WithFiles())
 
 
 @resolves(CountReplies, Askers.CHANNEL_READERS)
@@ -71,8 +79,8 @@ def _show_thread(board: StateMachine, _request: Request, query: ShowThread) -> S
     return _select(query, selection, query.limit)
 
 
-def _select(query: ChannelQuery, selection: Selection, limit: int, before: int | None = None) -> SearchQuery:
-    return SearchQuery("", query.channel, frozenset(), "", before, limit, selection=selection)
+def _select(query: ChannelQuery, selection: Selection, limit: int) -> SearchQuery:
+    return SearchQuery("", query.channel, frozenset(), "", None, limit, selection=selection)
 
 
 @resolves(CheckMentions, Askers.CHANNEL_READERS)

@@ -21,6 +21,7 @@ interface AccountSettings {
   privacidade?: string;
   politica?: string;
   criar_canais?: string;
+  robos_reservados?: boolean;
   contato?: string;
   administrador?: boolean;
   /** Whether the user's join links may create accounts. */

@@ -21,6 +21,7 @@ import { Unsent } from '../features/composer/unsent.js';
 import { Conversation } from '../features/conversation/conversation.js';
 import { Log } from '../features/conversation/log.js';
 import { PostActions } from '../features/conversation/post-actions.js';
+import { openFiles } from '../features/files/open.js';
 import { GroupMembers } from '../features/groups/members.js';
 import { NewMessage } from '../features/groups/new-message.js';
 import { Inbox } from '../features/inbox/inbox.js';
@@ -120,7 +121,7 @@ export class Chat {
       sender: this.sender,
       showFiles: (space) => {
         this.sidebar.drawer(false);
-        this.search.showFiles(space);
+        openFiles(this.board, { channel: space, whole_space: true }, (post) => this.#look(post));
       },
     });
     this.composer = new Composer(user, {

@@ -137,7 +137,7 @@ async function start() {
   findTeachersIn(chat.board);
   const refresh = () => chat.loader.reloadLists();
   startProfile(user, refresh);
-  offerBots(user);
+  offerBots(chat.board);
   offerTrash(chat.board);
   offerSpaces(chat.board, refresh, (name) => {
     chat.go(name);

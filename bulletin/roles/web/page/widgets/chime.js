@@ -66,7 +66,7 @@ export function offerSound() {
     unlock();
     if (context && isOn()) await play(context);
   };
-  addToMenu('notifications', toggle);
+  addToMenu('preferences', toggle);
   render();
   onChange(render);
   for (const type of ['click', 'keydown']) addEventListener(type, unlock, true);

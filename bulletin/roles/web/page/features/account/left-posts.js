@@ -92,6 +92,6 @@ export function offerLeftPosts(account) {
   const onclick = () => showLeftPosts(account.board.user);
   const entry = element('button', { type: 'button', id: 'open-left-posts', hidden: true, onclick },
     say('title'));
-  addToMenu('account', entry);
+  addToMenu('profile', entry);
   account.onChange(() => (entry.hidden = !account.proven));
 }

@@ -46,5 +46,5 @@ export function startProfile(user, refresh) {
   show();
   onNamesChanged(show);
   const onclick = () => askForDisplayName(user, user, say('changeNameHelp', { user }), refresh);
-  addToMenu('account', element('button', { type: 'button', id: 'display-name', onclick }, say('changeName')));
+  addToMenu('profile', element('button', { type: 'button', id: 'display-name', onclick }, say('changeName')));
 }

@@ -34,10 +34,12 @@ export function offerAdministration(account, refresh) {
   const tabs = /** @type {const} */ (['invite', 'people', 'board']);
   const entries = tabs.map((tab) => element('button', { type: 'button', id: `open-${tab}`, hidden: true, onclick: () => open(tab) }, say(tab)));
   const shortcut = element('button', { type: 'button', id: 'invite-shortcut', className: 'plain', hidden: true, onclick: () => open('invite') }, icon('M10 4v12M4 10h12'), say('invite'));
-  addToMenu('board', ...entries);
+  const [submenu, cluster] = /** @type {HTMLElement[]} */ (['administration', 'cluster-link'].map(find));
+  const isLaboratory = 'laboratory' in document.body.dataset; // there, everybody may watch the servers
+  addToMenu('administration', ...entries, ...(isLaboratory ? [] : [cluster]));
   find('people')?.after(shortcut);
   account.onChange(() => {
-    /** @type {HTMLElement} */ (find('cluster-link')).hidden = !account.administers && !('laboratory' in document.body.dataset);
-    for (const button of [...entries, shortcut]) button.hidden = !account.administers;
+    cluster.hidden = !account.administers && !isLaboratory;
+    for (const button of [submenu, ...entries, shortcut]) button.hidden = !account.administers;
   });
 }

@@ -82,14 +82,10 @@ export class BotsDialog {
   }
 
   async #load() {
-    const {
-      senha: hasPassword,
-      administrador: administers,
-      robos_reservados: isReserved,
-    } = (await read('settings')).settings;
-    const bots = hasPassword ? await readBots() : [];
-    const mayAdd = hasPassword && (administers || !isReserved);
-    this.#note.textContent = mayAdd ? '' : say(isReserved ? 'isReserved' : 'needsPassword');
+    const { administrador: administers, robos_reservados: isReserved } = (await read('settings')).settings;
+    const bots = await readBots();
+    const mayAdd = administers || !isReserved;
+    this.#note.textContent = mayAdd ? '' : say('isReserved');
     this.#form.hidden = !mayAdd;
     this.#reserve.hidden = !administers;
     this.#reserved.checked = isReserved;

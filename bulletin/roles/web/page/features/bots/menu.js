@@ -1,17 +1,24 @@
 // @ts-check
 
+import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { orOfferReload } from '../../widgets/lazy.js';
-import { addToMenu } from '../../widgets/menu.js';
+import { addToMenu, showIfUsable } from '../../widgets/menu.js';
 
 /**
  * Adds the menu entry for the user's bots. Its label is the same in both languages.
- * @param {string} user
+ * @param {import('../../state/store.js').Store} board
  */
-export function offerBots(user) {
+export function offerBots(board) {
   const onclick = async () => {
     const module = await orOfferReload(import('./dialog.js'));
-    if (module) new module.BotsDialog(user).open();
+    if (module) new module.BotsDialog(board.user).open();
   };
-  addToMenu('account', element('button', { type: 'button', id: 'open-bots', onclick }, 'Bots'));
+  const entry = element('button', { type: 'button', id: 'open-bots', onclick }, 'Bots');
+  addToMenu('profile', entry);
+  showIfUsable(entry, board, async () => {
+    const mayAdd = board.settings.administrador || !board.settings.robos_reservados;
+    // An owner must still be able to revoke a bot that predates the restriction.
+    return board.proven && (mayAdd || (await read('bots')).bots.length);
+  });
 }

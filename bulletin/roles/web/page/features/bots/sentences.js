@@ -5,7 +5,6 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 export const say = sentenceTable({
   help: 'A bot is a program with its own name. It reads the public channels, its private messages, ' +
     'and the channels that it is added to.',
-  needsPassword: 'To add a bot, first set a password in the menu.',
   isReserved: 'On this board, only administrators can add bots.',
   reserve: 'Only administrators can add bots',
   name: 'Bot name',
@@ -24,7 +23,6 @@ export const say = sentenceTable({
 }, {
   help: 'Um bot é um programa com nome próprio. Ele lê os canais públicos, as mensagens privadas ' +
     'dele e os canais em que for adicionado.',
-  needsPassword: 'Para adicionar um bot, primeiro defina uma senha no menu.',
   isReserved: 'Neste mural, só administradores podem adicionar bots.',
   reserve: 'Só administradores podem adicionar bots',
   name: 'Nome do bot',

@@ -4,7 +4,7 @@
 import { element } from '../../basics/dom.js';
 import { uncover } from '../../widgets/panel.js';
 import { renderText } from '../conversation/log.js';
-import { ChannelFiles } from './files.js';
+import { openFiles } from '../files/open.js';
 import { say } from './sentences.js';
 import { Webhooks } from './webhooks.js';
 
@@ -23,6 +23,9 @@ function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_
 export class About {
   #topic = element('div', { className: 'whole-topic' });
   #facts = element('p', { className: 'muted facts' });
+  #files = element('button',
+    { type: 'button', id: 'channel-files', className: 'plain older', 'aria-haspopup': 'dialog' },
+    say('showFiles'));
 
   /**
    * @param {HTMLDialogElement} dialog
@@ -31,13 +34,14 @@ export class About {
    */
   constructor(dialog, board, pins) {
     this.board = board;
-    this.files = new ChannelFiles(board.user, (post) => {
+    this.openPost = (/** @type {Post} */ post) => {
       uncover(dialog);
       pins.open(post);
-    });
+    };
     this.webhooks = new Webhooks(board);
     dialog.querySelector('header')?.after(this.#topic, this.#facts);
-    dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
+    dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()),
+      element('section', {}, element('h3', {}, say('files')), this.#files));
     dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
   }
@@ -45,7 +49,7 @@ export class About {
   /** @param {string} channel */
   open(channel) {
     delete this.#topic.dataset.text; // the same text links to other channels in another space
-    this.files.open(channel);
+    this.#files.onclick = () => openFiles(this.board, { channel }, this.openPost);
   }
 
   /**

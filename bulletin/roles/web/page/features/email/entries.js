@@ -18,7 +18,7 @@ export function offerEmail(account) {
   const onclick = async () => (await dialogs())?.openEmail(account.board.user);
   const entry = element('button', { type: 'button', id: 'open-email', onclick }, 'E-mail');
   const render = () => (entry.hidden = !(account.proven && account.board.settings.correio));
-  addToMenu('account', entry);
+  addToMenu('profile', entry);
   account.onChange(render);
   render();
 }

@@ -11,7 +11,8 @@ export const say = sentenceTable(
     openPrivate: 'Open conversation',
     openGroup: 'Open group conversation',
     chooseSomebody: 'Nobody is chosen yet. Type a name, and choose it from the list.',
-    needsPassword: 'A group conversation needs a password. Set yours in the menu on your avatar, or choose one person.',
+    needsPassword: 'A group conversation needs a password. Set yours under “Profile” in your menu, '
+      + 'or choose one person.',
     tooMany: 'A group conversation can have up to {count} people. Remove some, or create a private channel.',
     members: 'Members: {count}',
     facts: 'Only these people can read it. To talk with other people, write a new message.',
@@ -27,7 +28,8 @@ export const say = sentenceTable(
     openPrivate: 'Abrir conversa',
     openGroup: 'Abrir conversa em grupo',
     chooseSomebody: 'Ninguém foi escolhido ainda. Digite um nome e escolha-o na lista.',
-    needsPassword: 'Uma conversa em grupo exige senha. Defina a sua no menu do seu avatar, ou escolha uma só pessoa.',
+    needsPassword: 'Uma conversa em grupo exige senha. Defina a sua em “Perfil”, no seu menu, '
+      + 'ou escolha uma só pessoa.',
     tooMany: 'Uma conversa em grupo pode ter até {count} pessoas. Remova algumas, ou crie um canal privado.',
     members: 'Membros: {count}',
     facts: 'Só estas pessoas podem lê-la. Para falar com outras, escreva uma nova mensagem.',

@@ -65,14 +65,6 @@ export class Search {
     find('search-more').onclick = () => this.#ask(this.results.at(-1));
   }
 
-  /** Lists the posts with attachments in a space's channels. */
-  showFiles(space) {
-    find('search-here').checked = false;
-    find('search-text').value = `${say('filesIn', { space: /\s/.test(space) ? `"${space}"` : space })} `;
-    showBeside(find('search'));
-    this.#ask();
-  }
-
   /** Offers to search only the open channel. Once that is chosen, the choice stays with its results. */
   #offerScope() {
     const [only, name = ''] = [find('search-here'), this.here()];

@@ -5,7 +5,7 @@ import { element } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { foldWhere } from '../../model/folding.js';
 import { orOfferReload } from '../../widgets/lazy.js';
-import { addToMenu } from '../../widgets/menu.js';
+import { addToMenu, showIfUsable } from '../../widgets/menu.js';
 
 /** @typedef {import('../../state/store.js').Store} Store */
 
@@ -33,7 +33,7 @@ export const personOptionsButtons = (board, user) =>
 /** @param {Store} board */
 export function offerPrivacy(board) {
   foldWhere(board.isBlocked);
-  addToMenu('notifications',
-    entry('quiet', () => withDialogs('openQuietHours', board)),
-    entry('blocked', () => withDialogs('openBlockList', board)));
+  const blocked = entry('blocked', () => withDialogs('openBlockList', board));
+  addToMenu('preferences', entry('quiet', () => withDialogs('openQuietHours', board)), blocked);
+  showIfUsable(blocked, board, async () => board.proven);
 }

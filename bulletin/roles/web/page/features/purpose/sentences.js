@@ -22,7 +22,7 @@ export const say = sentenceTable({
     + 'Change who may join, or untick that proposal.',
   needsReview: 'Private messages are not restricted yet, because existing channels could become read-only.',
   notSaved: 'The board is set up, but some settings were not saved',
-  notSavedHelp: '{reason} You can finish under “Board settings” in your menu.',
+  notSavedHelp: '{reason} You can finish under “Administration › Board settings” in your menu.',
   teachers: 'Teachers',
   teachersHelp: 'Teachers have a badge, and the links to their classes create accounts.',
   review: 'Review',
@@ -30,7 +30,7 @@ export const say = sentenceTable({
   whoTeachesHelp: 'The ticked people have the badge “Teacher”, and can invite newcomers. '
     + 'A pupil can own a space too, so tick only people whom you know. '
     + 'If private messages are restricted, a class without a teacher becomes read-only.',
-  nobody: 'There are no teachers yet. Invite them under “Invite people” in your menu.',
+  nobody: 'There are no teachers yet. Invite them under “Administration › Invite people” in your menu.',
   owns: 'Owner of {spaces}',
   evidenceDays: 'Days to keep a reported post after its deletion',
   notKept: 'Not kept',
@@ -56,7 +56,7 @@ export const say = sentenceTable({
   needsReview: 'As mensagens privadas ainda não foram restringidas, pois canais existentes poderiam ficar '
     + 'só para leitura.',
   notSaved: 'O mural foi configurado, mas algumas configurações não foram salvas',
-  notSavedHelp: '{reason} Você pode concluir em “Configurações do mural”, no seu menu.',
+  notSavedHelp: '{reason} Você pode concluir em “Administração › Configurações do mural”, no seu menu.',
   teachers: 'Docentes',
   teachersHelp: 'Os docentes têm um selo, e os links das turmas deles criam contas.',
   review: 'Revisar',
@@ -64,7 +64,7 @@ export const say = sentenceTable({
   whoTeachesHelp: 'As pessoas marcadas têm o selo “Docente” e podem convidar pessoas novas. '
     + 'Um aluno também pode ser dono de um espaço, então marque só quem você conhece. '
     + 'Com as mensagens privadas restritas, uma turma sem docente fica só para leitura.',
-  nobody: 'Ainda não há docentes. Convide-os em “Convidar pessoas”, no seu menu.',
+  nobody: 'Ainda não há docentes. Convide-os em “Administração › Convidar pessoas”, no seu menu.',
   owns: 'Responsável por {spaces}',
   evidenceDays: 'Dias para guardar uma mensagem denunciada depois de apagada',
   notKept: 'Não guardar',

@@ -116,10 +116,10 @@ class PushMenu {
  */
 export function offerPush(user, account) {
   const menu = new PushMenu(user);
-  addToMenu('notifications', menu.toggle, menu.test, menu.hint);
+  addToMenu('preferences', menu.toggle, menu.test, menu.hint);
   menu.render();
   account.onChange(() => menu.updateToken(account.board.settings.ficha ?? {}));
   onChange(() => menu.render());
-  find('me')?.addEventListener('click', () => menu.render()); // the permission may have changed
+  find('my-menu')?.addEventListener('opened', () => menu.render()); // the permission may have changed
   if (hasPushApi) followNotifications(user);
 }

@@ -10,7 +10,8 @@ export const say = sentenceTable({
   needsHttps: 'Browsers show notifications only over HTTPS. Ask whoever runs this board for an https:// address.',
   needsHomeScreen: 'On an iPhone or iPad, tap Share, then “Add to Home Screen”, and open the board from there. This needs iOS 16.4 or newer.',
   unsupported: 'This browser can’t receive push notifications. Leave private browsing, or use another browser.',
-  needsPassword: 'Anybody can use a name without a password, so it gets no notifications while this page is closed. Choose a password in this menu.',
+  needsPassword: 'Anybody can use a name without a password, so it gets no notifications while this page is closed. '
+    + 'Choose a password under “Profile”.',
   shared: 'A shared computer shows no notifications.',
   blocked: 'Notifications are blocked for this site. Allow them in the browser’s settings, then try again.',
   browserFailed: 'The browser couldn’t reach its push service. Check the internet connection and the browser’s privacy settings, then try again.',
@@ -29,7 +30,8 @@ export const say = sentenceTable({
   needsHomeScreen: 'No iPhone ou iPad, toque em Compartilhar, depois em “Adicionar à Tela de Início”, e abra o mural por lá. É preciso ter o iOS 16.4 ou mais novo.',
   unsupported: 'Este navegador não recebe notificações push. Saia da navegação privada ou use outro navegador.',
   shared: 'Um computador compartilhado não mostra notificações.',
-  needsPassword: 'Qualquer pessoa pode usar um nome sem senha, por isso ele não recebe notificações com esta página fechada. Escolha uma senha neste menu.',
+  needsPassword: 'Qualquer pessoa pode usar um nome sem senha, por isso ele não recebe notificações com esta página fechada. '
+    + 'Escolha uma senha em “Perfil”.',
   blocked: 'As notificações deste site estão bloqueadas. Permita-as nas configurações do navegador e tente de novo.',
   browserFailed: 'O navegador não alcançou o serviço de push dele. Confira a conexão com a internet e as opções de privacidade do navegador e tente de novo.',
   unavailable: 'O mural não está respondendo. Tente de novo em instantes.',

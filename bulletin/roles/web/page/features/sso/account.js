@@ -45,7 +45,7 @@ export function followProvider(account) {
   const link = element('button', { type: 'button', id: 'sso-link', onclick: leave });
   const terminal = element('button', { type: 'button', id: 'sso-terminal-open' }, say('terminal'));
   terminal.onclick = () => showTerminalDialog(board.user, login().ate);
-  addToMenu('account', link, terminal);
+  addToMenu('profile', link, terminal);
   const [notice, action] = [element('p'), element('button', { type: 'button', onclick: leave })];
   const banner = element('div', { id: 'sso-renewal' }, notice, action);
   find('unreachable')?.before(banner);

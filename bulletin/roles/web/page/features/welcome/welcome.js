@@ -5,6 +5,7 @@ import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { local } from '../../basics/storage.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
+import { openMenuAt } from '../../widgets/menu.js';
 import { needsHomeScreen } from '../push/menu.js';
 
 const say = sentenceTable({
@@ -49,7 +50,10 @@ function notificationSwitch() {
 function turnOnNotifications() {
   const control = notificationSwitch();
   // The menu shows whether a subscription has worked, and why not. On a phone, it is in the drawer.
-  if (control?.id === 'push-switch') for (const id of ['menu', 'me']) find(id)?.click();
+  if (control?.id === 'push-switch') {
+    find('menu')?.click();
+    openMenuAt(control);
+  }
   control?.click();
 }
 
