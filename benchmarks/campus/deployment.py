@@ -35,7 +35,7 @@ class Deployment:
         return Counter({role.name: cpu_seconds(role.running.pid) for role in roles if role.alive})
 
 
-def _web_role(cluster: ProcessCluster, name: str, port: int) -> RoleProcess:
+def web_role(cluster: ProcessCluster, name: str, port: int) -> RoleProcess:
     arguments = ["bulletin-web", "--listen", f"{LOOPBACK}:{port}", "--broker", cluster.broker_endpoint]
     arguments += ["--proxy", cluster.proxy_endpoint, "--reference", cluster.reference.arguments[2]]
     return RoleProcess(name, arguments, port + 1, cluster.folder)
@@ -57,7 +57,7 @@ def start_copy(filled: Path):
         shutil.copytree(filled, folder, dirs_exist_ok=True)
         cluster, population = ProcessCluster(Path(folder)), Population.load(filled)
         ports = [cluster.base + offset for offset in _WEB_PORT_OFFSETS]
-        web_roles = [_web_role(cluster, f"web{number}", port) for number, port in enumerate(ports, 1)]
+        web_roles = [web_role(cluster, f"web{number}", port) for number, port in enumerate(ports, 1)]
         cluster.roles += web_roles
         try:
             for role in cluster.roles:

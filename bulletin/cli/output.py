@@ -271,11 +271,19 @@ class Printer:
         lines += [
             f"{escape_controls(emoji)} {name_list(users, len(users))}" for emoji, users in post.reactions
         ]
-        if post.accepted:
-            lines.append("✓ " + self.translate(N_("resolved by answer #{seq}"), seq=post.accepted))
-        elif post.resolved:
-            lines.append("✓ " + self.translate(N_("resolved")))
+        if post.resolved:
+            lines.append(self.resolution(post))
         return [DETAIL_INDENT + line for line in lines]
+
+    def resolution(self, post: Published) -> str:
+        """Return the label of a resolved thread, with its accepted answer and who chose that."""
+        if not post.accepted:
+            return "✓ " + self.translate(N_("resolved"))
+        message = {
+            "staff": N_("resolved by answer #{seq}, confirmed by staff"),
+            "asker": N_("resolved by answer #{seq}, accepted by the asker"),
+        }.get(post.accepted_by, N_("resolved by answer #{seq}"))
+        return "✓ " + self.translate(message, seq=post.accepted)
 
     def post_text(self, post: Published) -> str:
         """Return the text of a post with its attachments, marked if it was imported, edited or deleted."""

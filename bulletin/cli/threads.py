@@ -65,7 +65,7 @@ async def list_threads(host: CommandContext, channel: str, *, only_open: bool, *
         else:
             # A bulk-deleted post is usually hidden, but its replies need a heading.
             await show_post(host, attrs.evolve(post, bulk_deleted=False))
-            show.line(DETAIL_INDENT + _describe_replies(show, summary))
+            show.line(DETAIL_INDENT + _describe_replies(show, summary, is_resolved=post.resolved))
     if not listed.posts:
         message = (
             N_("There are no open threads in {channel}.") if only_open else N_("There are no messages yet.")
@@ -75,11 +75,13 @@ async def list_threads(host: CommandContext, channel: str, *, only_open: bool, *
         show.next_page_hint("--before", listed.posts[-1].seq)
 
 
-def _describe_replies(show: Printer, summary: ThreadSummary) -> str:
+def _describe_replies(show: Printer, summary: ThreadSummary, *, is_resolved: bool) -> str:
     if not summary.replies:
         return show.translate(N_("no replies"))
     count = show.language.count("{number} reply", "{number} replies", summary.replies)
     text, answered = f"{count}: {name_list(summary.participants)}", N_("a moderator has answered")
+    if summary.waiting_since and not is_resolved:
+        answered = N_("waiting for a moderator again")
     return f"{text}; {show.translate(answered)}" if summary.is_answered else text
 
 

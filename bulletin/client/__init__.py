@@ -56,6 +56,7 @@ from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import Bot
 from bulletin.core.wire.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
 from bulletin.core.wire.directory_requests import ClassListEntry, ClassListRead, Profile
+from bulletin.core.wire.home_requests import Home, Question, QuestionChannel
 from bulletin.core.wire.login_requests import Grant, GrantList
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
@@ -84,6 +85,7 @@ __all__ = [
     "Grant",
     "GrantKind",
     "GrantList",
+    "Home",
     "Link",
     "LinkChecked",
     "LinkKind",
@@ -99,6 +101,8 @@ __all__ = [
     "Profile",
     "Published",
     "PublishedPage",
+    "Question",
+    "QuestionChannel",
     "Reason",
     "Receipt",
     "Refusal",

@@ -14,6 +14,7 @@ from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.core.wire.anonymous_requests import AskerRevealed, RevealAsker
 from bulletin.core.wire.channel_replies import ConversationState, UnreadChannels
 from bulletin.core.wire.channel_requests import POSITIONS_MAX, CountUnread
+from bulletin.core.wire.home_requests import Home, ShowHome
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import GroupOpened, Person, PostsDeleted
 from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
@@ -25,6 +26,7 @@ from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import (
     AcceptAnswer,
     FollowThread,
+    KeepWaiting,
     ListThreads,
     ListUnanswered,
     MarkThread,
@@ -105,6 +107,19 @@ class ConversationOperations(DirectoryOperations):
     async def accept(self, channel: str, seq: int, *, remove: bool = False) -> int:
         """Resolve a thread with this reply as its answer, or take that back. Return the question's number."""
         return (await self.ask(AcceptAnswer(self.user, channel, seq, remove), Amended)).seq
+
+    async def keep_waiting(self, channel: str, seq: int, *, remove: bool = False) -> int:
+        """Keep the thread of a post waiting until a later staff reply. Return the question's number.
+
+        It reopens a resolved thread.
+
+        :param remove: take the mark back, so that earlier staff replies count again.
+        """
+        return (await self.ask(KeepWaiting(self.user, channel, seq, remove), Amended)).seq
+
+    async def home(self) -> Home:
+        """Return the waiting questions, own questions and unread announcements of all the user's spaces."""
+        return await self.ask(ShowHome(ReadLevel.LINEARIZABLE), Home)
 
     async def reveal_asker(self, channel: str, seq: int) -> str:
         """Return who wrote an anonymous post. Only the staff and administrators may, and it is audited."""

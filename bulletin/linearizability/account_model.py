@@ -53,6 +53,7 @@ _CHANNEL_WRITES: Final = (
     CommandKind.PIN,
     CommandKind.RESOLVE,
     CommandKind.ACCEPT,
+    CommandKind.KEEP_WAITING,
     CommandKind.ASK_ANONYMOUSLY,
     CommandKind.VOTE,
 )

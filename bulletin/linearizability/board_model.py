@@ -230,7 +230,7 @@ class BoardModel:
                 needed = [pin.seq]
             case CommandKind.ACCEPT if not (answer := ThreadFlag.unpack(command.payload)).removes:
                 needed = [answer.seq, findings_of(command).thread]
-            case CommandKind.ACCEPT | CommandKind.RESOLVE:
+            case CommandKind.ACCEPT | CommandKind.RESOLVE | CommandKind.KEEP_WAITING:
                 needed = [findings_of(command).thread]
             case _:
                 return False
@@ -268,6 +268,7 @@ class BoardModel:
             CommandKind.FOLLOW: self._follow,
             CommandKind.RESOLVE: self._resolve,
             CommandKind.ACCEPT: self._resolve,
+            CommandKind.KEEP_WAITING: self._resolve,
             CommandKind.ASK_ANONYMOUSLY: self._ask_anonymously,
             CommandKind.REVEAL_ASKER: self._reveal_asker,
             CommandKind.MARK_THREAD: self._mark_thread,
@@ -471,10 +472,15 @@ class BoardModel:
             return WriteOutcome(Code.NO_SUCH_POST)
         if command.kind == CommandKind.RESOLVE:
             self.threads.resolve((channel, root.seq), reopens=mark.removes)
+        elif command.kind == CommandKind.KEEP_WAITING:
+            if not mark.removes:
+                self.threads.resolve((channel, root.seq), reopens=True)
         elif mark.seq == root.seq:
             return WriteOutcome(Code.INVALID_FIELD)
         else:
-            self.threads.accept((channel, root.seq), mark.seq, removes=mark.removes)
+            role = "staff" if self.accounts.moderates(requester, channel) else "asker"
+            by = role if command.revision >= Gate.QUESTION_STATES else ""
+            self.threads.accept((channel, root.seq), mark.seq, by, removes=mark.removes)
         return WriteOutcome(seq=root.seq)
 
     def _ask_anonymously(self, requester: Requester, command: Command) -> WriteOutcome:

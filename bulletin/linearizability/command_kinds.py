@@ -42,3 +42,4 @@ class CommandKind(IntEnum):
     RESTORE = 81
     DELETE_TRASHED = 82
     DELETE_BATCH = 84
+    KEEP_WAITING = 97

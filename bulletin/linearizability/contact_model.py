@@ -26,6 +26,7 @@ _ABOUT_A_POST: Final[dict[int, Any]] = {
     CommandKind.PIN: Pin,
     CommandKind.RESOLVE: ThreadFlag,
     CommandKind.ACCEPT: ThreadFlag,
+    CommandKind.KEEP_WAITING: ThreadFlag,
 }
 
 

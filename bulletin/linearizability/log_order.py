@@ -268,7 +268,10 @@ class _Replay:
             if isinstance(call.answer, PublishedPage):
                 shown = (post for post in call.answer.posts if not post.deleted)
                 self._unexplained += [
-                    ((post.stream, post.seq), Marks(post.resolved, post.poll, post.accepted))
+                    (
+                        (post.stream, post.seq),
+                        Marks(post.resolved, post.poll, post.accepted, post.accepted_by),
+                    )
                     for post in shown
                 ]
                 self._explain_marks()

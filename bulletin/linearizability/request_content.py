@@ -33,6 +33,7 @@ from bulletin.core.wire.sso_requests import IssueTerminalToken, ReleaseIdentity,
 from bulletin.core.wire.thread_requests import (
     AcceptAnswer,
     FollowThread,
+    KeepWaiting,
     MarkThread,
     ResolveThread,
 )
@@ -143,6 +144,8 @@ def _content_of_question_request(request: Write) -> RequestContent:
             )
         case RevealAsker(user, channel, seq):
             return CommandKind.REVEAL_ASKER, user, channel, "", AskerLookup(seq).pack()
+        case KeepWaiting(user, channel, seq, removes):
+            return CommandKind.KEEP_WAITING, user, channel, "", ThreadFlag(seq, removes).pack()
         case AcceptAnswer(user, channel, seq, removes):
             return CommandKind.ACCEPT, user, channel, "", ThreadFlag(seq, removes).pack()
     return _content_of_conversation_request(request)

@@ -22,6 +22,7 @@ class Marks:
     resolved: bool
     poll: Poll | None
     accepted: int = 0
+    accepted_by: str = ""
 
 
 @attrs.define
@@ -48,6 +49,8 @@ class Threads:
     """Each user's ``lido_fios``."""
     _resolved: dict[Place, int] = attrs.Factory(dict)
     """The accepted answer of each resolved thread, or 0."""
+    _accepted_by: dict[Place, str] = attrs.Factory(dict)
+    """The role behind each thread's latest acceptance."""
     _polls: dict[Place, _ModelPoll] = attrs.Factory(dict)
 
     def follow(self, user: str, thread: Place, last: int) -> None:
@@ -80,8 +83,10 @@ class Threads:
         else:
             self._resolved.setdefault(thread, 0)
 
-    def accept(self, thread: Place, answer: int, *, removes: bool) -> None:
+    def accept(self, thread: Place, answer: int, by: str, *, removes: bool) -> None:
         if not removes:
+            if by == "staff" or self._resolved.get(thread) != answer:
+                self._accepted_by[thread] = by
             self._resolved[thread] = answer
         elif self._resolved.get(thread) == answer:
             del self._resolved[thread]
@@ -108,9 +113,9 @@ class Threads:
 
     def marks_of(self, post: Place) -> Marks:
         poll = self._polls.get(post)
-        return Marks(
-            post in self._resolved, None if poll is None else poll.shown(), self._resolved.get(post, 0)
-        )
+        answer = self._resolved.get(post, 0)
+        by = self._accepted_by[post] if answer else ""
+        return Marks(post in self._resolved, None if poll is None else poll.shown(), answer, by)
 
     def drop_posts(self, channel: str, seqs: range) -> None:
         for (name, root), answer in list(self._resolved.items()):

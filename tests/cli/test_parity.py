@@ -53,6 +53,8 @@ ENTRY_POINTS = {
     "mentions": ("mentions", "mentions", "mentions"),
     "threads": ("threads", "thread", "threads"),
     "resolve": ("resolve", "resolve", "resolve"),
+    "keep_waiting": ("keep_waiting", None, None),
+    "home": ("home", None, None),
     "accept": ("accept", None, None),
     "unanswered": ("unanswered", None, None),
     "ask_anonymously": ("ask_anonymously", None, None),

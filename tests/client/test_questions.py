@@ -35,3 +35,9 @@ class QuestionTests(SynchronousTestCase):
         answer = done(teacher.publish("duvidas", "Pode.", reply=seq)).seq
         self.assertEqual(done(pupil.accept("duvidas", answer)), seq)
         self.assertEqual(done(pupil.find_post("duvidas", seq)).accepted, answer)
+        self.assertEqual(done(pupil.keep_waiting("duvidas", answer)), seq)
+        self.assertEqual(len(done(teacher.unanswered("duvidas")).posts), 1)
+
+        core.do("create_space", token=owner["token"], space="calc", members=["bia"])
+        done(pupil.publish("calc-duvidas", "Como?"))
+        self.assertEqual([each.post.text for each in done(teacher.home()).waiting], ["Como?"])

@@ -8,6 +8,7 @@ from bulletin.core.board.model import split_post_key
 from bulletin.core.board.personal_data import values_naming
 from bulletin.core.board.setting_rules import Ends, Erasure, Key, Place, Scope, Writer
 from bulletin.core.board.settings import (
+    ACCEPTED_BY,
     FILE,
     LEFTOVERS,
     POLL,
@@ -23,6 +24,7 @@ from bulletin.core.board.settings import (
     TOKEN,
     USAGE,
     VOTE,
+    WAITING,
 )
 
 INVARIANTS = []
@@ -108,6 +110,16 @@ def accepted_answers_exist(board, settings):
         answer = settings.posts.accepted_answer(channel, int(root))
         if answer and not _exists(board, channel, answer):
             yield f"the accepted answer {answer} in {channel} is deleted"
+
+
+@invariant
+def questions_have_one_state(_board, settings):
+    for channel, root, _ in stored_values(settings, WAITING):
+        if settings.posts.is_resolved(channel, int(root)):
+            yield f"the question {root} in {channel} is both resolved and waiting"
+    for channel, root, _ in stored_values(settings, ACCEPTED_BY):
+        if not settings.posts.accepted_answer(channel, int(root)):
+            yield f"the question {root} in {channel} has an acceptance without an answer"
 
 
 @invariant

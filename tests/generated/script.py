@@ -108,6 +108,9 @@ def threads(board):
     board.do("ana", "mark_thread_unread", channel="forum", seq=QUESTION)
     board.do("ana", "unanswered", channel="forum")
     board.do("ana", "close_matches", text="provas")
+    second = board.do("bia", "publish", channel="forum", message="E a segunda?")["seq"]
+    board.do("bia", "keep_waiting", channel="forum", seq=second)
+    board.do("ana", "home")
 
 
 @scene

@@ -144,7 +144,7 @@ class AccessControlTests(BoardTestCase):
             "thread": ({"channel": private, "seq": 1},),
             "check_mentions": ({"channel": private, "text": "@all"},),
             **dict.fromkeys(
-                ("mentions", "unread", "changes", "updates", "bots", "subscribe_push", "test_push"),
+                ("mentions", "unread", "home", "changes", "updates", "bots", "subscribe_push", "test_push"),
                 ({"user": ana},),
             ),
             "pin": ({"user": ana, "channel": public, "seq": 1}, {"user": caio, "channel": public, "seq": 1}),
@@ -161,7 +161,7 @@ class AccessControlTests(BoardTestCase):
                 for operation, fields in {
                     **{
                         name: {"seq": 1}
-                        for name in ("follow", "accept", "mark_thread_unread", "reveal_asker")
+                        for name in ("follow", "accept", "keep_waiting", "mark_thread_unread", "reveal_asker")
                     },
                     "ask_anonymously": {"message": "falso"},
                     "mark_thread": {"thread": 1, "seq": 1},

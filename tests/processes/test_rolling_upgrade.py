@@ -35,6 +35,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 """
 
 LOG_ADDITIONS = {
+    "97": "keep_waiting needs level 22",
     **dict.fromkeys(("60.email", *map(str, range(90, 97))), "the operations of e-mail need level 22"),
     **dict.fromkeys(("80", "81", "82"), "the operations of the trash need level 22"),
     **dict.fromkeys(("83", "84"), "only at level 22 is anything in the trash, or marked for deletion"),

@@ -137,7 +137,7 @@ class Renderer(Printer):
         self.unfollowed: set[str] = set()
         """The `post_key` of each thread that the user has stopped following."""
 
-        self._resolved_posts: set[tuple[str, int]] = set()
+        self._resolutions: dict[tuple[str, int], str] = {}
         self._last_revision: Published | None = None
 
     @property
@@ -330,13 +330,17 @@ class Renderer(Printer):
         key, is_own = (post.stream, post.seq), post.user == self.user
         if is_own and (self.last_own_post is None or self.last_own_post.clock <= post.clock):
             self.last_own_post = post
-        (self._resolved_posts.add if post.resolved else self._resolved_posts.discard)(key)
+        if post.resolved:
+            self._resolutions[key] = self.resolution(post)
+        else:
+            self._resolutions.pop(key, None)
         if new and is_own:  # A reply makes its author follow the thread again.
             self.unfollowed.discard(post_key(post.stream, post.thread))
 
-    def shows_resolved(self, post: Published) -> bool:
-        """Return whether a post was marked as resolved when it was last shown."""
-        return (post.stream, post.seq) in self._resolved_posts
+    def has_new_resolution(self, post: Published) -> bool:
+        """Return whether a thread was resolved, confirmed or reopened since its first post was last shown."""
+        current = self.resolution(post) if post.resolved else None
+        return current != self._resolutions.get((post.stream, post.seq))
 
     def group_label(self, channel: str) -> str:
         """Return ``@ana, bia, caio`` for a group conversation. For other channels, and in a script, return nothing."""

@@ -174,11 +174,7 @@ class Subscriptions:
                     self._on_reset(channel, head, head_id)
                 case Revised(_, post) if first is not None and post.seq >= first:
                     # Not for reactions and votes, which would repeat the post each time.
-                    if (
-                        post.deleted
-                        or post.edited is not None
-                        or post.resolved != renderer.shows_resolved(post)
-                    ):
+                    if post.deleted or post.edited is not None or renderer.has_new_resolution(post):
                         renderer.post(post, revised=True)
                 case Failed(_, error) if not is_interactive and not caught_up.called:
                     self.followed.pop(channel, None)

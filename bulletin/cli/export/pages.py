@@ -165,11 +165,7 @@ class ConversationPage:
         link = element("a", _SEPARATOR.join(details), href=f"#{self._conversation.cursor(post)}")
         role = N_("Administrator") if post.by_administrator else N_("Teacher") if post.by_teacher else ""
         badge = element("span", self._show.translate(role), class_="badge") if role else ""
-        resolved = (
-            element("span", "✓ ", self._show.translate(N_("resolved")), class_="resolved")
-            if post.resolved
-            else ""
-        )
+        resolved = element("span", self._show.resolution(post), class_="resolved") if post.resolved else ""
         return element(
             "header", element("b", self._name(post.user), dir="auto"), badge, element("small", link), resolved
         )

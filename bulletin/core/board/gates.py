@@ -118,5 +118,7 @@ class Gate:
     """A full section of the audit log evicts an entry of the busiest account's most frequent action."""
     APPROVALS_STORED: Final = 11
     """A space or private channel that a teacher creates is marked as `APPROVED`."""
+    QUESTION_STATES: Final = 11
+    """Reopening a question returns it to the queue, and an acceptance records whether staff made it."""
     DELETION_IN_BATCHES: Final = 11
     """Deleting a channel, expiring posts and ``delete_recent`` do bounded work in each command."""

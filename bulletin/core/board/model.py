@@ -110,6 +110,7 @@ class Post:
     :param reply_mention: a reply's leading mention of the author whom it answers, which clients hide.
     :param accepted: the ``seq`` of the accepted answer in the thread that the post begins, or 0.
     :param by_teacher: whether it has the teacher's badge, which follows its author's current role.
+    :param accepted_by: ``staff`` or ``asker``. It is empty for an answer accepted before level 22.
     """
 
     kind: StreamKind
@@ -147,6 +148,7 @@ class Post:
     reply_mention: str = ""
     accepted: int = 0
     by_teacher: bool = False
+    accepted_by: str = ""
 
     @property
     def time(self) -> float:

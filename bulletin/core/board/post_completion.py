@@ -70,4 +70,5 @@ def complete_post(settings: BoardSettings, post: Post, voter: str = "", summary_
         poll=poll and read_poll(post.message, poll, settings.get_all(VOTE, key), voter),
         resolved=resolved,
         accepted=settings.posts.accepted_answer(post.stream, post.seq),
+        accepted_by=settings.posts.accepted_by(post.stream, post.seq),
     )

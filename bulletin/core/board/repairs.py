@@ -25,7 +25,7 @@ ROWS_DROPPED: Final = "linhas_descartadas"
 
 DISPOSABLE: Final[frozenset[str]] = frozenset({
     settings.READ_POSITION, settings.THREAD_READ, settings.MARKED_UNREAD, settings.FOLLOWING,
-    settings.REACTION, settings.REACTION_TIMES, settings.VOTE, settings.PINNED, settings.RESOLVED,
+    settings.REACTION, settings.REACTION_TIMES, settings.VOTE, settings.PINNED, *settings.QUESTION_STATE,
     settings.TOPIC, settings.TOPIC_AUTHOR, settings.BULK_DELETED, settings.LAST_DELETED,
     settings.NOTIFY, settings.QUIET_HOURS, settings.PAUSE, settings.PUSH, settings.TRUSTED_DATE,
 })  # fmt: skip
@@ -36,7 +36,7 @@ DISPOSABLE: Final[frozenset[str]] = frozenset({
 
 _NEW_POSTS: Final = frozenset({posts.PUBLISH, posts.SEND, anonymous_posts.POST_ANONYMOUSLY})
 _MARKS: Final = frozenset({
-    marks.REACT, marks.PIN, marks.CAST_VOTE,
+    marks.REACT, marks.PIN, marks.CAST_VOTE, threads.KEEP_WAITING,
     threads.FOLLOW, threads.RESOLVE, threads.ACCEPT, threads.MARK_THREAD_READ, threads.MARK_THREAD_UNREAD,
 })  # fmt: skip
 

@@ -673,6 +673,21 @@ RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
 """The thread that begins with this post is resolved. The value is its accepted answer's ``seq``, or True."""
 
+WAITING: Final = declare("em_espera", Scope.CHANNEL, Key.SEQ, internal(int),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=22,
+    personal=[])
+"""The channel's last ``seq`` when this question was kept waiting. Only a later staff reply answers it."""
+
+BY_STAFF: Final = "staff"
+BY_ASKER: Final = "asker"
+
+ACCEPTED_BY: Final = declare("aceita_por", Scope.CHANNEL, Key.SEQ, internal(str),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=22,
+    personal=[])
+"""`BY_STAFF` or `BY_ASKER`, for this question's accepted answer. A name would reveal an anonymous asker."""
+
+QUESTION_STATE: Final = frozenset({RESOLVED, WAITING, ACCEPTED_BY})
+
 ASKER: Final = declare("autor_anonimo", Scope.CHANNEL, Key.SEQ, record(Asker),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=21,
     personal=[Personal("user", export={}, erasure=Erasure.BY_HANDLER)])

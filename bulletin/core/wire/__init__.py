@@ -13,9 +13,9 @@ Between clients and the board::
     fields, request_fields          declarative encoding and validation; the fields that requests share
     texts, timestamps               the line breaks and timestamps that clients send
     requests, replies               the basic operations: logins, lists, posts, history and search
-    *_requests, *_replies           the others, by subject: bot, channel, erasure, file, import, people,
-                                    poll, push, receipt, report, setting, sso, thread, traffic, trash
-                                    and webhook
+    *_requests, *_replies           the others, by subject: bot, channel, erasure, file, home, import,
+                                    people, poll, push, receipt, report, setting, sso, thread, traffic,
+                                    trash and webhook
     feed                            the operation ``changes``, and its events
     publications                    posts, bells (posts without their text), head beacons and elections
     machines                        how a client asks a broker for the board's machines
@@ -48,6 +48,7 @@ from bulletin.core.wire import (  # noqa: F401
     erasure_requests,
     feed,
     file_requests,
+    home_requests,
     import_requests,
     login_requests,
     mail_requests,

@@ -101,6 +101,7 @@ class UnreadChannels(Reply):
         conversations.
     :param has_generations: whether the board's level lets it store the generations of read positions.
     :param has_questions: whether that level has the operations ``unanswered``, ``accept`` and ``mark_thread_unread``.
+    :param has_home: whether that level has the operations ``home`` and ``keep_waiting``.
     """
 
     channels: Annotated[tuple[Unread, ...], objects_field("canais channels", Unread)]
@@ -111,6 +112,7 @@ class UnreadChannels(Reply):
     latest: Annotated[tuple[Published, ...], Field("latest", POSTS.check, (), pack=POSTS.pack)] = ()
     has_generations: Annotated[bool, Field("generations", FLAG, default=False)] = False
     has_questions: Annotated[bool, Field("questions", FLAG, default=False)] = False
+    has_home: Annotated[bool, Field("home", FLAG, default=False)] = False
 
 
 @value

@@ -160,6 +160,9 @@ def _positions(raw: object, field: str) -> str:
     return text
 
 
+POSITIONS: Final = Field("posicoes positions", _positions, "")
+
+
 @operation("nao lidas", "unread", result=UnreadChannels, budget=budgets.UNREAD)
 @value
 class CountUnread(Query):
@@ -174,7 +177,7 @@ class CountUnread(Query):
     private: Annotated[bool, Field("privadas private", is_true, default=False)] = False
     uncounted: Annotated[bool, Field("descontadas uncounted", is_true, default=False)] = False
     final: Annotated[bool, Field("final", is_true, default=False)] = False
-    positions: Annotated[str, Field("posicoes positions", _positions, "")] = ""
+    positions: Annotated[str, POSITIONS] = ""
 
 
 @operation("conferir mencoes", "check_mentions", result=MentionReport, budget=budgets.LOOKUP, safe=False)

@@ -91,7 +91,7 @@ SETTINGS: Final = {
 
 _TOKEN_FIELDS: Final = {"aparelho": "device", "desde": "issued", "ate": "expires", "este": "current"}
 _ENGLISH_FIRST: Final = frozenset({"user", "message", "users", "channels"})
-_NESTED: Final = frozenset({"recibo", "enquete", "post", "quoted"})
+_NESTED: Final = frozenset({"recibo", "enquete", "post", "quoted", "question"})
 """The fields whose value is an object. Any other map has users' names or texts as keys."""
 
 

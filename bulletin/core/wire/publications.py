@@ -228,6 +228,7 @@ class Published:
     anonymous: Annotated[bool, Field("anonima anonymous", FLAG, default=False)] = False
     unreadable: Annotated[bool, Field("ilegivel unreadable", FLAG, default=False)] = False
     by_teacher: Annotated[bool, Field("professor teacher", FLAG, default=False)] = False
+    accepted_by: Annotated[str, Field("aceita_por accepted_by", string, "")] = ""
 
     @property
     def text(self) -> str:

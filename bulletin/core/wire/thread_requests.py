@@ -103,6 +103,15 @@ class AcceptAnswer(ResolveThread):
         return threads.ACCEPT.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
+@operation("manter em espera", "keep_waiting", result=Amended, budget=budgets.WRITE, first_level=22)
+@value
+class KeepWaiting(ResolveThread):
+    """A request to keep the thread of a post open and waiting for a later staff reply, or to undo that."""
+
+    def draft(self) -> Draft:
+        return threads.KEEP_WAITING.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
+
+
 @operation("marcar fio nao lido", "mark_thread_unread", result=Amended, budget=budgets.WRITE, first_level=21)
 @value
 class MarkThreadUnread(PostMark):

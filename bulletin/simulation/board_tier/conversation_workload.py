@@ -22,6 +22,7 @@ from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import (
     AcceptAnswer,
     FollowThread,
+    KeepWaiting,
     ListThreads,
     MarkThread,
     ResolveThread,
@@ -78,6 +79,7 @@ def conversation_request(rng: Random, level: ReadLevel, scene: Scene, text: str)
             *[reply, vote] * 3,
             ResolveThread(user, post.channel, post.seq, removes),
             AcceptAnswer(user, post.channel, post.seq, removes),
+            KeepWaiting(user, post.channel, post.seq, removes),
             *[
                 AskAnonymously(
                     rng.choice(scene.accounts), rng.choice(scene.channels), text, public_id=public_id

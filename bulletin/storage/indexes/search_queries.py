@@ -22,6 +22,7 @@ from bulletin.core.board.reading.file_kinds import FileKind, file_kind
 from bulletin.core.board.reading.history import (
     QUOTES_MAX,
     HistoryPage,
+    HomePage,
     PostCounts,
     ThreadPage,
     ThreadReplies,
@@ -44,6 +45,7 @@ from bulletin.core.board.reading.selections import (
     ClassList,
     ClockRange,
     ForUser,
+    HomeSections,
     Listed,
     PartnersOf,
     ReceivedSince,
@@ -58,7 +60,7 @@ from bulletin.core.board.reading.selections import (
 from bulletin.core.board.reading.seq_ranges import gaps
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
-from bulletin.storage.indexes import recipient_index, thread_index
+from bulletin.storage.indexes import question_queries, recipient_index, thread_index
 from bulletin.storage.indexes.search_index import IndexEntry, SearchIndex
 from bulletin.storage.indexes.unread_queries import unread_state
 from bulletin.storage.sql.author_scans import recent_posts, scan_posts
@@ -75,9 +77,6 @@ from bulletin.storage.sql.tables import (
     with_attachments,
 )
 from bulletin.storage.sql.uncounted import own_or_deleted
-
-OPEN_THREADS_MAX: Final = 2000
-"""About a year of a large class's questions, if nobody resolves any."""
 
 _CLOCK: Final = attrgetter("clock")
 _LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
@@ -145,8 +144,8 @@ def run_query(
             found = list(islice(_threads(index, tables, selection, query.limit + 1), query.limit + 1))
             page = build_search_page((post for post, _ in found), query)
             return ThreadPage(page.posts, page.more, replies=tuple(replies for _, replies in found))
-        case Unanswered():
-            return _unanswered(index, tables, selection, query)
+        case Unanswered() | HomeSections():
+            return question_queries.run(index, tables, selection, query)
         case ForUser(positions=None):
             candidates = _candidates(
                 lambda *batch: index.query(recipient_index.newest, selection, readable, *batch), query
@@ -202,10 +201,17 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
             )
         case UnreadState():
             return unread_state(None, tables, query.selection, query.limit)
-        case ThreadSizes() | ForUser(positions=frozenset()):
-            return PostCounts((), more=False)
+    return _empty_page(query)
+
+
+def _empty_page(query: SearchQuery) -> HistoryPage:
+    match query.selection:
         case ThreadRoots() | Unanswered():
             return ThreadPage((), more=False)
+        case HomeSections(as_staff=queues):
+            return HomePage((), False, cut=frozenset(queues), more_mine=True, more_announcements=True)
+        case ThreadSizes() | ForUser(positions=frozenset()):
+            return PostCounts((), more=False)
     return HistoryPage((), more=False)
 
 
@@ -323,22 +329,6 @@ def _threads(
             replies = index.query(thread_index.summarize, root)
             if not post.deleted or (replies.count and keeps_deleted):
                 yield post, replies
-
-
-def _unanswered(
-    index: SearchIndex, tables: apsw.Connection, selection: Unanswered, query: SearchQuery
-) -> ThreadPage:
-    """Examine the newest `OPEN_THREADS_MAX` open threads. If there are more, the page says so."""
-    threads = _threads(index, tables, selection.open_threads, query.limit + 1)
-    by_wait = {
-        since: (post, replies)
-        for post, replies in islice(threads, OPEN_THREADS_MAX)
-        if (since := replies.waiting_since(post, selection.answerers))
-    }
-    queue = [by_wait[since] for since in sorted(by_wait)]
-    page = build_search_page((post for post, _ in queue), query)
-    is_cut = page.more or next(threads, None) is not None
-    return ThreadPage(page.posts, is_cut, replies=tuple(replies for _, replies in queue))
 
 
 def _all_roots(index: SearchIndex, after: int, before: int, batch: int) -> Iterator[int]:

@@ -1,7 +1,7 @@
 """The table of the search index that says which replies belong to which thread."""
 
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
 from itertools import compress
 from typing import Any, Final, NamedTuple
@@ -128,6 +128,31 @@ def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
     proven = tuple(compress(authors, authenticated))
     seqs = tuple([tuple(map(int, each.split(","))) for each in joined_seqs])
     return ThreadReplies(sum(map(len, seqs)), max(map(max, seqs)), authors, proven, any(badges), seqs)
+
+
+def unsettled(connection: apsw.Connection, kept_at: Mapping[int, int], staff: Iterable[str]) -> list[int]:
+    """Return those of some roots that may wait for the staff. It saves reading all the answered threads.
+
+    :param kept_at: maps each root to the ``seq`` up to which staff replies don't answer it.
+    """
+    statement = """WITH staff AS MATERIALIZED (SELECT value FROM json_each(?2))
+        SELECT json_group_array(question.key) FROM json_each(?1) AS kept
+        CROSS JOIN clocks AS question ON question.key = CAST(kept.key AS INTEGER)
+        WHERE (SELECT reply.author != question.author AND reply.key & ?3 > kept.value
+            FROM replies AS reply INDEXED BY undeleted_replies
+            WHERE reply.root = question.key AND NOT reply.deleted
+                AND (reply.author = question.author OR authenticated AND reply.author IN staff)
+            ORDER BY reply.key DESC LIMIT 1) IS NOT TRUE AND question.author NOT IN staff"""
+    keys: Any = connection.execute(statement, (json.dumps(kept_at), json.dumps(list(staff)), SEQ_MAX)).get
+    return list(json.loads(keys))
+
+
+def newest_first(connection: apsw.Connection, keys: Iterable[int], *, only_roots: bool) -> list[int]:
+    """Sort the keys of posts from several channels, and drop the deleted ones."""
+    statement = """SELECT json_group_array(clocks.key ORDER BY clock DESC)
+        FROM json_each(?) CROSS JOIN clocks ON clocks.key = value WHERE NOT (deleted OR ? AND is_reply)"""
+    found: Any = connection.execute(statement, (json.dumps(list(keys)), only_roots)).get
+    return list(json.loads(found))
 
 
 def replies_of_others(

@@ -53,7 +53,7 @@ def unread_state(
     """Answer the query, with up to ``limit`` mentions. Posts that the index lacks count as ordinary ones."""
     inbox = state.inboxes.get(state.mentions.user)
     senders: Any = tables.execute(_SENDERS, (inbox, SENDERS_MAX)).fetchall()
-    conversations = *_private(tables, state, senders), *_channels(index, tables, state, limit)
+    conversations = *_private(tables, state, senders), *unread_in_channels(index, tables, state, limit)
     latest = _latest(tables, state, {name: clock for name, clock, _ in senders})
     return UnreadPage(tuple(latest), more=False, conversations=conversations)
 
@@ -72,9 +72,10 @@ def _starting_position(tables: apsw.Connection, channel: UnreadChannel, joined: 
     return low + bisect_right(range(low + 1, high), False, key=is_later) - channel.backlog
 
 
-def _channels(
+def unread_in_channels(
     index: SearchIndex | None, tables: apsw.Connection, state: UnreadState, limit: int
 ) -> Iterator[UnreadPosts]:
+    """Yield the unread posts of each of ``state.channels``, with up to ``limit`` mentions in all."""
     read, first = {}, {}
     for channel in state.channels:
         seq = channel.position[1] if channel.position else _starting_position(tables, channel, state.joined)

@@ -34,6 +34,7 @@ from bulletin.core.wire.email_requests import EmailShown
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
 from bulletin.core.wire.erasure_requests import UserData, UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
+from bulletin.core.wire.home_requests import Home, Question, QuestionChannel
 from bulletin.core.wire.import_requests import ImportProgress
 from bulletin.core.wire.login_requests import Grant, GrantList, Lockout, LockoutList
 from bulletin.core.wire.mail_requests import MailState, MailStatus
@@ -142,6 +143,14 @@ EXAMPLES = {
         ),
         more=True,
         threads=(ThreadSummary(5, 2, 9, ("bia",), is_answered=True),),
+    ),
+    Home: Home(
+        (Question(published(post()), ThreadSummary(5, 0, 0, (), False, 5), 1.5),),
+        (),
+        (published(post()),),
+        (QuestionChannel("geral", ("ana",), True, 1, False),),
+        False,
+        True,
     ),
     Updates: Updates((), "ab-12", more=True, was_reset=True),
     AskerRevealed: AskerRevealed("ana"),

@@ -18,7 +18,7 @@ from bulletin.core.board.content.attachments import file_stream_name, piece_coun
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.evidence import keep_reports
 from bulletin.core.board.handlers.leftovers import defer_if_many
-from bulletin.core.board.handlers.threads import follow_on_reply
+from bulletin.core.board.handlers.threads import clear_resolution, follow_on_reply
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
 from bulletin.core.board.post_completion import complete_post, has_teacher_badge
@@ -33,7 +33,6 @@ from bulletin.core.board.settings import (
     LAST_DELETED,
     POLL,
     REPORT,
-    RESOLVED,
     USER_SHARE,
     AnySetting,
 )
@@ -304,7 +303,7 @@ def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
 def _withdraw_acceptance(settings: BoardSettings, channel: str, seq: int) -> None:
     """Reopen the question whose accepted answer is this post, if any."""
     if root := settings.posts.accepted_in.get((channel, seq)):
-        settings.set(RESOLVED, channel, str(root), None)
+        clear_resolution(settings, channel, root)
 
 
 def clean_up_deleted_post(board: BoardState, actor: Actor, stream: str, seq: int) -> None:

@@ -1,4 +1,4 @@
-"""Who follows which thread, how far they have read it, and which threads are resolved.
+"""Who follows which thread, how far they have read it, and which threads are resolved or waiting.
 
 A thread is named by its channel and its *root*, the ``seq`` of its first post. The state machine holds no posts, so the
 proposing server finds the root (:mod:`bulletin.core.server.writing.post_inspection`).
@@ -15,16 +15,21 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Live, anybody, authenticated
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.compact.thread_marks import as_thread_marks
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.setting_values import ThreadMark
 from bulletin.core.board.settings import (
+    ACCEPTED_BY,
+    BY_ASKER,
+    BY_STAFF,
     FOLLOWING,
     MARKED_UNREAD,
     READ_POSITION,
     RESOLVED,
     THREAD_READ,
     THREADED,
+    WAITING,
     Setting,
 )
 from bulletin.core.board.state import BoardState
@@ -149,13 +154,28 @@ def _check_unexpired(settings: BoardSettings, channel: str, root: int) -> None:
         raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the thread's value
 
 
+def clear_resolution(settings: BoardSettings, channel: str, root: int) -> None:
+    """Make a resolved thread open, without an accepted answer."""
+    settings.set(RESOLVED, channel, str(root), None)
+    settings.discard(ACCEPTED_BY, channel, str(root))
+
+
+def _reopen(board: BoardState, actor: Actor, channel: str, root: int) -> None:
+    clear_resolution(board.settings, channel, root)
+    if actor.revision >= Gate.QUESTION_STATES:
+        board.settings.set(WAITING, channel, str(root), board.last_seq(channel))
+
+
 def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> AtPost:
     settings, root = board.settings, actor.findings.thread
     _check_unexpired(settings, command.target, root)
     if mark.removes == settings.posts.is_resolved(command.target, root):
-        if not mark.removes:
+        if mark.removes:
+            _reopen(board, actor, command.target, root)
+        else:
             check_room(settings, actor, "seq")
-        settings.set(RESOLVED, command.target, str(root), None if mark.removes else True)
+            settings.set(RESOLVED, command.target, str(root), True)
+            settings.discard(WAITING, command.target, str(root))
     return AtPost(root)
 
 
@@ -172,12 +192,18 @@ def _accept(board: BoardState, actor: Actor, command: Command, answer: ThreadFla
     _check_unexpired(settings, channel, root)
     if answer.seq == root:
         raise Refusal(Code.INVALID_FIELD, "seq", Reason.NOT_A_REPLY)
+    is_accepted = settings.posts.accepted_answer(channel, root) == answer.seq
     if not answer.removes:
         if not settings.posts.is_resolved(channel, root):
             check_room(settings, actor, "seq")
         settings.set(RESOLVED, channel, str(root), answer.seq)
-    elif settings.posts.accepted_answer(channel, root) == answer.seq:
-        settings.set(RESOLVED, channel, str(root), None)
+        settings.discard(WAITING, channel, str(root))
+        # The role alone decides: a moderator may have asked anonymously before their promotion.
+        is_staff = is_moderator(settings, actor.user, actor.auth, channel)
+        if actor.revision >= Gate.QUESTION_STATES and (is_staff or not is_accepted):
+            settings.set(ACCEPTED_BY, channel, str(root), BY_STAFF if is_staff else BY_ASKER)
+    elif is_accepted:
+        _reopen(board, actor, channel, root)
     return AtPost(root)
 
 
@@ -185,6 +211,27 @@ ACCEPT: Final = CommandRule(
     kind=66, payload=ThreadFlag, handler=_accept,
     applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
     live=lambda answer, _: Live.ROOT if answer.removes else Live.ROOT | Live.POST,
+)  # fmt: skip
+
+
+def _keep_waiting(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> AtPost:
+    settings, channel, root = board.settings, command.target, actor.findings.thread
+    _check_unexpired(settings, channel, root)
+    if mark.removes:
+        settings.discard(WAITING, channel, str(root))
+    elif settings.posts.is_resolved(channel, root):
+        _reopen(board, actor, channel, root)
+    else:
+        if not settings.posts.kept_waiting_at(channel, root):
+            check_room(settings, actor, "seq")
+        settings.set(WAITING, channel, str(root), board.last_seq(channel))
+    return AtPost(root)
+
+
+KEEP_WAITING: Final = CommandRule(
+    kind=97, payload=ThreadFlag, handler=_keep_waiting,
+    applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
+    live=lambda *_: Live.ROOT,
 )  # fmt: skip
 
 

@@ -162,10 +162,13 @@ class ThreadReplies:
     has_badge: bool = False
     seqs: tuple[tuple[int, ...], ...] = ()
 
-    def waiting_since(self, question: Post, staff: AbstractSet[str]) -> int:
+    def waiting_since(self, question: Post, staff: AbstractSet[str], kept_at: int) -> int:
         """Return the ``seq`` of the post since which a question has waited for the staff, or 0.
 
         That is the question itself until the staff reply. Later it is the asker's first post after their last.
+        If the question was kept waiting since that reply, the asker's last post before then counts too.
+
+        :param kept_at: the question's value of ``WAITING``, or 0.
         """
         if question.user in staff or question.bot or question.imported:
             return 0
@@ -173,7 +176,11 @@ class ThreadReplies:
         answered = max((max(seqs_of[user]) for user in self.authenticated if user in staff), default=0)
         if not answered:
             return question.seq
-        return min((seq for seq in seqs_of.get(question.user, ()) if seq > answered), default=0)
+        asked = question.seq, *seqs_of.get(question.user, ())
+        waiting = [seq for seq in asked if seq > answered]
+        if kept_at >= answered:
+            waiting.append(max(seq for seq in asked if seq <= kept_at))
+        return min(waiting, default=0)
 
 
 @value
@@ -181,6 +188,22 @@ class ThreadPage(HistoryPage):
     """The first posts of threads, with the replies to each."""
 
     replies: tuple[ThreadReplies, ...] = ()
+
+
+@value
+class HomePage(ThreadPage):
+    """The result of `HomeSections`. Its posts are the waiting questions, the own ones, and the announcements.
+
+    :param times: for each question, when its wait began, or else when it was asked.
+    :param waiting: the number of waiting questions, by channel.
+    :param cut: the channels with open threads that were not examined.
+    """
+
+    times: tuple[float, ...] = ()
+    waiting: Mapping[str, int] = attrs.field(factory=dict)
+    cut: frozenset[str] = frozenset()
+    more_mine: bool = False
+    more_announcements: bool = False
 
 
 @value

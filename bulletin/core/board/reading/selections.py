@@ -82,10 +82,16 @@ class ThreadRoots:
 
 @value
 class Unanswered:
-    """Selects those of the newest open threads that wait for a reply by the ``answerers``, the longest wait first."""
+    """Selects those of the newest open threads that wait for a reply by the ``answerers``, the longest wait first.
+
+    :param kept_waiting: a copy of the channel's values of ``WAITING``.
+    :param bots: the names of all bots. It is not copied, so another thread may only test for membership.
+    """
 
     open_threads: ThreadRoots
     answerers: frozenset[str]
+    kept_waiting: Mapping[str, int] = attrs.field(factory=dict, eq=False)
+    bots: Container[str] = attrs.field(default=(), eq=False)
 
 
 @value
@@ -205,6 +211,24 @@ class UnreadState:
 
 
 @value
+class HomeSections:
+    """Selects the waiting questions, own questions and unread announcements of a user.
+
+    :param as_staff: by name, the threaded channels whose waiting questions are selected.
+    :param as_member: those in which the user's own questions are selected.
+    :param unread: covers only channels for announcements.
+    :param spaces: the space of each channel.
+    """
+
+    user: str
+    anonymous_posts: frozenset[tuple[str, int]] = attrs.field(eq=False)
+    as_staff: Mapping[str, Unanswered]
+    as_member: Mapping[str, Unanswered]
+    unread: UnreadState
+    spaces: Mapping[str, str]
+
+
+@value
 class ClockRange:
     """Selects posts of some streams with a Lamport clock above ``after`` and up to ``last``, oldest first."""
 
@@ -240,6 +264,7 @@ Selection = (
     | ThreadSizes
     | ThreadRoots
     | Unanswered
+    | HomeSections
     | ReceivedSince
     | ByAuthors
     | PartnersOf

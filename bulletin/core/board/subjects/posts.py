@@ -3,7 +3,15 @@
 from typing import Final
 
 from bulletin.core.board.reading.seq_ranges import Ranges
-from bulletin.core.board.settings import BULK_DELETED, MARKED_UNREAD, PINNED, PURGED, RESOLVED
+from bulletin.core.board.settings import (
+    ACCEPTED_BY,
+    BULK_DELETED,
+    MARKED_UNREAD,
+    PINNED,
+    PURGED,
+    RESOLVED,
+    WAITING,
+)
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.multimap import Multimap
 
@@ -42,6 +50,16 @@ class Posts:
     def accepted_answer(self, channel: str, root: int) -> int:
         """Return the ``seq`` of a thread's accepted answer, or 0."""
         return _answer_in(self._store.get(RESOLVED, channel, str(root)))
+
+    def accepted_by(self, channel: str, root: int) -> str:
+        """Return a thread's `ACCEPTED_BY`, or an empty string."""
+        if not self.accepted_answer(channel, root):
+            return ""  # A repair may have dropped only the resolution.
+        return self._store.get(ACCEPTED_BY, channel, str(root)) or ""
+
+    def kept_waiting_at(self, channel: str, root: int) -> int:
+        """Return a thread's `WAITING`, or 0."""
+        return self._store.get(WAITING, channel, str(root)) or 0
 
     def _index_answer(self, channel: str, root: str, old: int | None, new: int | None) -> None:
         self.accepted_in.pop((channel, _answer_in(old)), None)

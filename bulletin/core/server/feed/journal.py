@@ -33,12 +33,12 @@ from bulletin.core.board.settings import (
     PRIVATE,
     PURGED,
     PUSH,
+    QUESTION_STATE,
     REACTION,
     READ_GENERATION,
     READ_POSITION,
     REMOVED,
     REPORT,
-    RESOLVED,
     ROLE,
     RULES,
     SPACE,
@@ -62,7 +62,7 @@ _BOOKKEEPING: Final = frozenset({ARRIVAL, USAGE})
 """These cause no event. They are skipped early, since one command can write thousands."""
 
 _BULKY: Final = frozenset(
-    {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, RESOLVED}
+    {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, *QUESTION_STATE}
 )
 """A channel's deletion can remove more of these values than the journal holds, and no listener needs them."""
 
@@ -176,7 +176,7 @@ class Journal:
 
     def _went_with_post(self, row: SettingRow, rows: Sequence[Row]) -> bool:
         """Return whether a setting belongs to one of the posts that these rows remove."""
-        if row.setting != RESOLVED:
+        if row.setting not in QUESTION_STATE:
             return RULES[row.setting].scope is Scope.POST
         # Deleting an accepted answer reopens a question that stays.
         number, root = self._streams.by_name[row.subject].number, int(row.which)
@@ -189,7 +189,7 @@ class Journal:
         is_shown = rule.reader is not Reader.NOBODY
         if rule.scope is Scope.POST:
             return self._changes_of_post(row)
-        if setting == RESOLVED:
+        if setting in QUESTION_STATE:
             return [Change(Kind.EDIT, subject, int(which))]
         if setting == ASKER:
             asker = ASKER.decode(row.value)

@@ -28,6 +28,7 @@ from bulletin.core.board.settings import (
     FOLLOWING,
     LEFTOVERS,
     MARKED_UNREAD,
+    MEMBER,
     MUTED,
     OPEN,
     POLL,
@@ -149,7 +150,9 @@ class _ChangedPosts:
         """The posts that those reply to, by channel and number."""
         self._parent_authors: Final[dict[tuple[str, int], str]] = {}
         self.summaries: Final[dict[tuple[str, int], ThreadSummary]] = {}
-        """The threads that may have lost a reply or been reopened, by channel and root."""
+        """The threads with a follow-up, a deleted reply or another state, by channel and root."""
+        self._follow_ups: Final[dict[int, Post | None]] = {}
+        """The question of each follow-up, by the reply's clock. None if the question was not read."""
         self.stale_channels: Final = dict.fromkeys(stale_channels)
         self.stale_users: Final[set[str]] = set()
         """The channels, and the users' private conversations, that have changes that were not read."""
@@ -185,6 +188,7 @@ class _ChangedPosts:
             for _, step in group:
                 await step()
             await self._read_parents(self.new[new:] + self.edited[edited:])
+        await self._read_questions()
         await self._read_summaries()
         return self._reads > 0
 
@@ -244,9 +248,45 @@ class _ChangedPosts:
                     self._bytes += size
                     self.quoted[channel, seq] = quoted
 
+    async def _read_questions(self) -> None:
+        """Find the follow-ups among the new replies. They may requeue a question that no page has loaded."""
+        questions = dict(self.quoted)
+        for reply in filter(self._may_be_follow_up, self.new):
+            thread = reply.stream, reply.thread
+            if thread not in questions:
+                for post in await self._read_range(reply.stream, reply.thread - 1, 1):
+                    questions[thread] = as_quote(post)
+            question = questions.get(thread)
+            # Only the published names are compared, so the event says nothing about an anonymous asker.
+            if question is None or (question.user == reply.user and not question.deleted):
+                self._bytes += post_bytes(question) if question else 0
+                self._follow_ups[reply.clock] = question if self._bytes <= PAGE_BYTES_MAX else None
+
+    def _may_be_follow_up(self, post: Post) -> bool:
+        if not post.thread or post.deleted or post.bot or post.by_administrator:
+            return False
+        settings, channel = self._board.settings, post.stream
+        return (
+            channel in settings.by_subject(THREADED)
+            and post.thread > settings.posts.purged_seq(channel)
+            and not settings.posts.is_resolved(channel, post.thread)
+            and settings.roles.role_in(channel, post.user) in (MEMBER, None)
+        )
+
+    def follow_up_fields(self, post: Post) -> Event:
+        """Return the fields that a post's event gains if it is a follow-up, or might be one."""
+        if post.clock not in self._follow_ups:
+            return {}
+        question, summary = self._follow_ups[post.clock], self.summaries.get((post.stream, post.thread))
+        if question is None or summary is None or summary.last < post.seq:  # The index can lag.
+            return {"outdated": True}
+        return {"question": to_flat_fields(question), "summary": to_fields(summary, aliases=True)}
+
     async def _read_summaries(self) -> None:
         """Read the summaries that a list of threads can't derive from the changed posts, so that no page has to."""
-        for channel, root in dict.fromkeys((post.stream, _root_to_summarize(post)) for post in self.edited):
+        threads = [(post.stream, _root_to_summarize(post)) for post in self.edited]
+        threads += [(question.stream, question.seq) for question in self._follow_ups.values() if question]
+        for channel, root in dict.fromkeys(threads):
             if root and self._board.settings.get(THREADED, channel) and self._may_read_more():
                 self._reads += 1
                 query = IndexQuery(ReadLevel.LOCAL, one_thread(self._board, channel, root))
@@ -355,6 +395,8 @@ def _post_events(
                     event["quoted"] = to_flat_fields(quoted)
                 if summary := posts.summaries.get((post.stream, _root_to_summarize(post))):
                     event["summary"] = to_fields(summary, aliases=True)
+                if post.thread > gone and name == "post":
+                    event |= posts.follow_up_fields(post)
                 yield listeners.of_channel(post.stream), event
     for channel in filter(board.has_channel, posts.stale_channels):
         yield (

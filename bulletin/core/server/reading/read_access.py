@@ -54,7 +54,7 @@ def resolves(query: type[Q], askers: Askers) -> Callable[[Resolver[Q]], Resolver
 
 
 def builds_reply(page: type[HistoryPage]) -> Callable[[ReplyBuilder], ReplyBuilder]:
-    """Return a decorator for the function that turns a `TableQuery`'s result without posts into the reply."""
+    """Return a decorator for the function that turns a `TableQuery`'s result into a reply of its own."""
 
     def add(builder: ReplyBuilder) -> ReplyBuilder:
         REPLY_BUILDERS[page] = builder

@@ -9,7 +9,7 @@ from bulletin.core.board.model import Post
 from bulletin.core.board.reading.history import HistoryPage, ThreadPage, ThreadReplies
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ThreadRoots, Unanswered
-from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, RESOLVED
+from bulletin.core.board.settings import ADMINISTRATOR, BOT, MEMBER, RESOLVED, WAITING
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.reading.read_access import Askers, resolves
@@ -38,7 +38,13 @@ def _list_threads(board: StateMachine, _request: Request, query: ListThreads) ->
 
 @resolves(ListUnanswered, Askers.CHANNEL_READERS)
 def _list_unanswered(board: StateMachine, _request: Request, query: ListUnanswered) -> SearchQuery:
-    settings, channel = board.settings, query.channel
+    selection = queue_of(board, query.channel)
+    return SearchQuery("", query.channel, frozenset(), "", None, PAGE_POSTS_MAX, selection=selection)
+
+
+def queue_of(board: StateMachine, channel: str) -> Unanswered:
+    """Return the selection of a channel's waiting questions."""
+    settings = board.settings
     open_threads = ThreadRoots(
         board.streams.by_name[channel].number,
         since=settings.posts.purged_seq(channel),
@@ -46,11 +52,16 @@ def _list_unanswered(board: StateMachine, _request: Request, query: ListUnanswer
         resolved=settings.get_all(RESOLVED, channel),
         last_reopening=settings.posts.last_reopening,
     )
-    selection = Unanswered(open_threads, _answerers(settings, channel))
-    return SearchQuery("", channel, frozenset(), "", None, PAGE_POSTS_MAX, selection=selection)
+    kept_waiting = dict(settings.get_all(WAITING, channel))
+    return Unanswered(open_threads, answerers_of(settings, channel), kept_waiting, settings.by_subject(BOT))
 
 
-def _answerers(settings: BoardSettings, channel: str) -> frozenset[str]:
+def moderators_of(settings: BoardSettings, channel: str) -> tuple[str, ...]:
+    """Return a channel's owners and moderators, sorted."""
+    return tuple(sorted(user for user, role in settings.roles.roles_in(channel).items() if role != MEMBER))
+
+
+def answerers_of(settings: BoardSettings, channel: str) -> frozenset[str]:
     """Return whose reply ends a question's wait. A channel may have administrators, but no staff."""
     return settings.roles.staff_of(channel).union(settings.get_all(ADMINISTRATOR))
 
@@ -66,24 +77,23 @@ def thread_list(settings: BoardSettings, query: Query, found: ThreadPage, page: 
 
     :param page: the posts of ``found`` that fit into the reply, with their attachments and reactions.
     """
-    staff = _answerers(settings, page.posts[0].stream) if page.posts else frozenset()
+    staff = answerers_of(settings, page.posts[0].stream) if page.posts else frozenset()
     threads = [
-        (post, _summarize(settings, post, replies, staff))
+        (post, summarize_thread(settings, post, replies, staff))
         for post, replies in zip(page.posts, found.replies, strict=False)
     ]
-    if isinstance(query, ListUnanswered):  # The index doesn't know which authors are bots.
+    if isinstance(query, ListUnanswered):  # A mark may have been removed during the read.
         threads = [(post, summary) for post, summary in threads if summary.waiting_since]
-    # The feed needs no moderators.
-    roles = settings.roles.roles_in(query.channel) if isinstance(query, ChannelQuery) else {}
     return ThreadList(
         tuple(post for post, _ in threads),  # type: ignore[misc]  # a Post is encoded alike
         page.more,
         threads=tuple(summary for _, summary in threads),
-        moderators=tuple(sorted(user for user, role in roles.items() if role != MEMBER)),
+        # The feed needs no moderators.
+        moderators=moderators_of(settings, query.channel) if isinstance(query, ChannelQuery) else (),
     )
 
 
-def _summarize(
+def summarize_thread(
     settings: BoardSettings, root: Post, replies: ThreadReplies, staff: frozenset[str]
 ) -> ThreadSummary:
     is_answered = replies.has_badge or any(
@@ -95,5 +105,5 @@ def _summarize(
         replies.last,
         replies.authors[:PARTICIPANTS_LISTED_MAX],
         is_answered,
-        replies.waiting_since(root, staff),
+        replies.waiting_since(root, staff, settings.posts.kept_waiting_at(root.stream, root.seq)),
     )

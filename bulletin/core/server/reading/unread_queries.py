@@ -1,6 +1,7 @@
 """Resolves the queries for a user's mentions and unread posts."""
 
 from collections import defaultdict
+from collections.abc import Iterable, Mapping
 from itertools import chain
 from typing import Any, Final
 
@@ -13,7 +14,7 @@ from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.handlers.threads import THREAD_LIST, thread_value, thread_values
 from bulletin.core.board.imitations import unknown_name_refusal
-from bulletin.core.board.model import StreamKind, post_key, split_post_key
+from bulletin.core.board.model import StreamHead, StreamKind, post_key, split_post_key
 from bulletin.core.board.notifications import is_quiet, notification_level, viewer_of
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.reading.history import PostCounts, UnreadPage, UnreadPosts, as_quote
@@ -37,6 +38,7 @@ from bulletin.core.board.settings import (
     RULES,
     THREAD_READ,
     THREADED,
+    WAITING,
     Setting,
 )
 from bulletin.core.board.state_machine import StateMachine
@@ -131,21 +133,7 @@ def _unread_state(
     settings, user, streams = board.settings, mentions.user, board.streams.by_name
     positions, threads = _merge_positions(board, user, query.positions)
     joined = streams[user].position
-    channels = [
-        UnreadChannel(
-            head.name,
-            head.number,
-            head.seq,
-            positions.get(head.name, Position(0, 0) if head.position >= joined else None),
-            max(settings.posts.purged_seq(head.name), last_imported_seq(settings, head.name)),
-            0 if settings.spaces.is_archived(head.name) else newcomer_backlog(settings, head.name),
-            threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, head.name) else 0,
-            settings.posts.bulk_deleted(head.name),
-            settings.channels.is_for_announcements(head.name),
-        )
-        for head in board.readable_channels(request.user)
-        if head.seq
-    ]
+    channels = _unread_channels(board, board.readable_channels(request.user), joined, positions, threads)
     partners = {name: position for name, position in positions.items() if board.has_user(name)}
     inboxes = {
         name: streams[name].number
@@ -164,6 +152,50 @@ def _unread_state(
         tuple(sorted(groups, key=lambda group: -streams[group.name].received)),
         erased_receivers(board, request, user),
     )
+
+
+def announcements_state(board: StateMachine, user: str, names: Iterable[str], sent: str) -> UnreadState:
+    """Return the selection of a user's unread posts in some channels for announcements.
+
+    :param sent: the request's ``positions``.
+    """
+    positions, threads = _merge_positions(board, user, sent)
+    streams = board.streams.by_name
+    behind = [
+        streams[name] for name in names if name not in positions or positions[name].seq < streams[name].seq
+    ]
+    joined = streams[user].position
+    channels = _unread_channels(board, behind, joined, positions, threads)
+    read = frozenset((*thread, seq) for thread, seq in threads.items())
+    # The viewer needs no blocks, since those don't hide announcements.
+    return UnreadState(
+        ForUser(Viewer(user, joined), thread_positions=read), joined, tuple(channels), {}, {}, {}, ()
+    )
+
+
+def _unread_channels(
+    board: StateMachine,
+    heads: Iterable[StreamHead],
+    joined: int,
+    positions: Mapping[str, Position],
+    threads: Mapping[tuple[int, int], int],
+) -> list[UnreadChannel]:
+    settings = board.settings
+    return [
+        UnreadChannel(
+            head.name,
+            head.number,
+            head.seq,
+            positions.get(head.name, Position(0, 0) if head.position >= joined else None),
+            max(settings.posts.purged_seq(head.name), last_imported_seq(settings, head.name)),
+            0 if settings.spaces.is_archived(head.name) else newcomer_backlog(settings, head.name),
+            threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, head.name) else 0,
+            settings.posts.bulk_deleted(head.name),
+            settings.channels.is_for_announcements(head.name),
+        )
+        for head in heads
+        if head.seq
+    ]
 
 
 def _positions(board: StateMachine, user: str) -> dict[str, Position]:
@@ -230,6 +262,7 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         latest,
         has_generations=board.level >= RULES[READ_GENERATION].first_level,
         has_questions=board.level >= RULES[MARKED_UNREAD].first_level,
+        has_home=board.level >= RULES[WAITING].first_level,
     )
 
 

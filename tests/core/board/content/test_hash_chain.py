@@ -32,6 +32,7 @@ CHANGES = {
 NOT_COVERED = {
     "owner",
     "by_teacher",
+    "accepted_by",
     "bulk_deleted",
     "parent_author",
     "reply_mention",

@@ -26,7 +26,10 @@ READS = (
     ("check_report", HERE | {"author": "(anonymous)"}),
 )
 PROBES = (
-    *((name, HERE | {"seq": 1, "message": "?"}) for name in ("edit", "resolve", "reveal_asker", "report")),
+    *(
+        (name, HERE | {"seq": 1, "message": "?"})
+        for name in ("edit", "resolve", "keep_waiting", "reveal_asker", "report")
+    ),
     ("ask_anonymously", HERE | {"message": "?", "reply": 1}),
     ("cancel_upload", {"file": FILE}),
 )
@@ -48,6 +51,7 @@ class IndistinguishabilityTests(QuestionsTestCase):
         yield self.done("ask_anonymously", **asker, message="@rui Não", reply=2)
         yield self.done("edit", **asker, seq=3, message="Acho que não")
         yield self.done("accept", **asker, seq=2)
+        yield self.done("keep_waiting", **asker, seq=1)
         yield self.done("reveal_asker", **teacher, seq=1)
         yield self.done("set", **teacher, setting="silenciado", which=name, value=600)
         yield self.done("set", **teacher, setting="anonimas", value=None)
@@ -219,7 +223,13 @@ class AnonymousQuestionTests(QuestionsTestCase):
     def test_claiming_the_pseudonym_gives_no_right_of_the_asker(self):
         self.change(self.ana, "politica", "aberto")
         reply, before = self.write(self.rui, reply=1), self.post_at(1)
-        for operation, seq in ("resolve", 1), ("accept", reply), ("edit", 1), ("delete", 1):
+        for operation, seq in (
+            ("resolve", 1),
+            ("keep_waiting", 1),
+            ("accept", reply),
+            ("edit", 1),
+            ("delete", 1),
+        ):
             self.assertIn("erro", self.ask(operation, user="(anonymous)", **HERE, seq=seq, message="x"))
         self.assertEqual(self.post_at(1), before)
         self.change(self.marta, "privado", True, **HERE)

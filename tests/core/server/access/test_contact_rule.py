@@ -41,7 +41,7 @@ CHANNEL_WRITES = (
     write("edit", **CLUB, seq=1, message="olá"),
     write("react", **CLUB, seq=1, emoji="👍"),
     write("vote", **CLUB, seq=3, options=[1]),
-    *(write(operation, **CLUB, seq=2) for operation in ("pin", "resolve", "accept")),
+    *(write(operation, **CLUB, seq=2) for operation in ("pin", "resolve", "accept", "keep_waiting")),
     write("create_webhook", **CLUB, name="outro", key=key("other")),
     *(change(setting, f"Novo {setting}", **CLUB) for setting in ("topico", "titulo", "titulo_espaco")),
 )

@@ -177,6 +177,7 @@ TABLE = (
     Row("updates", {"cursor": ...}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
     Row("updates", {"cursor": ...}, allow({"member"}), LETTER),
     Row("add_bot", {"name": "meu_robo", "key": "bib_" + "m" * 32}, allow(ACCOUNTS - {"muted_everywhere"})),
+    Row("home", {}, allow(ACCOUNTS)),
     Row("bots", {}, allow(OWNERS), "ajudante"),
     Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
     setting("robos_reservados", True, ADMINISTER),
@@ -245,6 +246,8 @@ TABLE = (
     Row("pin", {"seq": 1, "remove": True} | HERE, PIN),
     Row("resolve", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
     Row("resolve", {"seq": ...} | HERE, WRITE),
+    Row("keep_waiting", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
+    Row("keep_waiting", {"seq": ...} | HERE, WRITE),
     Row("accept", {"seq": 4} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
     *(
         Row(name, {"seq": 1} | HERE, {state: READ[state] & named(PEOPLE)[state] for state in STATES})

@@ -1,6 +1,7 @@
 """The queue of unanswered questions, accepted answers, threads marked as unread, and close matches."""
 
 from bulletin.core.board.reading import close_matches
+from bulletin.core.server.feed import query as feed_query
 from bulletin.core.server.reading import queries, thread_queries
 from tests.core.server.questions_case import HERE, QuestionsTestCase
 
@@ -36,6 +37,52 @@ class QueueTests(QuestionsTestCase):
         self.done("resolve", **self.bia, **HERE, seq=1)
         self.write(self.bia, "Obrigada", reply=1)
         self.assertEqual(self.queue(), [])
+
+    def test_a_question_that_is_kept_or_reopened_waits_for_a_later_staff_reply(self):
+        for question in self.ask_anonymously(self.bia), self.write(self.bia):
+            self.write(self.marta, "Vou ver", reply=question)
+        for who, operation, seq, remove, expected in (
+            (self.marta, "keep_waiting", 4, False, [2]),
+            (self.bia, "keep_waiting", 1, False, [1, 2]),
+            (self.marta, "keep_waiting", 2, True, [1]),
+            (self.bia, "resolve", 2, True, [1]),
+            (self.bia, "resolve", 1, False, []),
+            (self.bia, "resolve", 1, True, [1]),
+            (self.bia, "accept", 4, False, [1]),
+            (self.bia, "accept", 4, True, [1, 2]),
+            (self.marta, "accept", 3, False, [2]),
+            (self.bia, "keep_waiting", 1, True, [2]),
+            (self.bia, "keep_waiting", 1, False, [1, 2]),
+        ):
+            self.done(operation, **who, **HERE, seq=seq, remove=remove)
+            self.assertEqual(self.queue(), expected, (operation, seq, remove))
+        self.ask_anonymously(self.bia, "Alguém?", reply=1)
+        self.assertEqual(self.queue(), [1, 2])
+        answer = self.write(self.marta, reply=2)
+        self.assertEqual(self.queue(), [1])
+        self.done("delete", **self.marta, **HERE, seq=answer)
+        self.assertEqual(self.queue(), [1, 2])
+
+    def test_events_carry_what_returns_a_question_to_the_queue(self):
+        def event_of(operation, who, **fields):
+            events = self.events_of(self.eva, lambda: self.done(operation, **who, **HERE, **fields))
+            (event,) = (each for each in events if "post" in each)
+            return (
+                event.get("question", {}).get("seq"),
+                event.get("summary", {}).get("waiting_since"),
+                event.get("outdated"),
+            )
+
+        reply = {"message": "?", "reply": self.write(self.marta, reply=self.ask_anonymously(self.bia))}
+        self.assertEqual(event_of("keep_waiting", self.marta, seq=1), (None, 1, None))
+        for who in self.marta, self.rui:
+            self.assertEqual(event_of("publish", who, **reply), (None, None, None))
+        self.assertEqual(event_of("ask_anonymously", self.bia, **reply), (1, 5, None))
+        for reads in 2, 3:
+            self.patch(feed_query, "READS_MAX", reads)
+            self.assertEqual(event_of("ask_anonymously", self.bia, **reply), (None, None, True))
+        self.done("resolve", **self.bia, **HERE, seq=1)
+        self.assertEqual(event_of("ask_anonymously", self.bia, **reply), (None, None, None))
 
     def test_answered_threads_do_not_push_an_old_question_out(self):
         self.patch(thread_queries, "PAGE_POSTS_MAX", 1)
@@ -74,6 +121,22 @@ class AnswerTests(QuestionsTestCase):
         ):
             self.done(operation, **self.bia, **HERE, seq=seq, remove=remove)
             self.assertEqual(tuple(map(self.post_at(1).get, ("resolved", "accepted"))), expected)
+
+    def test_an_acceptance_says_whether_staff_made_it(self):
+        for who, operation, seq, expected in (
+            (self.bia, "accept", 2, "asker"),
+            (self.marta, "resolve", 1, "asker"),
+            (self.marta, "accept", 2, "staff"),
+            (self.bia, "accept", 2, "staff"),
+            (self.bia, "accept", 3, "asker"),
+            (self.ana, "accept", 2, "staff"),
+            (self.rui, "edit", 2, None),
+            (self.bia, "accept", 2, "asker"),
+            (self.marta, "keep_waiting", 1, None),
+            (self.marta, "resolve", 1, None),
+        ):
+            self.done(operation, **who, **HERE, seq=seq, message="Outra")
+            self.assertEqual(self.post_at(1).get("accepted_by"), expected, (who["user"], operation, seq))
 
     def test_deleting_the_accepted_answer_reopens_the_question_on_every_page(self):
         self.done("accept", **self.marta, **HERE, seq=2)

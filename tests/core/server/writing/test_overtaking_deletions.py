@@ -23,6 +23,7 @@ class OvertakingDeletionTests(QuestionsTestCase):
             ("accept", self.eva, ("question", "answer")),
             ("accept", self.eva | {"remove": True}, ("question",)),
             ("resolve", self.eva, ("question",)),
+            ("keep_waiting", self.eva, ("question",)),
             ("mark_thread_unread", self.eva, ("question",)),
             ("mark_thread_unread", self.eva | {"remove": True}, ()),
             ("follow", self.eva, ()),
