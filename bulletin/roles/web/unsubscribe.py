@@ -28,10 +28,12 @@ _POLICY: Final = (
 )
 
 _QUESTION: Final = N_("Stop the summaries of unread messages to your address?")
-_DONE: Final = N_("You will get no more summaries. To get them again, choose E-mail in the board's menu.")
+_DONE: Final = N_(
+    "You will get no more summaries. To get them again, choose Profile and then E-mail in the board's menu."
+)
 _INVALID: Final = N_(
     "This link is incomplete, or its address was changed or removed. Use the link in the latest summary, or "
-    "choose E-mail in the board's menu."
+    "choose Profile and then E-mail in the board's menu."
 )
 _UNAVAILABLE: Final = N_("The board is not answering. Try again in a few minutes.")
 
