@@ -8,7 +8,9 @@ from types import SimpleNamespace
 
 import apsw
 
+from bulletin.core.board.handlers.dates import GRACE_SECONDS
 from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.settings import TRASHED, TRUSTED_DATE
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY, DATABASE_FILE
 from bulletin.storage.recovery.backup import back_up
@@ -46,11 +48,22 @@ def check_restore(board):
         store = _store_in(restored)
         state = store.start().board
         try:
+            if state.settings.by_subject(TRASHED):
+                _check_and_undo_grace(state, board.state.settings.get(TRUSTED_DATE))
             assert_same_state((board.state.settings, board.state.streams), (state.settings, state.streams))
             _compare_searches(board, store)
         finally:
             store.stop()
         assert not store.failures, store.failures
+
+
+def _check_and_undo_grace(restored, original_date):
+    """A restore gives the trash a new grace. That is its only change to the settings."""
+    date = restored.settings.get(TRUSTED_DATE)
+    assert date == (original_date or date)._replace(grace=GRACE_SECONDS), date
+    restored.settings.set(TRUSTED_DATE, "", "", original_date)
+    restored.rows.clear()
+    restored.settings.added_or_removed.clear()
 
 
 def _store_in(directory):

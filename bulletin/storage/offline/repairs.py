@@ -9,8 +9,10 @@ import apsw
 import attrs
 
 from bulletin.core.board.failures import CommandFailed
+from bulletin.core.board.handlers.dates import restart_grace
 from bulletin.core.board.repairs import DISPOSABLE, Cut, audit_cut, audit_dropped_rows
 from bulletin.core.board.rows import WriteBatch
+from bulletin.core.board.settings import TRASHED
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry
 from bulletin.core.store.records import RowUnreadable
@@ -75,9 +77,11 @@ def replay_and_repair(tables: apsw.Connection, entries: Sequence[Entry], repairs
         audit_cut(board, now, cut.start, len(dropped_commands(entries, cut)))
     for setting, count in Counter(row.setting for row in dropped).items():
         audit_dropped_rows(board, now, setting, count)
-    if cut is not None or dropped:
-        audited = WriteBatch(tuple(board.rows), board.applied_state())
-        write_rows(tables, [audited], read_last_applied(tables)[1], DEDUP_WINDOW_OPERATIONS)
+    if board.settings.by_subject(TRASHED):  # The operator may be after an item that has just expired.
+        restart_grace(board.settings, now)
+    if board.rows:
+        changes = WriteBatch(tuple(board.rows), board.applied_state())
+        write_rows(tables, [changes], read_last_applied(tables)[1], DEDUP_WINDOW_OPERATIONS)
     return tuple(row.name for row in dropped)
 
 

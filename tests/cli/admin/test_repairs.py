@@ -15,7 +15,9 @@ from bulletin.cli.admin import Options
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import Console, Printer
 from bulletin.core.board.failures import CommandFailure
+from bulletin.core.board.handlers.dates import GRACE_SECONDS, remaining_grace
 from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.handlers.trash import TRASH, TrashScope
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.repairs import DISPOSABLE, LOG_CUT, ROWS_DROPPED
 from bulletin.core.board.settings import (
@@ -29,6 +31,7 @@ from bulletin.core.board.settings import (
     RESTRICTING,
     THREAD_READ,
     TOPIC,
+    TRUSTED_DATE,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code
@@ -94,6 +97,19 @@ class RepairTestCase(TestCase):
         disk.store.record_failure(self.failure, [])
         disk.stop()
         self.enterContext(FAILING_COMMAND.planted())
+
+
+class TrashTests(RepairTestCase):
+    async def test_a_fresh_backups_trash_does_not_expire_right_after_the_restore(self):
+        dated = self.core.configure(SettingChange(TRUSTED_DATE, "", "", True))
+        trash = attrs.evolve(dated, id="trash", kind=TRASH.kind, target="geral", payload=TrashScope().pack())
+        self.disk.write(self.core.persist([dated, trash]), self.core.apply())
+        self.disk.stop()
+        await self.admin(0, "backup", "--to", self.backups)
+        await self.admin(0, "restore", "--yes", self.backups)
+        settings = self.recovered().board.settings
+        self.assertEqual(settings.trash.hidden, {"geral"})
+        self.assertEqual(remaining_grace(settings, dated.time + 86_400), GRACE_SECONDS)
 
 
 class FailingCommandTests(RepairTestCase):

@@ -45,6 +45,12 @@ def remaining_grace(settings: BoardSettings, time: float) -> float:
     return max(0.0, stored.grace - elapsed) if was_running else stored.grace
 
 
+def restart_grace(settings: BoardSettings, time: float) -> None:
+    """Give the trash a whole grace. A recorded date stays, so that a wrong ``time`` is still noticed."""
+    stored = settings.get(TRUSTED_DATE)
+    settings.set(TRUSTED_DATE, "", "", TrustedDate(stored.time if stored else time, GRACE_SECONDS))
+
+
 def _store(settings: BoardSettings, time: float) -> None:
     settings.set(TRUSTED_DATE, "", "", TrustedDate(time, remaining_grace(settings, time)))
 
