@@ -10,7 +10,14 @@ from typing import Final
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
-from bulletin.core.board.settings import IDENTITY_OWNER, LINKED_IDENTITY, OPEN, PASSWORD, TERMINAL_TOKEN
+from bulletin.core.board.settings import (
+    EMAIL,
+    IDENTITY_OWNER,
+    LINKED_IDENTITY,
+    OPEN,
+    PASSWORD,
+    TERMINAL_TOKEN,
+)
 from bulletin.core.errors import Code, Reason, Refusal
 
 UNUSABLE_VERIFIER_PREFIX: Final = b"\0"
@@ -45,7 +52,12 @@ def account_of_identity(settings: BoardSettings, hash_: str) -> str:
 
 
 def unlink(settings: BoardSettings, user: str) -> None:
+    """Remove a user's link, and stop mailing the address that it supplied: it may be an intruder's."""
     settings.discard(LINKED_IDENTITY, user)
+    email = settings.mail.email_of(user)
+    # An unsubscribed record stays, or the next single sign-on would subscribe the user again.
+    if email.summaries and not email.is_confirmed:
+        settings.set(EMAIL, user, "", None)
 
 
 def revoke_id_tokens(settings: BoardSettings, user: str, time: float) -> None:

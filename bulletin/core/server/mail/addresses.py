@@ -47,6 +47,12 @@ CODES_PER_ACCOUNT_MAX: Final = 5
 CODES_PER_MAILBOX_MAX: Final = 10
 """The daily limits. A mailbox's is higher, so that no single account can use it up."""
 
+UNCONFIRMED_SENDING_MINUTES: Final = 20
+"""A day's unconfirmed codes may take this long at the mail rate: 600 codes at 30 mails a minute.
+
+Otherwise many new accounts could mail strangers all day, and use up the quota that resets and summaries need.
+"""
+
 
 @resolves(ShowEmail, Askers.MEMBERS)
 def _show_email(board: StateMachine, request: Request, _query: ShowEmail) -> EmailShown:
@@ -91,6 +97,8 @@ class Addresses:
         self._pending: Final[dict[str, _Pending]] = {}
         self._guesses: Final = Throttle(FAILED_GUESSES_MAX)
         self._sent: Final[deque[tuple[float, str, str]]] = deque()
+        self._unconfirmed: deque[tuple[float, str, str]] = deque()
+        """Both hold the time, the user and the mailbox of each code, oldest first."""
         self._by_account: Final[Counter[str]] = Counter()
         self._by_mailbox: Final[Counter[str]] = Counter()
 
@@ -103,7 +111,7 @@ class Addresses:
         earlier = self._current(user)
         if earlier is not None and earlier.asked_by == request.retry_id:
             return Noted()
-        self._count_code(user, mailbox_of(operation.address))
+        self._count_code(user, mailbox_of(operation.address), outbox.gateway.mails_per_minute)
         code = f"{self._mail.server.rng.randrange(10**CODE_DIGITS):0{CODE_DIGITS}}"
         if earlier is not None and earlier.address.address == operation.address and not earlier.used_by:
             code = earlier.code  # An impatient person asks again, and then gets the first mail.
@@ -132,6 +140,8 @@ class Addresses:
             raise Refusal(Code.INVALID_FIELD, "codigo", Reason.WRONG_CODE)
         result = await context.propose(CONFIRM_EMAIL.draft("", pending.address))
         pending.used_by = request.retry_id
+        confirmed = user, mailbox_of(pending.address.address)
+        self._unconfirmed = deque(each for each in self._unconfirmed if each[1:] != confirmed)
         return result
 
     async def change_options(self, context: RequestContext, operation: ChangeEmailOptions) -> Result:
@@ -151,7 +161,10 @@ class Addresses:
         return Noted()
 
     def forget_old_codes(self) -> None:
-        while self._sent and self._sent[0][0] <= self._mail.monotonic() - DAY_SECONDS:
+        day_ago = self._mail.monotonic() - DAY_SECONDS
+        while self._unconfirmed and self._unconfirmed[0][0] <= day_ago:
+            self._unconfirmed.popleft()
+        while self._sent and self._sent[0][0] <= day_ago:
             _, user, mailbox = self._sent.popleft()
             for counts, key in (self._by_account, user), (self._by_mailbox, mailbox):
                 counts[key] -= 1
@@ -160,13 +173,15 @@ class Addresses:
             if user not in self._by_account:
                 del self._pending[user]
 
-    def _count_code(self, user: str, mailbox: str) -> None:
+    def _count_code(self, user: str, mailbox: str, mails_per_minute: float) -> None:
         if (
             self._by_account[user] >= CODES_PER_ACCOUNT_MAX
             or self._by_mailbox[mailbox] >= CODES_PER_MAILBOX_MAX
+            or len(self._unconfirmed) >= UNCONFIRMED_SENDING_MINUTES * mails_per_minute
         ):
             raise Refusal(Code.FORBIDDEN, "email", Reason.TOO_MANY_CODES)
         self._sent.append((self._mail.monotonic(), user, mailbox))
+        self._unconfirmed.append(self._sent[-1])
         self._by_account[user] += 1
         self._by_mailbox[mailbox] += 1
 

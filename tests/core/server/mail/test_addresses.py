@@ -2,6 +2,7 @@
 
 from bulletin.core.board.settings import AUDIT_LOG, EMAIL, MAILED_LINK
 from bulletin.core.errors import Reason
+from bulletin.core.server.mail import addresses
 from bulletin.core.server.mail.gateway import Status
 from tests.core.server.mail.case import MailCase
 
@@ -39,6 +40,19 @@ class AddressTests(MailCase):
             self.assert_reason(replies[-1], Reason.TOO_MANY_CODES)
             self.assertEqual(len(self.mail.take()), expected)
 
+    def test_only_the_days_unconfirmed_codes_count_towards_the_boards_limit(self):
+        self.patch(addresses, "UNCONFIRMED_SENDING_MINUTES", 2 / self.mail.mails_per_minute)
+        bia = self.token("bia")
+        self.add_address(self.ana, ANA, resets=True)
+        for token in self.ana, self.root:
+            self.assertNotIn("erro", self.ask_for_code(token, "stranger@x.invalid"))
+        self.assert_reason(self.ask_for_code(bia, "bia@school.invalid"), Reason.TOO_MANY_CODES)
+        self.done("request_reset", which="ana")
+        self.assertEqual(self.mail.take()[-1].address, ANA)
+        self.patch(addresses, "DAY_SECONDS", 2)
+        self.cluster.run(3)
+        self.add_address(bia, "bia@school.invalid")
+
     def test_only_its_user_and_the_export_show_an_address_and_erasure_removes_it(self):
         self.add_address(self.ana, ANA, resets=True)
         self.done("request_reset", which="ana")
@@ -74,6 +88,22 @@ class AddressTests(MailCase):
             self.done("email_options", token=token, **choice)
             shown = self.email(self.sso("4", {"email": "new@school.invalid"})["token"])
             self.assertEqual((shown["email"], shown["summaries"]), (expected, False))
+
+    def test_unlinking_an_identity_stops_the_summaries_to_its_address(self):
+        self.operate("mail_set", on=True, sso_addresses="verified")
+        claims = {"email": "intruder@school.invalid", "email_verified": True}
+        for user, unlink in (
+            ("bia", lambda: self.done("end_logins", token=self.token("bia"), unlink_password="segredo")),
+            ("caio", lambda: self.done("reset_password", **self.reset_link("caio"), password="segredo")),
+        ):
+            self.token(user)
+            self.sso(user, claims, user=user, password="segredo")
+            self.done("message", user="root", token=self.root, dst=user, message="private")
+            unlink()
+        self.join("dora", "dora", claims | {"email": "dora@school.invalid"})
+        self.done("message", user="root", token=self.root, dst="dora", message="private")
+        self.operate("mail_send")
+        self.assertEqual([mail.address for mail in self.mail.take()], ["dora@school.invalid"])
 
 
 class ResetTests(MailCase):
