@@ -16,6 +16,7 @@ from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, KEPT_REPORT, PURGED, TRASHED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.errors import Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.dates import settled_time, trusted_time
 from bulletin.core.server.replica import Replica
@@ -75,7 +76,8 @@ class Retention:
                 await CATCH_UP  # A new leader may not have applied a limit that its predecessor raised.
             for channel in sorted(channels):
                 while removal := await self._next_removal(request, board, channel):
-                    await self._set(request, removal)
+                    if not await self._set(request, removal):
+                        break
         finally:
             self._current_scan = None
             self._ended_at = self._requests.now().monotonic
@@ -92,9 +94,15 @@ class Retention:
         request.deadline = now.monotonic + STEP_TIMEOUT_SECONDS
         return now
 
-    async def _set(self, request: Request, change: Draft) -> None:
-        now = self._start_step(request)
-        await self._requests.command(request, now, change, deduplicate=False)
+    async def _set(self, request: Request, change: Draft) -> bool:
+        """Propose a removal, and return whether it was accepted. The next scan retries a refused one."""
+        try:
+            await self._requests.command(request, self._start_step(request), change, deduplicate=False)
+        except Refusal as refusal:
+            if refusal.retry_after is not None:
+                raise  # An election or an overload would fail the other removals too.
+            return False  # The channel was just trashed, or the operator has switched this command off.
+        return True
 
     async def _next_removal(self, request: Request, board: StateMachine, channel: str) -> Draft | None:
         """Return the command that removes a channel's next batch of expired posts, if it has any."""

@@ -25,6 +25,7 @@ from bulletin.core.board.settings import (
     PAGE_URL,
     PRIVACY_URL,
     SPACE_TITLE,
+    TRASHED,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
@@ -162,9 +163,15 @@ def _describe_account(board: StateMachine, name: str, time: float) -> Account:
         tuple(space for space in spaces if settings.roles.stored_roles_in(space)[name] == OWNER),
         0 if settings.bots.owner_of(name) else quota_usage(settings, name)[0],
         settings.get_or_default(SPACE_TITLE, latest),
-        not all(map(settings.spaces.is_archived, spaces)),
+        not all(_has_ended(board, space) for space in spaces),
         any(settings.roles.stored_roles_in(space)[name] == MODERATOR for space in spaces),
     )
+
+
+def _has_ended(board: StateMachine, space: str) -> bool:
+    """Return whether somebody has archived a space. Trashing doesn't count, since it may be a mistake."""
+    trashed = board.settings.get(TRASHED, space)
+    return trashed.was_archived if trashed else board.settings.spaces.is_archived(space)
 
 
 def describe_person(board: StateMachine, name: str, time: float) -> Person:

@@ -132,6 +132,14 @@ class TrashTests(ClassTestCase):
             self.assertEqual(gone, dict.fromkeys((SPACE, FORUM, CHAT), is_gone))
             self.assertIn({"event": "account"}, events)
 
+    def test_members_of_a_trashed_space_look_like_graduates_only_if_it_was_archived(self):
+        for is_archived, expected in (None, 3), (True, 0):
+            self.done("set", setting="arquivado", value=is_archived, **WHOLE_SPACE, **self.ana)
+            self.done("trash", **WHOLE_SPACE, **self.ana)
+            accounts = self.administer("accounts")["accounts"]
+            self.assertEqual(sum(each.get("enrolled", False) for each in accounts), expected)
+            self.done("restore", channel=SPACE, **self.ana)
+
     def test_restoring_checks_the_channel_limit_and_the_bots_but_keeps_the_links(self):
         self.done("add_bot", name="robo", key="bib_" + "r" * 32, **self.root)
         self.done("set_roles", space=SPACE, owners=["robo"], **self.root)
@@ -167,6 +175,19 @@ class TrashTests(ClassTestCase):
         self.assertEqual(self.trashed(self.ana)[SPACE]["posts"], 2)
         self.cluster.until(lambda: self.settings.channels.is_deleted(SPACE))
         self.done("create_space", space=SPACE, **self.bia)
+
+    def test_retention_continues_while_the_operator_has_switched_the_trashs_expiry_off(self):
+        self.patch(trash, "TRASH_SECONDS", -60)
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
+        server = self.cluster.leader
+        server.kill()
+        server.settings["refused_commands"] = frozenset({"expire-trashed"})
+        self.cluster.form()
+        self.done("trash", channel=CHAT, **self.ana)
+        self.cluster.run(12)
+        self.done("set", setting="guardar_posts", value=1, channel=FORUM, **self.ana)
+        self.cluster.until(lambda: self.settings.posts.purged_seq(FORUM) == 1)
+        self.assertIn(CHAT, self.trashed(self.ana))
 
 
 class BatchTests(ClassTestCase):
