@@ -773,8 +773,8 @@ class Reason(Enum):
     )
     TOO_MANY_CODES = (
         "codigos_demais",
-        "Foram pedidos códigos demais para esta conta ou este endereço. Tente de novo amanhã.",
-        "Too many codes were requested for this account or address. Try again tomorrow.",
+        "Foram pedidos códigos demais nas últimas 24 horas. Tente de novo amanhã.",
+        "Too many codes were requested in the last 24 hours. Try again tomorrow.",
     )
     LIST_TOO_LONG = (
         "lista_longa",
