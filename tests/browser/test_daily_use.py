@@ -226,7 +226,6 @@ class DailyUseTests(BrowserCase):
         self.write("sam", "publish", channel="duvidas", message="Which room?")
         self.write("hp", "publish", channel="duvidas", message="Room 12", reply=3)
         marta.find("[href='#duvidas']").click()
-        marta.find("#threads-replies .dot").click()
         marta.find("#threads .card .dot")
         marta.find("#search-open").click()
         marta.find("#search-here").click()

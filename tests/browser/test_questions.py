@@ -31,7 +31,9 @@ DROP_NAMED_FILE = """
 """
 
 
-class QuestionTests(BrowserCase):
+class ClassCase(BrowserCase):
+    """A class with a teacher, an assistant, two pupils and seven questions."""
+
     def setUp(self):
         super().setUp()
         self.channel = None
@@ -58,6 +60,8 @@ class QuestionTests(BrowserCase):
         person.find(card(7))
         return person
 
+
+class QuestionTests(ClassCase):
     def choose(self, person, audience):
         person.expect_all(f"#ask-audience [value={audience}]:disabled").to_be_absent()
         Select(person.find("#ask-audience")).select_by_value(audience)
@@ -91,13 +95,14 @@ class QuestionTests(BrowserCase):
         self.act("jp", "publish", message="A prova foi cancelada.", reply=8)
         self.act("marta", "publish", message="Só a científica.", reply=8)
         pupil.press_action(pupil.find(post(10)), "accept")
-        pupil.find(f"{post(8)} + .accepted .moderator-mark")
+        pupil.find(f"{post(10)}.accepted .moderator-mark")
+        wait_for_texts(pupil, ".accepted .text", ["Só a científica."])
         pupil.expect_all(f"{post(9)} .moderator-mark").to_be_absent()
         pupil.send_posts("Obrigada!")
         pupil.find(post(11))
         self.check_screen(pupil, "accepted")
-        pupil.find("#reopens").click()
-        pupil.send_posts("E o celular?")
+        pupil.find("#text").send_keys("E o celular?")
+        pupil.find("#send-waiting").click()
         pupil.expect(lambda: self.act("marta", "unanswered")["threads"][-1]["waiting_since"]).to_equal(11)
         authors = [each["user"] for each in self.act("jp", "thread", seq=8)["messages"]]
         self.assertEqual(authors, ["(anonymous)", "jp", "marta", "(anonymous)", "(anonymous)"])

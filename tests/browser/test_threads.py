@@ -185,7 +185,6 @@ class ThreadTests(BrowserCase):
 
     def save_positions_in_threads_only(self):
         self.teacher.find("#chain-back").click()
-        self.teacher.find("#threads-replies .dot").click()
         self.teacher.wait_until_gone("#channels [href='#duvidas'] .count")
         self.teacher.tick()
         expected = {"duvidas 0": 19, "duvidas 10": 19}

@@ -81,3 +81,20 @@ test('an anonymous post is hidden from older tabs, and its public id does not na
   outbox.add({ operation: 'accept' });
   assert.match(outbox.newId(), /:1$/);
 });
+
+test("a question's state waits for an uploading reply, and goes if its reply is refused", async (t) => {
+  const { outbox, refused } = open(t, 'tiago', 'publish');
+  let finish;
+  const done = new Promise((resolve) => (finish = resolve));
+  t.mock.method(outbox.uploads, 'persist', () => {});
+  outbox.uploads.all.set('key', { content: new Blob(['x']), done });
+  const follows = outbox.add({ to: '#geral', chain: 1, text: 'reply', files: [{ id: '' }], uploads: ['key'] });
+  outbox.add({ name: '#geral', operation: 'keep_waiting', target: { seq: 1 }, text: 'with the reply', follows });
+  outbox.add({ name: '#geral', operation: 'resolve', target: { seq: 1 }, text: 'later' });
+  outbox.add({ name: '#geral', operation: 'resolve', target: { seq: 2 }, text: 'elsewhere' });
+  await outbox.flush();
+  finish('abc');
+  await new Promise(setImmediate);
+  await outbox.flush();
+  assert.deepEqual([refused, outbox.entries()], [['elsewhere', 'reply', 'later'], []]);
+});

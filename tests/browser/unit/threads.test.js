@@ -4,7 +4,8 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import { CROWD, load, newStore, post, reply } from './page.js';
 
-const { ThreadList } = await load('state/thread-list');
+const { ThreadList, ago, isUnconfirmed, promptFor } =
+  await load('state/thread-list', 'model/ago', 'model/questions');
 
 /** Mocks a board, and returns the names of the operations that it was asked. */
 function mockBoard(t, answer) {
@@ -20,13 +21,13 @@ function mockBoard(t, answer) {
   return asked;
 }
 
-async function openList(t, count) {
+async function openList(t, count, view = 'all') {
   const asked = mockBoard(t, (operation, { before = count + 1, limit }) => {
     if (operation === 'settings') return { settings: { papel: { marta: 'dono', caio: 'membro' } } };
     const messages = Array.from({ length: Math.min(limit, before - 1) }, (_, index) => post(before - 1 - index));
     return { messages, threads: messages.map(() => ({ replies: 0, last: 0, answered: false })), more: messages.at(-1).seq > 1 };
   });
-  const list = new ThreadList(newStore(count), 'geral', 'all', () => {});
+  const list = new ThreadList(newStore(count), 'geral', view, () => {});
   const after = async (...changes) => {
     asked.length = 0;
     for (const change of changes) list.follow(change);
@@ -97,4 +98,46 @@ test('repeated reloads slow down only in a crowd, and only while their cause las
   assert.ok((await reloadsIn(600, true)) < 30);
   await reloadsIn(300, false);
   assert.ok((await reloadsIn(5, true)) >= 1);
+});
+
+test('the queue follows the summaries in events, and reloads only if a busy board leaves one out', async (t) => {
+  const { list, after } = await openList(t, 100, 'unanswered');
+  const summary = (since) => ({ replies: 2, last: 102, answered: true, waiting_since: since });
+  assert.deepEqual(await after(
+    { event: 'post', post: reply(102, 7), question: post(7), summary: summary(102) },
+    { event: 'post', post: reply(103, 8) },
+    { event: 'edit', post: post(99), summary: summary(99) },
+  ), []);
+  assert.deepEqual(list.threads.map((thread) => [thread.post.seq, thread.replies]), [[99, 2], [7, 2]]);
+  for (const change of [{ event: 'post', post: reply(104, 8), outdated: true }, { event: 'edit', post: post(99) }]) {
+    assert.ok((await after(change)).includes('unanswered'));
+  }
+});
+
+test('a list of one old thread follows only that thread', async (t) => {
+  const { list, after } = await openList(t, 100, 7);
+  const posts = [post(101), reply(102, 8), reply(103, 7)];
+  assert.deepEqual(await after(...posts.map((each) => ({ event: 'post', post: each }))), []);
+  assert.deepEqual(list.threads.map((thread) => [thread.post.seq, thread.last]), [[7, 103]]);
+});
+
+test('the state decides what the asker is told, and whether the staff have something to confirm', () => {
+  const [staff, classmate] = ['marta', 'caio'].map((user) => reply(2, 1, { user }));
+  for (const [fields, summary, answer, ...expected] of [
+    [{}, { answered: true }, staff, 'didItAnswer', false],
+    [{}, { answered: true, waiting_since: 1 }, staff, 'isWaiting', false],
+    [{}, { waiting_since: 1 }, classmate, 'didItAnswer', true],
+    [{}, { waiting_since: 1 }, undefined, 'isWaiting', true],
+    [{ resolved: true }, {}, classmate, 'isResolved', true],
+    [{ resolved: true, accepted_by: 'asker' }, { answered: true }, classmate, 'isResolved', true],
+    [{ resolved: true, accepted_by: 'staff' }, {}, classmate, 'isResolved', false],
+  ]) {
+    const thread = { post: post(1, fields), replies: 1, ...summary };
+    assert.deepEqual([promptFor(thread, answer, ['marta']), isUnconfirmed(thread, ['marta'])], expected);
+  }
+});
+
+test('an age is rounded down to its largest unit, and is never negative', () => {
+  const numbers = [-90, 59, 3599, 7300, 3 * 86400].map((age) => ago(0, age).replace(/\D/g, ''));
+  assert.deepEqual(numbers, ['', '', '59', '2', '3']);
 });

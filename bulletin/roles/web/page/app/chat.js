@@ -28,6 +28,7 @@ import { Inbox } from '../features/inbox/inbox.js';
 import { Search } from '../features/inbox/search.js';
 import { openCard } from '../features/person/person-card.js';
 import { createPoll } from '../features/polls/create.js';
+import { QuestionPrompt } from '../features/questions/prompt.js';
 import { say as sayOfCatchUp } from '../features/sidebar/sentences.js';
 import { Sidebar } from '../features/sidebar/sidebar.js';
 import { ThreadButtons } from '../features/threads/buttons.js';
@@ -54,6 +55,7 @@ import { showHeading } from './heading.js';
 import { noteServedBuild } from './new-build.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it
+const RENEW_AGES = 30000; // ms
 const RETRY_FILES = 30000; // ms
 
 export class Chat {
@@ -106,6 +108,7 @@ export class Chat {
     this.threadButtons = new ThreadButtons(this.board, {
       change: (operation, root, fields) => this.sender.change(operation, root, fields),
       pending: this.outbox.changes,
+      look: (seq) => this.conversation.look(seq),
     });
     this.threads = new ThreadPane(this.board, this.sender, () => this.show());
     this.conversation = null;
@@ -140,6 +143,7 @@ export class Chat {
       typed: () => this.#previewMentions(),
       latest: (post) => this.conversation?.answered(place(post)),
     });
+    this.prompt = new QuestionPrompt(this.sender, this.composer.followUp, this.log);
     this.actions = new PostActions(this.sender, this.composer, this.topic, (request) =>
       this.#report(request),
     );
@@ -167,6 +171,7 @@ export class Chat {
       this.show();
     });
     document.addEventListener('visibilitychange', () => document.hidden || this.conversation?.moved());
+    setInterval(() => document.hidden || this.show(), RENEW_AGES);
     setInterval(() => document.hidden || retryFiles(false, () => this.conversation?.show()), RETRY_FILES);
     document.addEventListener('close', () => this.conversation?.moved(), true); // of a dialog
     new MutationObserver(() => this.conversation?.moved()).observe(find('conversation'), { attributeFilter: ['inert'] });
@@ -342,6 +347,7 @@ export class Chat {
     const { operation, target, name, edit } = change;
     const { conversation } = this;
     if (operation === 'follow') this.threadButtons.followed(change, answer);
+    this.threads.states.confirmed(change);
     this.show();
     if (conversation?.name !== name) return;
     const { posts, chain } = conversation;
@@ -349,7 +355,7 @@ export class Chat {
     posts.map(apply);
     if (chain?.root) chain.root = apply(chain.root);
     const loaded = [...posts.items, chain?.root].find((post) => post && isSamePost(post, target));
-    if (loaded && ['edit', 'delete', 'resolve', 'accept'].includes(operation)) conversation.readAgain(loaded).catch(ignoreRefusal);
+    if (loaded && ['edit', 'delete', 'resolve', 'accept', 'keep_waiting'].includes(operation)) conversation.readAgain(loaded).catch(ignoreRefusal);
     if (edit) this.hint.check(name, edit.text, this.#corrector(edit));
   }
 
@@ -392,6 +398,7 @@ export class Chat {
     if (this.conversation) this.conversation.open = false;
     this.conversation = null;
     this.hint.clear();
+    this.prompt.hide();
     for (const menu of document.querySelectorAll('dialog.sheet, dialog.emojis')) menu.close(); // a reply would go into the next conversation
     find('list').replaceChildren();
   }
@@ -535,7 +542,9 @@ export class Chat {
       if (chain) find('chain-back').href = isThreaded ? address(conversation.name) : this.#postAddress({ name: conversation.name, post: chain.seq });
       this.threads.show(chain?.first);
       const { moderates, contactNotice } = this.topic;
-      this.threadButtons.show(chain?.root, { isThreaded, moderates, isReadOnly: Boolean(contactNotice) });
+      const thread = this.threads.threadOf(chain?.root);
+      this.threadButtons.show(chain?.root, { isThreaded, moderates, isReadOnly: Boolean(contactNotice) }, thread);
+      this.prompt.show(this.threadButtons.mayResolve ? thread : undefined, conversation.posts);
       find('new-poll').hidden = conversation.name[0] !== '#';
       showHeading(this.board, conversation, this.composer); // the title may have changed
       const below = chain ? 0 : this.board.unread.count(conversation.name);

@@ -7,7 +7,9 @@ import { withVotes } from './votes.js';
 /**
  * @typedef {object} PostChange An entry of the outbox that concerns an existing post.
  * @property {string} id
- * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve' | 'accept' | 'mark_thread_unread'} operation
+ * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve' | 'accept' | 'keep_waiting'
+ *   | 'mark_thread_unread'} operation
+ * @property {Post['accepted_by']} [role] In which the user accepts an answer.
  * @property {Target} target
  * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[], seq?: number}} fields
  *   The request's other fields. The target of `accept` is the question, and `seq` is the answer.
@@ -22,6 +24,13 @@ export const targetOf = ({ channel, dst, seq }) => ({ channel, dst, seq });
 /** @type {(a: Target, b: Target) => boolean} */
 export const isSamePost = (a, b) => a.seq === b.seq && a.channel === b.channel && a.dst === b.dst;
 
+/** @param {PostChange} change Whether it sets a question's state. */
+export const setsState = ({ operation }) => ['resolve', 'accept', 'keep_waiting'].includes(operation);
+
+/** @param {PostChange} change */
+export const reopens = (change) =>
+  change.operation === 'keep_waiting' || (setsState(change) && Boolean(change.fields.remove));
+
 /**
  * @param {ShownPost} post
  * @param {PostChange} change
@@ -32,8 +41,11 @@ function withChange(post, change, user) {
   const { operation, target, fields: { message = '', emoji = '', options = [], remove } } = change;
   if (operation === 'edit') return { ...post, message, pending: change };
   if (operation === 'delete') return { ...post, pending: change };
-  if (operation === 'resolve') return { ...post, resolved: !remove, accepted: remove ? 0 : post.accepted };
-  if (operation === 'accept') return { ...post, resolved: !remove, accepted: remove ? 0 : change.fields.seq };
+  if (reopens(change)) return { ...post, resolved: false, accepted: 0, accepted_by: undefined };
+  if (operation === 'resolve') return { ...post, resolved: true };
+  if (operation === 'accept') {
+    return { ...post, resolved: true, accepted: change.fields.seq, accepted_by: change.role };
+  }
   if (operation === 'vote') return withVotes(post, { event: 'votes', channel: target.channel ?? '', seq: target.seq, votes: { [user]: options } });
   if (operation !== 'react') return post;
   const own = { [emoji]: [user] };

@@ -183,13 +183,3 @@ export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => f
   }
   return result;
 }
-
-/** Repeats a thread's accepted answer directly below the question, unless it is the first reply anyway. */
-export function withAcceptedAnswer(all, answer) {
-  const [question, firstReply] = all.filter(({ post }) => post);
-  if (!answer || answer.deleted || !question || question.post.responde) return all;
-  if (firstReply?.post.seq === answer.seq) return all;
-  const [key, time] = [`repeated ${answer.seq}`, writtenAt(answer)];
-  const repeated = { kind: 'repeated', key, author: answer.user, time, first: true, post: answer };
-  return all.flatMap((row) => (row === question ? [row, repeated] : row));
-}

@@ -83,3 +83,24 @@ export function countReply(thread, reply, moderators) {
     thread.waiting_since ||= seq;
   }
 }
+
+/**
+ * Whether a member's question has an answer that the staff have yet to check: one that the asker accepted,
+ * or any reply while the staff have written none.
+ * @type {(thread: Thread, moderators: string[]) => boolean}
+ */
+export const isUnconfirmed = ({ post, replies, answered }, moderators) =>
+  !post.deleted && isByMember(post, moderators)
+  && (post.accepted_by ? post.accepted_by === 'asker' : replies > 0 && !answered);
+
+/**
+ * Returns the key of what the asker is told below the replies.
+ * @param {Thread} thread
+ * @param {Post | undefined} answer The last reply, unless the asker wrote it or has declined it.
+ * @param {string[]} moderators
+ */
+export function promptFor({ post, waiting_since: waitingSince }, answer, moderators) {
+  if (post.resolved) return 'isResolved';
+  // If it waits despite the staff's reply, somebody has said that this reply is no answer.
+  return !waitingSince || (answer && isByMember(answer, moderators)) ? 'didItAnswer' : 'isWaiting';
+}

@@ -6,7 +6,7 @@ import { retryDelay } from '../api/backoff.js';
 import { spreadWindow } from '../basics/spread.js';
 import { moderatorsIn } from '../model/channel-settings.js';
 import { LIST, placeKey } from '../model/places.js';
-import { countReply, firstSummary, isByMember } from '../model/questions.js';
+import { countReply, firstSummary } from '../model/questions.js';
 
 const PAGE = 50;
 const PAGE_MAX = 500;
@@ -17,12 +17,12 @@ const RELOAD_REQUESTS = 2;
 /**
  * @typedef {import('../model/questions.js').Summary} Summary
  * @typedef {import('../model/questions.js').Thread} Thread
- * @typedef {'all' | 'open' | 'replies' | 'unanswered'} View `open` has no resolved threads. `replies` is ordered
- *   by the last reply, and `unanswered` by the longest wait. The board sends that one as a single page.
+ * @typedef {'all' | 'open' | 'unanswered' | number} View `open` has no resolved threads. `unanswered` is
+ *   ordered by the longest wait, and the board sends it as a single page. A number is the root of one thread.
  */
 
 /** @type {Summary} */
-const NO_REPLIES = { replies: 0, last: 0, answered: false };
+export const NO_REPLIES = { replies: 0, last: 0, answered: false };
 
 export class ThreadList {
   /** @type {Thread[]} Newest first. */
@@ -34,8 +34,7 @@ export class ThreadList {
   /** @type {string[]} */
   #administrators = [];
   #wanted;
-  /** @type {(root?: number) => Post | undefined} Finds a first post in another list, to save a reload. */
-  findElsewhere = () => undefined;
+  /** @type {(root?: number) => Post | undefined} */ findElsewhere = () => undefined;
   /** The channel's last imported post, as far as the list has it. */
   #imported = 0;
   #isExpired = false;
@@ -53,7 +52,7 @@ export class ThreadList {
    * @param {number} wanted How many threads to load at first.
    */
   constructor(board, channel, view, changed, wanted = PAGE) {
-    this.#wanted = wanted;
+    this.#wanted = typeof view === 'number' ? 1 : wanted;
     this.board = board;
     this.channel = channel;
     this.view = view;
@@ -64,11 +63,7 @@ export class ThreadList {
 
   /** The threads to show, in the view's order. */
   get threads() {
-    const threads = this.isLoaded || !this.board.isOffline ? this.#threads : this.#copied();
-    if (this.view === 'replies') {
-      return threads.filter(({ replies }) => replies).sort((a, b) => b.last - a.last);
-    }
-    const listed = threads.filter(({ post, replies }) =>
+    const listed = this.#known.filter(({ post, replies }) =>
       this.onlyOpen ? !post.resolved && !post.deleted : !post.deleted || replies,
     );
     if (this.view !== 'unanswered') return listed;
@@ -76,8 +71,14 @@ export class ThreadList {
     return listed.filter(since).sort((a, b) => since(a) - since(b));
   }
 
-  /** @returns {Thread[]} */
-  #copied() {
+  /** @param {number | undefined} root Returns its thread, even if that has left the view. */
+  threadAt(root) {
+    return this.#known.find(({ post }) => post.seq === root);
+  }
+
+  /** @returns {Thread[]} The loaded threads, or else those of the offline copy. */
+  get #known() {
+    if (this.isLoaded || !this.board.isOffline) return this.#threads;
     const posts = this.board.recent.threads(`#${this.channel}`);
     return posts.map((post) => ({ ...NO_REPLIES, ...post.summary, post }));
   }
@@ -88,23 +89,13 @@ export class ThreadList {
     this.board.recent.keep(placeKey(`#${this.channel}`, LIST), { items, atStart: false, atEnd: false });
   }
 
-  /** @param {Thread} [last] Returns the `before` of the page that follows it. */
-  #cursor(last) {
-    return this.view === 'replies' ? last?.last : last?.post.seq;
-  }
-
   close() {
     this.#isClosed = true;
   }
 
   loadOlder(count = PAGE) {
     return this.#inTurn(async () => {
-      const page =
-        this.hasOlder &&
-        (await this.#read(
-          count,
-          this.#cursor((this.view === 'replies' ? this.threads : this.#threads).at(-1)),
-        ));
+      const page = this.hasOlder && (await this.#read(count, this.#threads.at(-1)?.post.seq));
       if (!page) return;
       this.#threads.push(...page.threads);
       this.#wanted = Math.max(PAGE, this.#threads.length);
@@ -116,7 +107,7 @@ export class ThreadList {
   follow(change) {
     const { channel } = this;
     if (change.event === 'post' && change.post.channel === channel)
-      this.#inTurn(() => this.#add(change.post));
+      this.#inTurn(() => (change.post.responde ? this.#count(change) : this.#add(change.post)));
     else if (change.event === 'edit' && change.post.channel === channel)
       this.#inTurn(() => this.#revise(change.post, change.summary));
     else if (change.event === 'channel' && change.channel === channel && change.settings)
@@ -153,20 +144,18 @@ export class ThreadList {
   async #read(count, below) {
     /** @type {Thread[]} */
     const threads = [];
-    const order = this.view === 'replies' && { by_last_reply: true };
     let more = true;
     while (more && threads.length < count) {
-      const before = this.#cursor(threads.at(-1)) ?? below;
+      const before = threads.at(-1)?.post.seq ?? below;
       /** @type {PostPage & {threads: Summary[], moderators?: string[]} | null} */
       const page = await this.#ask(this.view === 'unanswered' ? 'unanswered' : 'threads', {
         limit: Math.min(count - threads.length, PAGE_MAX),
         open: this.onlyOpen,
-        ...order,
         ...(before && { before }),
       });
       if (!page) return null;
       const moderators = page.moderators?.sort() ?? (await this.#moderatorsFromSettings());
-      if (!before) this.#moderators = moderators;
+      if (!before || typeof this.view === 'number') this.#moderators = moderators;
       else if (String(moderators) !== String(this.#moderators)) this.#expire();
       threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
       if (this.view === 'unanswered') return { threads, more: page.more };
@@ -187,7 +176,7 @@ export class ThreadList {
     this.#administrators = this.#currentAdministrators();
     this.#imported ||= new Map(Object.entries(this.board.settings.importados ?? {})).get(this.channel) ?? 0;
     const wanted = Math.max(this.#wanted, this.#threads.length);
-    const page = await this.#read(wanted);
+    const page = await this.#read(wanted, typeof this.view === 'number' ? this.view + 1 : undefined);
     if (!page) return;
     this.#threads = page.threads;
     this.hasOlder = page.more;
@@ -213,8 +202,8 @@ export class ThreadList {
 
   /** @param {number} root Its thread would be among the loaded ones, if it were listed. */
   #isInRange(root) {
-    const isByRoot = this.view === 'all' || this.view === 'open';
-    return !this.hasOlder || !isByRoot || root > (this.#threads.at(-1)?.post.seq ?? 0);
+    if (typeof this.view === 'number') return root === this.view;
+    return !this.hasOlder || this.view === 'unanswered' || root > (this.#threads.at(-1)?.post.seq ?? 0);
   }
 
   /**
@@ -222,27 +211,23 @@ export class ThreadList {
    * @param {Summary} summary
    */
   #add(post, summary = firstSummary(post, this.#moderators)) {
-    if (post.responde) return this.#count(post);
     if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
-    const threads = [{ ...summary, post }, ...this.#threads].sort(
-      (a, b) => (this.#cursor(b) || b.post.seq) - (this.#cursor(a) || a.post.seq),
-    );
+    const threads = [{ ...summary, post }, ...this.#threads].sort((a, b) => b.post.seq - a.post.seq);
     this.#threads = this.view === 'unanswered' ? threads : threads.slice(0, this.#wanted + GROWTH_MAX);
     this.hasOlder ||= this.#threads.length < threads.length;
   }
 
-  /** @param {Post} reply The asker's follow-up returns an open question to the queue. */
-  #mayBeFollowUp(reply) {
-    const question = this.findElsewhere(reply.thread);
-    return isByMember(reply, this.#moderators)
-      && (!question || (question.user === reply.user && !question.resolved));
-  }
-
-  /** @param {Post} reply */
-  #count(reply) {
+  /**
+   * @param {{post: Post, question?: Post, summary?: Summary, outdated?: boolean}} event An asker's follow-up
+   *   comes with its question and summary. A busy board says `outdated` instead.
+   */
+  #count({ post: reply, question, summary, outdated }) {
     const { seq, thread: root, deleted, bot } = reply;
     const thread = this.#find(root);
-    if (!thread && this.view === 'unanswered' && this.#mayBeFollowUp(reply)) return this.#expire();
+    if (!thread && this.view === 'unanswered') {
+      if (question && summary) return this.#add(question, summary);
+      if (outdated || this.findElsewhere(root)?.user === reply.user) return this.#expire();
+    }
     // A thread whose first post is deleted is listed again once it has a reply.
     if (!root || (!thread && !this.onlyOpen && this.#isInRange(root))) return this.#expire();
     if (!thread || deleted || seq <= thread.last) return;
@@ -251,11 +236,12 @@ export class ThreadList {
     if (board.isOwn(reply) && !bot && thread.last <= board.unread.readTo(`#${channel}`, root)) {
       board.unread.see(`#${channel}`, seq, root);
     }
-    countReply(thread, reply, this.#moderators);
+    if (summary) Object.assign(thread, summary);
+    else countReply(thread, reply, this.#moderators);
   }
 
   /**
-   * @param {Post} post It was edited, deleted, resolved or reopened.
+   * @param {Post} post It was edited, deleted, resolved, reopened or kept waiting.
    * @param {Summary} [summary] Of its thread. A busy board leaves it out.
    */
   #revise(post, summary) {
@@ -264,9 +250,12 @@ export class ThreadList {
       if (thread && summary) Object.assign(thread, summary);
       // Only the board knows who else has replied.
       else if (post.deleted && (thread || !post.thread || this.view === 'unanswered')) this.#expire();
-    } else if (thread) thread.post = post;
+      return;
+    }
+    if (thread) Object.assign(thread, summary, { post });
     else if (summary) this.#add(post, summary);
-    else if (!post.deleted && !post.resolved && this.#isInRange(post.seq)) this.#expire();
+    // Only the board knows whether it waits now.
+    if (!summary && !post.deleted && !post.resolved && (thread || this.#isInRange(post.seq))) this.#expire();
   }
 
   /** @param {ChannelEvent} event */

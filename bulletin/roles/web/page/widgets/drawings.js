@@ -17,6 +17,7 @@ export const DRAWINGS = {
   seenBy: 'M2.5 10q7.5-10 15 0-7.5 10-15 0ZM10 8a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
   report: 'M5 17.5V3.5h10.5L13 7.2l2.5 3.8H5',
   accept: 'M4.5 10.5l3.7 3.7 7.3-8',
+  confirmAnswer: 'M4.5 10.5l3.7 3.7 7.3-8',
   unaccept: 'M4.5 10.5l3.7 3.7 7.3-8M5 4l11 12',
   reveal: 'M10 9.5a3 3 0 1 0 0-6 3 3 0 0 0 0 6zM4 16.5c1-5.5 11-5.5 12 0',
   pin: PIN,

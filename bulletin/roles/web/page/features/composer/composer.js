@@ -7,6 +7,7 @@ import { isInFormulaBlock } from '../../model/formatting/formulas.js';
 import { displayName } from '../../model/names/directory.js';
 import { isSamePost } from '../../model/pending.js';
 import { placeKey } from '../../model/places.js';
+import { hasContent } from '../../state/writing/draft.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
@@ -46,7 +47,13 @@ export class Composer {
     });
     this.attachments = new Attachments(sender, this.drafts, () => this.draft, () => this.focus());
     this.ask = new AskForm(sender.board, this.drafts, conversationWith);
-    this.followUp = new FollowUpOptions(sender, (reopens) => this.drafts.update(this.draft, { reopens }));
+    this.followUp = new FollowUpOptions({
+      choose: (outcome) => this.drafts.update(this.draft, { outcome }),
+      submit: (outcome) => {
+        this.#submit(outcome);
+        this.focus(); // the button is about to go
+      },
+    });
     this.edits = new Edits(user);
     this.editing = null; // the edit that the field shows
     this.name = this.chain = this.draft = null;
@@ -115,7 +122,7 @@ export class Composer {
       draft: () => this.draft,
       bytesMax: () => board.settings.arquivo_max,
       attach: (file) => this.attachments.add([file]),
-      submit: () => this.#submit(),
+      submit: () => this.#submit(this.drafts.get(this.draft).outcome), // resumes after the recording has ended
       focus: () => this.focus(),
     });
     await this.voice.start();
@@ -153,7 +160,7 @@ export class Composer {
     find('composer').dataset.audience = draft.audience;
     this.attachments.show();
     this.ask.show(place);
-    this.followUp.show(draft, this.chainRoot(), Boolean(this.chain || post));
+    this.followUp.show(draft, Boolean(this.chain || post));
     if (post !== this.shownAnswered) this.#renderAnswered(post); // not for each keystroke
     if (this.editing || this.text.value === draft.text) return;
     this.text.value = draft.text;
@@ -258,10 +265,10 @@ export class Composer {
     this.#showDraft();
   }
 
-  #submit() {
+  #submit(outcome = this.followUp.defaultOutcome) {
     const { draft, editing } = this;
     if (this.completion.pending) {
-      this.completion.pending.then(() => draft === this.draft && editing === this.editing && this.#submit());
+      this.completion.pending.then(() => draft === this.draft && editing === this.editing && this.#submit(outcome));
       return;
     }
     if (editing) {
@@ -273,6 +280,7 @@ export class Composer {
     }
     if (this.drafts.isLeft(draft)) return;
     this.#store();
+    if (hasContent(this.drafts.get(draft)) || find('voice').hasChildNodes()) this.#store({ outcome });
     if (this.ask.name && !this.ask.isValid()) return;
     if (this.voice && !this.voice.attach()) return;
     const root = this.chainRoot();
@@ -283,13 +291,12 @@ export class Composer {
   }
 
   /** While files were on their way, the person may have gone elsewhere. */
-  #send(entry, { title, reopens }, place) {
+  #send(entry, { title }, place) {
     if (title && place === this.draft) {
       this.ask.reset();
       this.drafts.open(place);
     }
     this.send(entry, title && place);
-    if (reopens) this.followUp.reopen(entry);
   }
 
   #changed() {

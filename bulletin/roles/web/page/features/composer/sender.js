@@ -60,7 +60,10 @@ export class Sender {
 
   /** @param {Parameters<Outbox['add']>[0]} content */
   add(content) {
-    this.outbox.add({ ...content, board: this.hooks.boardId() || undefined });
+    const id = this.outbox.add({ ...content, board: this.hooks.boardId() || undefined });
+    if ('to' in content && content.outcome && content.chain) {
+      this.setOutcome({ channel: content.to.slice(1), seq: content.chain }, content.outcome, id);
+    }
     if ('to' in content && content.to[0] === '@') this.board.unread.see(content.to, 0);
     this.hooks.changed('');
   }
@@ -69,10 +72,23 @@ export class Sender {
    * @param {import('../../model/pending.js').PostChange['operation']} operation
    * @param {import('../../model/pending.js').Target} post
    * @param {import('../../model/pending.js').PostChange['fields']} fields
-   * @param {Edit} [edit] It returns to the composer if the board refuses.
+   * @param {{edit?: Edit, follows?: string, role?: Post['accepted_by']}} [more] An `edit` returns to the
+   *   composer if the board refuses.
    */
-  change(operation, post, fields, edit) {
-    this.add({ operation, target: targetOf(post), fields, name: placeOf(post, this.board.user), edit });
+  change(operation, post, fields, more) {
+    this.add({ operation, target: targetOf(post), fields, name: placeOf(post, this.board.user), ...more });
+  }
+
+  /**
+   * Resolves a question, or has it wait for the staff. Below level 22, it can only be reopened.
+   * @param {import('../../model/pending.js').Target} question
+   * @param {'solved' | 'waiting'} outcome
+   * @param {string} [follows] The id of a reply in the outbox. If that isn't sent, the state stays.
+   */
+  setOutcome(question, outcome, follows) {
+    const waits = outcome === 'waiting';
+    if (waits && this.board.hasLevel22) this.change('keep_waiting', question, {}, { follows });
+    else this.change('resolve', question, { remove: waits }, { follows });
   }
 
   /** @type {(name: string, root: number, isMarked: boolean) => void} Marks a thread as unread, or undoes that. */
@@ -90,7 +106,7 @@ export class Sender {
   saveEdit(edit) {
     const { target, text, original, files, answered } = edit;
     const message = withLines(withMention(text, /** @type {Post} */ (answered), this.board.user), files);
-    if (text !== original) this.change('edit', target, { message }, edit);
+    if (text !== original) this.change('edit', target, { message }, { edit });
   }
 
   /**
@@ -99,7 +115,7 @@ export class Sender {
    */
   cancel(entry, { dropsFiles = false } = {}) {
     const current = { ...entry, ...this.outbox.current(entry) };
-    if (!this.outbox.remove(entry)) return this.hooks.changed(say('alreadySent'));
+    if (!this.outbox.discard(entry)) return this.hooks.changed(say('alreadySent'));
     if (dropsFiles) for (const key of entry.uploads ?? []) this.outbox.uploads.cancel(key);
     this.#giveBack(dropsFiles ? { ...entry, files: [] } : current, false);
     this.outbox.flush();

@@ -4,7 +4,7 @@ import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
 import { withChanges } from '../../model/pending.js';
 import { placeKey, placeOf } from '../../model/places.js';
-import { PAGE, Posts, followsNews, place, rows, withAcceptedAnswer } from '../../model/posts.js';
+import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
 import { withReactions } from '../../model/reactions.js';
 import { withVotes } from '../../model/votes.js';
 import { Chain } from '../../state/chain.js';
@@ -415,8 +415,8 @@ export class Conversation {
       isByStaff: board.isByStaff,
       hasAskedAnonymously: board.hasAskedAnonymously,
     };
-    const [readTo, isChain, accepted] = [this.reading.line, Boolean(this.chain), context.question?.accepted];
+    const [readTo, isChain] = [this.reading.line, Boolean(this.chain)];
     const all = rows(this.posts, { me, readTo, waiting, isChain, hasReplies: context.repliesTo });
-    this.log.show(accepted ? withAcceptedAnswer(all, this.answered(accepted)) : all, context);
+    this.log.show(all, context);
   }
 }

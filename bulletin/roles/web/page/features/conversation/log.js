@@ -16,13 +16,14 @@ import { splitMention } from '../../model/formatting/mention.js';
 import { displayName, hasName } from '../../model/names/directory.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
-import { questionBlocks } from '../../model/questions.js';
+import { acceptanceOf, questionBlocks } from '../../model/questions.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
 import { inColor } from '../../widgets/emoji/picker.js';
 import { avatar, botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
+import { acceptanceTag } from '../../widgets/posts/acceptance.js';
 import { codeBlock, foldedCode } from '../../widgets/posts/code-block.js';
 import { importedTag } from '../../widgets/posts/imported.js';
 import { filesOf } from '../../widgets/posts/pictures.js';
@@ -165,7 +166,7 @@ export class Log {
     return new Set(shown.map((child) => child.dataset.key));
   }
 
-  #posts = () => [...this.list.querySelectorAll('.post:not(.waiting, .repeated)')];
+  #posts = () => [...this.list.querySelectorAll('.post:not(.waiting)')];
 
   #top(child) {
     return child.getBoundingClientRect().top - this.scroller.getBoundingClientRect().top;
@@ -187,7 +188,8 @@ function update(child, row, context) {
   const { post } = row;
   if (isFolded(post)) return showFolded(child, row, context);
   const marks = post && [context.isPinned(post), context.repliesTo(post), context.isByStaff(post),
-    isByTeacher(post), context.hasAskedAnonymously(post), isAccepted(post, context), Boolean(context.question)];
+    isByTeacher(post), context.hasAskedAnonymously(post), Boolean(context.question),
+    isAccepted(post, context) && acceptanceOf(context.question)];
   child.classList.toggle('accepted', isAccepted(post, context));
   child.classList.toggle('first', row.first || Boolean(marks?.[0] || child.wasFolded));
   const text = post ? post.message : row.entry.text;
@@ -271,8 +273,7 @@ function content(row, context, shown, oldText) {
       ...botTag(post), ...badgeOf(post, post && context.isByStaff(post)),
       element('time', { dateTime: time.toISOString(), title: moment.format(time) }, hour.format(time)),
       ...importedTag(post),
-      isAccepted(post, context)
-        ? element('span', { className: 'tag resolved' }, icon(DRAWINGS.accept), say('acceptedAnswer')) : '',
+      isAccepted(post, context) ? acceptanceTag(context.question) : '',
       ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),

@@ -101,15 +101,23 @@ export class PostActions {
   }
 
   /**
-   * Returns the action that accepts a reply as the answer or takes that back, if the user may.
+   * Returns the actions that accept a reply as the answer, confirm it or take that back, if the user may.
    * @param {Post} reply
    * @param {Conversation} conversation
    */
   #acceptance({ seq, responde: parent }, { question: asked }) {
     const { board, sender, topic } = this;
     if (!parent || !asked || !board.hasLevel21 || !(topic.moderates || board.isOwn(asked))) return {};
-    const remove = asked.accepted === seq;
-    return { [remove ? 'unaccept' : 'accept']: () => sender.change('accept', asked, { seq, remove }) };
+    const isConfirmed = asked.accepted_by === 'staff';
+    if (isConfirmed && !topic.moderates) return {};
+    const role = board.hasLevel22 ? (topic.moderates ? 'staff' : 'asker') : undefined;
+    const accept = (remove = false) => () => sender.change('accept', asked, { seq, remove }, { role });
+    const isAccepted = asked.accepted === seq;
+    return {
+      accept: role !== 'staff' && !isAccepted && accept(),
+      confirmAnswer: role === 'staff' && !(isAccepted && isConfirmed) && accept(),
+      unaccept: isAccepted && accept(true),
+    };
   }
 
   /** @type {(post: Post, emoji: string, remove?: boolean) => void} By default, it toggles the reaction. */

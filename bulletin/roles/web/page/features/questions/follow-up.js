@@ -1,9 +1,15 @@
 // @ts-check
-// The composer's options in the user's own thread: a note on anonymity, and a checkbox that reopens it.
+// The composer's options in a thread: a note on anonymity, and what the reply does to the question's state.
 
 import { element, find } from '../../basics/dom.js';
-import { withChanges } from '../../model/pending.js';
+import { BLANK, hasContent } from '../../state/writing/draft.js';
 import { say } from './sentences.js';
+
+/**
+ * @typedef {import('../../state/writing/draft.js').Outcome} Outcome
+ * @typedef {'staff' | 'open' | 'resolved'} Offer The staff get a checkbox. The asker of an open or a resolved
+ *   question gets two send buttons.
+ */
 
 /** @param {string} text */
 export const anonymityNote = (text) =>
@@ -11,35 +17,51 @@ export const anonymityNote = (text) =>
 
 export class FollowUpOptions {
   #note = anonymityNote(say('staysAnonymous'));
-  #reopens = element('input', { type: 'checkbox', id: 'reopens' });
-  #choice = element('label', { className: 'tick', hidden: true }, this.#reopens, say('reopen'));
+  #keeps = element('input', { type: 'checkbox', id: 'keep-waiting' });
+  #choice = element('label', { className: 'tick', hidden: true }, this.#keeps, say('keepWaiting'));
+  #solved = element('button', { type: 'button', id: 'send-solved' }, say('solved'));
+  #waiting = element('button', { type: 'button', id: 'send-waiting' }, say('needHelp'));
+  #buttons = element('div', { id: 'send-as', role: 'group', 'aria-labelledby': 'send-as-label', hidden: true },
+    element('span', { id: 'send-as-label', className: 'muted' }, say('sendAs')), this.#solved, this.#waiting);
+  /** @type {Offer | undefined} */
+  #offer;
+  #draft = BLANK;
 
-  /**
-   * @param {import('../composer/sender.js').Sender} sender
-   * @param {(reopens: boolean) => void} chosen
-   */
-  constructor(sender, chosen) {
-    this.sender = sender;
-    this.#reopens.onchange = () => chosen(this.#reopens.checked);
+  /** @param {{choose: (outcome: Outcome) => void, submit: (outcome: Outcome) => void}} hooks */
+  constructor({ choose, submit }) {
+    this.#keeps.onchange = () => choose(this.#keeps.checked ? 'waiting' : '');
+    this.#solved.onclick = () => submit('solved');
+    this.#waiting.onclick = () => submit('waiting');
+    // A press must not close a phone's keyboard, which would move the buttons.
+    this.#buttons.onpointerdown = (/** @type {Event} */ event) => event.preventDefault();
     find('answering')?.before(element('div', { id: 'follow-up' }, this.#note, this.#choice));
+    find('field')?.after(this.#buttons);
+  }
+
+  /** @returns {Outcome} That of Enter. It never resolves, since the text may have become a follow-up. */
+  get defaultOutcome() {
+    return this.#offer === 'open' || this.#draft.outcome === 'waiting' ? 'waiting' : '';
+  }
+
+  /** @param {Offer} [offer] */
+  offer(offer) {
+    this.#offer = offer;
+    const waits = this.defaultOutcome === 'waiting';
+    this.#buttons.hidden = !offer || offer === 'staff';
+    this.#choice.hidden = offer ? offer !== 'staff' : !waits; // a restored choice is always visible
+    this.#keeps.checked = waits;
+    this.#solved.classList.toggle('outlined', waits);
+    this.#waiting.classList.toggle('outlined', !waits);
   }
 
   /**
    * @param {import('../../state/writing/draft.js').Draft} draft
-   * @param {Post | undefined} root The first post of the open thread.
    * @param {boolean} isReply
    */
-  show({ audience, reopens }, root, isReply) {
-    const { board, outbox } = this.sender;
-    const isOwnQuestion = root && board.threaded.has(root.channel ?? '') && board.isOwn(root);
-    const isResolved = isOwnQuestion && withChanges(root, outbox.changes(), board.user).resolved;
-    this.#note.hidden = !(isReply && audience === 'anonymous');
-    this.#choice.hidden = !(isResolved || reopens);
-    this.#reopens.checked = reopens;
-  }
-
-  /** @param {import('../../state/writing/outbox.js').NewPost} reply Reopens the question of its thread. */
-  reopen({ to, chain }) {
-    if (chain) this.sender.change('resolve', { channel: to.slice(1), seq: chain }, { remove: true });
+  show(draft, isReply) {
+    this.#draft = draft;
+    this.#note.hidden = !(isReply && draft.audience === 'anonymous');
+    this.#buttons.classList.toggle('ready', hasContent(draft));
+    this.offer(this.#offer);
   }
 }

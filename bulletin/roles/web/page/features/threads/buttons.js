@@ -1,16 +1,19 @@
 // @ts-check
-// The buttons above an open thread: follow it or stop that, and resolve or reopen it.
+// The strip above an open thread: its title, its state, and the buttons that follow and resolve it.
 
 import { element, find, icon } from '../../basics/dom.js';
 import { LEVEL_ICONS, MENTIONS, MUTED } from '../../model/levels.js';
 import { isSamePost, withChanges } from '../../model/pending.js';
 import { UNFOLLOWED, rootOf } from '../../model/places.js';
+import { stateOf } from '../../model/questions.js';
+import { previewKey } from '../../widgets/posts/preview.js';
 import { toast } from '../../widgets/toast.js';
-import { CHECK } from './card.js';
+import { CHECK, stateTag, titleOf } from './card.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../../model/pending.js').PostChange} PostChange */
 
+const DOWN = 'M10 4v12M5 11l5 5 5-5';
 const REOPEN = 'M4 4.5v4h4M4.3 8.5a6 6 0 1 1-.1 3';
 
 /**
@@ -27,7 +30,9 @@ function paint(button, drawing, label) {
 export class ThreadButtons {
   /** @type {Post | undefined} */
   #root;
-  #state = element('span', { className: 'tag resolved', hidden: true }, icon(CHECK), say('resolved'));
+  #title = element('h2', { id: 'thread-title', dir: 'auto', hidden: true });
+  #state = element('span', { id: 'thread-state', hidden: true });
+  #version = '';
   #follow = element('button', { type: 'button', id: 'thread-follow', className: 'plain', hidden: true });
   #resolve = element('button', { type: 'button', id: 'thread-resolve', className: 'plain', hidden: true });
 
@@ -36,24 +41,33 @@ export class ThreadButtons {
    * @param {object} hooks
    * @param {(operation: string, root: Post, fields: {remove: boolean}) => void} hooks.change Puts a change into the outbox.
    * @param {() => PostChange[]} hooks.pending The changes in the outbox.
+   * @param {(seq: number) => void} hooks.look Scrolls to a post.
    */
   constructor(board, hooks) {
     this.board = board;
     this.hooks = hooks;
     this.#follow.onclick = () => this.#root && hooks.change('follow', this.#root, { remove: this.#follows(this.#root) });
     this.#resolve.onclick = () => this.#root && hooks.change('resolve', this.#root, { remove: Boolean(this.#root.resolved) });
-    find('chain')?.append(this.#state, this.#follow, this.#resolve);
+    find('chain')?.append(this.#title, this.#follow, this.#state, this.#resolve);
+  }
+
+  /** Whether the user may change the open thread's state. */
+  get mayResolve() {
+    return !this.#resolve.hidden;
   }
 
   /**
    * @param {Post | undefined} first The first post of the open thread, if that is loaded.
    * @param {{isThreaded: boolean, moderates: boolean, isReadOnly: boolean}} channel
+   * @param {import('../../model/questions.js').Thread} [thread] Only a threaded channel has it.
    */
-  show(first, { isThreaded, moderates, isReadOnly }) {
+  show(first, { isThreaded, moderates, isReadOnly }, thread) {
     const { board } = this;
     const root = first && withChanges(first, this.hooks.pending(), board.user);
     this.#root = root;
-    this.#state.hidden = !(isThreaded && root?.resolved);
+    find('chain')?.classList.toggle('titled', isThreaded);
+    this.#title.hidden = this.#state.hidden = !thread;
+    if (thread) this.#showHeading(thread);
     this.#follow.hidden = !root;
     this.#resolve.hidden = !(root && isThreaded && !root.deleted && !root.responde && !board.archived.has(root.channel ?? '') && (moderates || this.#isMine(root)));
     this.#resolve.hidden ||= isReadOnly;
@@ -61,6 +75,19 @@ export class ThreadButtons {
     const follows = this.#follows(root);
     paint(this.#follow, LEVEL_ICONS[follows ? MENTIONS : MUTED], say(follows ? 'unfollow' : 'follow'));
     paint(this.#resolve, root.resolved ? REOPEN : CHECK, say(root.resolved ? 'reopen' : 'resolve'));
+  }
+
+  /** @param {import('../../model/questions.js').Thread} thread */
+  #showHeading(thread) {
+    const { post, post: { accepted } } = thread;
+    const version = previewKey(post, post.deleted, stateOf(thread), accepted, post.accepted_by);
+    if (version === this.#version) return;
+    this.#version = version;
+    this.#title.replaceChildren(titleOf(post));
+    const tag = stateTag(thread);
+    this.#state.replaceChildren(!(tag && accepted) ? tag : element('button',
+      { type: 'button', className: 'plain', title: say('toAnswer'), onclick: () => this.hooks.look(accepted) },
+      tag, icon(DOWN)));
   }
 
   /** @param {Post} post */

@@ -12,6 +12,7 @@ import { splitTitle, stateOf } from '../../model/questions.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
+import { acceptanceTag } from '../../widgets/posts/acceptance.js';
 import { moment, previewKey, renderedExcerpt } from '../../widgets/posts/preview.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { say } from './sentences.js';
@@ -28,8 +29,6 @@ const EXCERPT_LENGTH = 200;
  * @property {string} [href] Missing while the first post is in the outbox.
  * @property {() => void} [cancel] Takes that post out of the outbox.
  * @property {'' | 'newThread' | 'newReplies'} [news]
- * @property {string} [place] The title of its space, in a list that covers several.
- * @property {number} [time] The time whose age is shown, if not that of the first post.
  * @property {number} [calls] How many of its unread posts are for the user.
  */
 
@@ -38,19 +37,26 @@ export const threadAddress = (board, { channel, seq }) =>
   postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
 
 /** @param {Post} post */
-function titleOf(post) {
+export function titleOf(post) {
   if (post.deleted) return sayOfPage('deleted');
   const [title] = post.enquete ? [post.enquete.pergunta] : splitTitle(captionOf(post));
   return renderedExcerpt(title ? { ...post, message: title } : post, EXCERPT_LENGTH);
 }
 
+/** @param {Card['thread']} thread */
+export function stateTag(thread) {
+  const [state, { post }] = [stateOf(thread), thread];
+  if (post.deleted) return '';
+  if (post.accepted) return acceptanceTag(post);
+  return element('span', { className: `tag ${state}` }, state === 'resolved' ? icon(CHECK) : '', say(state));
+}
+
 /** @param {Card} card */
 function progress({ thread, href, cancel }) {
   if (!href) return [element('span', {}, ...waitingLabel(cancel))];
-  const [state, count] = [stateOf(thread), thread.replies];
+  const count = thread.replies;
   return [
-    element('span', { className: `tag ${state}`, hidden: Boolean(thread.post.deleted) },
-      state === 'resolved' ? icon(CHECK) : '', say(state)),
+    stateTag(thread),
     element('span', { className: 'tally', hidden: !count },
       sayOfPage(count === 1 ? 'oneReply' : 'replies', { count })),
   ];
@@ -74,10 +80,11 @@ export const newCard = ({ href }) => element('li', {},
  * @param {Store} board
  */
 export function updateCard(item, card, board) {
-  const { thread, thread: { post, replies }, news, calls, place, time = writtenAt(post) } = card;
+  const { thread, thread: { post, replies }, news, calls } = card;
+  const time = writtenAt(post);
   const isByStaff = board.isByStaff(post);
   const version = previewKey(post, post.deleted, stateOf(thread), replies, news, calls, isByStaff,
-    place, ago(time));
+    post.accepted, post.accepted_by, ago(time));
   if (item.dataset.version === version) return;
   item.dataset.version = version;
   item.classList.toggle('deleted', Boolean(post.deleted));
@@ -86,8 +93,6 @@ export function updateCard(item, card, board) {
     unreadMark(card),
     element('span', { className: 'facts' }, ...progress(card),
       ...(isByStaff ? badgeOf(post, true) : shieldOf(post)), ...botTag(post),
-      element('span', { className: 'byline' },
-        ...(place ? [element('b', { className: 'place' }, place), ' · '] : []),
-        element('bdi', {}, displayName(post.user))),
+      element('span', { className: 'byline' }, element('bdi', {}, displayName(post.user))),
       element('time', { title: moment(new Date(time * 1000)) }, ago(time))));
 }

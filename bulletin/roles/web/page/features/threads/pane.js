@@ -6,8 +6,9 @@ import { arrange, element, find, icon } from '../../basics/dom.js';
 import { session } from '../../basics/storage.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { LIST } from '../../model/places.js';
-import { without } from '../../model/ranges.js';
-import { ThreadList } from '../../state/thread-list.js';
+import { isUnconfirmed } from '../../model/questions.js';
+import { PendingStates } from '../../state/pending-states.js';
+import { NO_REPLIES, ThreadList } from '../../state/thread-list.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { itemForKey } from '../../widgets/arrows.js';
@@ -18,14 +19,16 @@ import { Queue } from './queue.js';
 import { say } from './sentences.js';
 
 const TOP = 80; // pixels that may be scrolled out of view while the newest thread still counts as seen
-const VIEWS = /** @type {const} */ (['all', 'unanswered', 'open', 'replies']);
-const LABELS = /** @type {const} */ ({ all: 'all', unanswered: 'unanswered', open: 'onlyOpen', replies: 'byReply' });
-const EMPTY = /** @type {const} */ ({
-  all: ['none', 'noneHelp'],
-  unanswered: ['noneUnanswered', 'noneUnansweredHelp'],
-  open: ['noneOpen', 'noneOpenHelp'],
-  replies: ['noReplies', 'noneHelp'],
+const SEARCHED = 300; // threads that are loaded at a time for a filter that the page applies
+/** For each filter, its label and the two sentences of an empty list. */
+const FILTERS = /** @type {const} */ ({
+  unanswered: ['waiting', 'noneUnanswered', 'noneUnansweredHelp'],
+  open: ['onlyOpen', 'noneOpen', 'noneOpenHelp'],
+  all: ['all', 'none', 'noneHelp'],
+  mine: ['mine', 'noneMine', 'noneHelp'],
+  unconfirmed: ['unconfirmed', 'noneUnconfirmed', 'noneUnconfirmedHelp'],
 });
+const VIEWS = /** @type {(keyof typeof FILTERS)[]} */ (Object.keys(FILTERS));
 const PLUS = 'M10 4v12M4 10h12';
 
 /** @typedef {import('../../state/writing/outbox.js').PostEntry} Entry */
@@ -34,8 +37,12 @@ const PLUS = 'M10 4v12M4 10h12';
 const HELD_LIST = 'unread-list';
 
 export class ThreadPane {
-  /** @type {ThreadList | null} */
+  /** @type {ThreadList | null} All threads. */
   list = null;
+  /** @type {ThreadList | null} Those of a filter that the board applies, unless the queue has them. */
+  #filtered = null;
+  /** @type {ThreadList | null} The open thread, if no other list has it. */
+  #single = null;
   /** @type {Entry[]} New threads that the board has confirmed, while their events have not come yet. */
   #sent = [];
   /** @type {number | undefined} The list's read position when it was opened. Later threads are marked as new during this visit. */
@@ -44,12 +51,10 @@ export class ThreadPane {
   #view = 'all';
   /** @type {number | undefined} The root of the open thread. */
   #current;
-  /** Shows that the channel had unread replies, which may be in threads far down the list. */
-  #dot = element('span', { className: 'dot', role: 'img', 'aria-label': say('newReplies'), hidden: true });
   #filters = VIEWS.map((view) =>
     element('button',
       { type: 'button', id: `threads-${view}`, className: 'plain', onclick: () => this.#filter(view) },
-      say(LABELS[view]), view === 'replies' ? this.#dot : ''),
+      say(FILTERS[view][0])),
   );
   #start = element('a', { id: 'threads-new' }, icon(PLUS), say('start'));
   #allRead = element('button', {
@@ -79,6 +84,7 @@ export class ThreadPane {
     this.outbox = sender.outbox;
     this.changed = changed;
     this.queue = new Queue(board, changed);
+    this.states = new PendingStates(board, changed);
     find('pinned')?.after(this.#section);
     this.#scroller.addEventListener('scroll', () => {
       this.#anchor.update();
@@ -96,13 +102,16 @@ export class ThreadPane {
     find('conversation')?.classList.toggle('in-thread', Boolean(channel) && hasThread);
     this.#start.hidden = !hasThread;
     this.#start.href = address(`#${channel}`);
+    this.#single?.close();
+    this.#single = null;
     if (channel === (this.list?.channel ?? '')) return;
     if (channel !== session.get(HELD_LIST)) session.remove(HELD_LIST);
     this.#sent = [];
     this.#listedBefore = this.#current = undefined;
-    this.#dot.hidden = true;
     this.queue.show('');
-    this.#replaceList(channel, 'all');
+    this.list?.close();
+    this.list = channel ? new ThreadList(this.board, channel, 'all', this.changed) : null;
+    this.#setView('all');
     this.#showQueue();
   }
 
@@ -114,13 +123,36 @@ export class ThreadPane {
       const listed = this.board.unread.readTo(change.name, LIST);
       this.#listedBefore = Math.min(this.#listedBefore ?? listed, listed);
     }
-    for (const list of [this.list, this.queue.list]) list?.follow(change);
+    for (const list of this.#lists) list?.follow(change);
+  }
+
+  get #lists() {
+    return [this.list, this.#filtered, this.queue.list, this.#single];
+  }
+
+  get #shownList() {
+    return this.#filtered ?? (this.#view === 'unanswered' ? this.queue.list : this.list);
+  }
+
+  /** @param {number | undefined} seq */
+  #threadAt(seq) {
+    return this.#lists.map((list) => list?.threadAt(seq)).find(Boolean);
   }
 
   /** @param {number | undefined} seq Returns a listed thread's first post. */
   rootAt(seq) {
-    const threads = [this.list, this.queue.list].flatMap((list) => list?.threads ?? []);
-    return threads.find(({ post }) => post.seq === seq)?.post;
+    return this.#threadAt(seq)?.post;
+  }
+
+  /** @param {Post} [root] Returns its thread, with the user's pending changes. A missing summary is loaded. */
+  threadOf(root) {
+    const { board, list } = this;
+    if (!root || !list) return undefined;
+    const thread = this.#threadAt(root.seq);
+    if (!thread && list.isLoaded && root.seq < (list.threads.at(-1)?.post.seq ?? 0)) {
+      this.#single ??= new ThreadList(board, list.channel, root.seq, this.changed);
+    }
+    return this.states.apply({ ...NO_REPLIES, ...thread, post: root }, this.outbox.changes());
   }
 
   /** @param {number} [current] */
@@ -129,11 +161,15 @@ export class ThreadPane {
     const channel = this.list?.channel ?? '';
     const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
     queue.show(moderates && board.hasLevel21 ? channel : '', current);
-    const [filter, label] = [this.#filters[VIEWS.indexOf('unanswered')], say('queue', { count: queue.count })];
-    filter.hidden = !queue.list;
     if (queue.list) queue.list.findElsewhere = (root) => this.rootAt(root);
-    if (filter.textContent !== label) filter.textContent = label;
-    if (this.#view === 'unanswered' && !queue.list) this.#filter('all');
+    // A team's incidents are often begun by bots or owners. Those never wait, so it needs the open threads.
+    const offered = board.spaces.has(channel) && board.hasLevel21
+      ? ['unanswered', 'all', queue.list ? 'unconfirmed' : 'mine']
+      : ['open', 'all', queue.list ? 'unanswered' : 'mine'];
+    this.#filters.forEach((button, index) => (button.hidden = !offered.includes(VIEWS[index])));
+    const label = say(queue.list ? 'queue' : 'waiting', { count: queue.count });
+    if (this.#filters[0].textContent !== label) this.#filters[0].textContent = label;
+    if (!offered.includes(this.#view) || !this.#shownList) this.#setView('all');
   }
 
   /** @param {Entry} entry The board has it. */
@@ -152,16 +188,18 @@ export class ThreadPane {
 
   /** @param {number} [current] The root of the open thread; 0 while that is loading. */
   show(current) {
-    const { board, queue } = this;
+    const { board } = this;
     this.#showQueue(current);
-    const list = this.#view === 'unanswered' ? queue.list : this.list;
+    const list = this.#shownList;
     if (!list) return;
     if (current && current !== this.#current && board.unread.marked(`#${list.channel}`).includes(current)) {
       this.sender.setThreadUnread(`#${list.channel}`, current, false);
     }
     if (board.ready) this.#listedBefore ??= board.unread.readTo(`#${list.channel}`, LIST);
     const forUser = [...board.unread.mentions(`#${list.channel}`).values()];
-    const cards = [...this.#waiting(list), ...list.threads.map((thread) => this.#card(list.channel, thread, forUser))];
+    const unsent = this.outbox.changes();
+    const threads = this.#matching(list).map((thread) => this.states.apply(thread, unsent));
+    const cards = [...this.#waiting(list), ...threads.map((thread) => this.#card(list.channel, thread, forUser))];
     this.#anchor.keep(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
       updateCard(item, card, board);
       item.firstElementChild?.setAttribute('aria-current', `${card.thread.post.seq === current}`);
@@ -171,14 +209,14 @@ export class ThreadPane {
     const entry = links.find((link) => link === document.activeElement) ?? this.#items.querySelector('[aria-current=true]') ?? links[0];
     for (const link of links) link.tabIndex = link === entry ? 0 : -1;
     if (current !== this.#current && current !== 0) this.#moveTo(current);
-    this.#older.hidden = !list.hasOlder || list === queue.list;
+    this.#older.hidden = !list.hasOlder || list.view === 'unanswered';
     this.#empty.hidden = !list.isLoaded || !this.#older.hidden || cards.length > 0;
     const [, heading, help] = this.#empty.children;
-    [heading.textContent, help.textContent] = EMPTY[this.#view].map((sentence) => say(sentence));
+    [heading.textContent, help.textContent] = FILTERS[this.#view].slice(1).map((sentence) => say(sentence));
     if (list.hasOlder) help.textContent = say('olderUnchecked');
     this.#showMarked(list.channel);
     const hasNews = cards.some(({ news }) => news) || board.unread.count(`#${list.channel}`) > 0;
-    this.#allRead.hidden = !hasNews && this.#dot.hidden;
+    this.#allRead.hidden = !hasNews;
     this.#see();
   }
 
@@ -192,21 +230,29 @@ export class ThreadPane {
 
   /** @param {typeof VIEWS[number]} view */
   #filter(view) {
-    if (view === 'replies') this.#dot.hidden = true;
-    if (this.list && this.#view !== view) this.#replaceList(this.list.channel, view);
+    if (this.#view !== view) this.#setView(view);
     this.changed();
   }
 
-  /**
-   * @param {string} channel
-   * @param {typeof VIEWS[number]} view
-   */
-  #replaceList(channel, view) {
+  /** @param {ThreadList} list */
+  #matching({ threads, channel }) {
+    const moderators = this.board.details.get(channel)?.moderators ?? [];
+    if (this.#view === 'unconfirmed') return threads.filter((thread) => isUnconfirmed(thread, moderators));
+    return this.#view === 'mine' ? threads.filter(({ post }) => this.board.isOwn(post)) : threads;
+  }
+
+  get #filtersInPage() {
+    return this.#view === 'mine' || this.#view === 'unconfirmed';
+  }
+
+  /** @param {typeof VIEWS[number]} view */
+  #setView(view) {
+    const { board, list, queue } = this;
     this.#view = view;
-    if (view !== 'unanswered') { // the queue is always loaded, for its count
-      this.list?.close();
-      this.list = channel ? new ThreadList(this.board, channel, view, this.changed) : null;
-    }
+    this.#filtered?.close();
+    this.#filtered = list && (view === 'open' || (view === 'unanswered' && !queue.list))
+      ? new ThreadList(board, list.channel, view, this.changed) : null;
+    if (this.#filtersInPage && list && list.threads.length < SEARCHED) list.loadOlder(SEARCHED);
     this.#items.replaceChildren();
     this.#empty.hidden = this.#older.hidden = true;
     this.#filters.forEach((button, index) => button.setAttribute('aria-pressed', VIEWS[index] === view));
@@ -269,11 +315,6 @@ export class ThreadPane {
     if (!list?.isLoaded || this.#listedBefore === undefined) return;
     if (isCovered() || getComputedStyle(this.#section).visibility === 'hidden') return;
     const name = `#${list.channel}`;
-    if (list.view !== 'replies') {
-      const roots = list.threads.map(({ post }) => post.seq);
-      const loaded = without(unread.posts.get(name)?.others ?? [], 0, list.hasOlder ? roots.at(-1) : 0);
-      if (roots.reduce((rest, seq) => without(rest, seq), loaded).length) this.#dot.hidden = false;
-    }
     if (this.#scroller.scrollTop > TOP || session.get(HELD_LIST) === list.channel) return;
     unread.see(name, channels.get(list.channel) ?? 0, LIST);
   }
@@ -283,7 +324,6 @@ export class ThreadPane {
     if (!list) return;
     board.unread.see(`#${list.channel}`, board.channels.get(list.channel) ?? 0);
     this.sender.unmarkThreads(`#${list.channel}`);
-    this.#dot.hidden = true;
     savePositions(board);
     this.#filters[VIEWS.indexOf(this.#view)].focus(); // the button is about to go
     this.changed();
@@ -305,7 +345,7 @@ export class ThreadPane {
 
   async #showOlder() {
     const shown = this.#links().length;
-    await this.list?.loadOlder();
+    await this.#shownList?.loadOlder(this.#filtersInPage ? SEARCHED : undefined);
     this.show(this.#current);
     this.#links()[shown]?.focus();
   }

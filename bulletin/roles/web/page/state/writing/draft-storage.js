@@ -72,9 +72,9 @@ export class DraftStorage {
    * @param {Draft} draft
    * @returns {boolean} False if it lasts only as long as the page.
    */
-  write(place, { title, text, audience, answered, reopens }) {
+  write(place, { title, text, audience, answered, outcome }) {
     const post = answered && { ...answered, reacoes: undefined };
-    const record = { title, text, audience, reopens, answered: post };
+    const record = { title, text, audience, outcome, answered: post };
     const key = this.prefix + RECORD + place;
     for (const legacy of this.#legacyKeys(place)) this.storage.remove(legacy);
     if (!isSame({ ...BLANK, ...record }, BLANK)) return this.storage.set(key, JSON.stringify(record));

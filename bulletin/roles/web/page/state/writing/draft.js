@@ -11,6 +11,7 @@ export const AUDIENCES = /** @type {const} */ (['named', 'anonymous', 'staff']);
 
 /**
  * @typedef {typeof AUDIENCES[number]} Audience
+ * @typedef {'' | 'solved' | 'waiting'} Outcome The state that a reply gives its question, if any.
  * @typedef {import('./draft-file.js').DraftFile} DraftFile
  *
  * @typedef {object} Draft Everything that decides what is sent, and to whom.
@@ -18,7 +19,7 @@ export const AUDIENCES = /** @type {const} */ (['named', 'anonymous', 'staff']);
  * @property {string} text
  * @property {Audience} audience
  * @property {Post} [answered] The post that the user chose to reply to.
- * @property {boolean} reopens Whether the reply reopens its question.
+ * @property {Outcome} outcome
  * @property {DraftFile[]} files
  * @property {boolean} sendsOriginals Whether photos keep their size and metadata.
  *
@@ -29,7 +30,7 @@ export const AUDIENCES = /** @type {const} */ (['named', 'anonymous', 'staff']);
 
 /** @type {Readonly<Draft>} */
 export const BLANK = {
-  title: '', text: '', audience: 'named', answered: undefined, reopens: false, files: [], sendsOriginals: false,
+  title: '', text: '', audience: 'named', answered: undefined, outcome: '', files: [], sendsOriginals: false,
 };
 
 /** @param {Draft} draft */
@@ -53,7 +54,7 @@ export const merge = (earlier, later) => ({
   text: joined(later.title && earlier.title, earlier.text, later.text), // a second title becomes text
   audience: narrowest(earlier.audience, later.audience),
   answered: earlier.answered ?? later.answered,
-  reopens: earlier.reopens || later.reopens,
+  outcome: [earlier.outcome, later.outcome].includes('waiting') ? 'waiting' : '', // resolving takes a new tap
   files: [...earlier.files, ...later.files],
   sendsOriginals: [earlier, later].some(({ files }) => files.length)
     && [earlier, later].every(({ files, sendsOriginals }) => sendsOriginals || !files.length),
@@ -87,7 +88,7 @@ export const isQuestion = ({ title, audience, answered }, place, isThreaded) => 
  * @returns {import('./outbox.js').NewPost}
  */
 export function toEntry(draft, { place, user, staff }) {
-  const { title, text, audience, answered } = draft;
+  const { title, text, audience, answered, outcome } = draft;
   const { name, root } = parsePlace(place);
   const uploads = draft.files.flatMap((file) => file.uploadFor(draft) ?? []);
   const entry = {
@@ -106,5 +107,5 @@ export function toEntry(draft, { place, user, staff }) {
   if (title) return entry;
   // The root's author isn't mentioned, or every reply would notify them, even after they stopped following.
   const reply = answered ? numberOf(answered) : root;
-  return { ...entry, text: withMention(text, answered, user), reply, chain: root };
+  return { ...entry, text: withMention(text, answered, user), reply, chain: root, ...(outcome && { outcome }) };
 }

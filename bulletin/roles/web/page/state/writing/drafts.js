@@ -189,7 +189,7 @@ export class Drafts {
    * @param {{answered?: Post, haveFilesExpired?: boolean}} options
    */
   takeBack(entry, { answered, haveFilesExpired }) {
-    const { isAnonymous = false, uploads = [] } = entry;
+    const { isAnonymous = false, uploads = [], outcome = '' } = entry;
     const place = placeKey(entry.to, entry.chain);
     const hasTitle = !entry.reply && (isAnonymous || this.hooks.isThreaded(place));
     const [title, text] = hasTitle ? splitTitle(entry.text) : ['', entry.text];
@@ -198,7 +198,8 @@ export class Drafts {
       const upload = { key: uploads[index] ?? random(16), about: { ...about, id } };
       return DraftFile.returned(this.fileServices, upload, isAnonymous);
     });
-    this.prepend(place, { title, text, files, answered, audience: isAnonymous ? 'anonymous' : 'named' });
+    const audience = isAnonymous ? 'anonymous' : 'named';
+    this.prepend(place, { title, text, files, answered, audience, outcome });
   }
 
   // Other tabs
@@ -232,9 +233,9 @@ export class Drafts {
       const needsConsent = draft.files.some((file) => file.riskFor(draft));
       const goesOutUnattended = keepsWaiting && this.isWaiting(place) && !needsConsent;
       if (!hasText(draft) || goesOutUnattended) continue;
-      const { title, text, audience } = draft;
+      const { title, text, audience, outcome } = draft;
       const before = this.shared.read(place);
-      if (this.shared.write(place, merge(before, { ...BLANK, title, text, audience }))) {
+      if (this.shared.write(place, merge(before, { ...BLANK, title, text, audience, outcome }))) {
         this.#left.add(place);
         this.#waiting.delete(place); // else the update would count as the user's change
         this.update(place, { title: '', text: '' });

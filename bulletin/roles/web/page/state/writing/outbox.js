@@ -7,6 +7,7 @@
 import { Refused, Unavailable, ignoreRefusal, insist, random, write } from '../../api/ask.js';
 import { backOff } from '../../api/backoff.js';
 import { local, secretOf } from '../../basics/storage.js';
+import { setsState } from '../../model/pending.js';
 import { Uploads } from './uploads.js';
 
 /**
@@ -17,11 +18,14 @@ import { Uploads } from './uploads.js';
  * @property {string[]} [uploads] For each file, its key in `Uploads`.
  * @property {number} [reply] The post that it answers.
  * @property {number} [chain] The root of the reply chain in which it was written.
+ * @property {import('./draft.js').Outcome} [outcome]
  * @property {boolean} [isAnonymous] Its `id` is published, so that is random, and it has a `requestId`.
  *
  * @typedef {{id: string, requestId?: string, time: number, board?: string, mayHaveArrived?: boolean}} Stamp
  * @typedef {NewPost & Stamp} PostEntry
- * @typedef {import('../../model/pending.js').PostChange & Stamp & {name: string, edit?: Edit}} ChangeEntry
+ * @typedef {import('../../model/pending.js').PostChange} PostChange
+ * @typedef {PostChange & Stamp & {name: string, edit?: Edit, follows?: string}} ChangeEntry `follows` is the id
+ *   of the reply that it was sent with.
  * @typedef {import('./edits.js').Edit} Edit
  * @typedef {PostEntry | ChangeEntry} Entry
  */
@@ -88,12 +92,19 @@ export class Outbox {
 
   /**
    * Returns the entries that wait only for the board. An upload holds up the later posts of its conversation.
+   * Those hold up later changes of their question's state, which a reply could undo.
    */
   sendable() {
-    const blocked = new Set();
+    /** @type {PostEntry[]} */
+    const held = [];
     return this.entries().filter((entry) => {
-      if ('to' in entry && isUploading(entry)) blocked.add(entry.to);
-      return !('to' in entry && blocked.has(entry.to));
+      if (!('to' in entry)) {
+        return !setsState(entry)
+          || !held.some(({ to, chain }) => to === entry.name && chain === entry.target.seq);
+      }
+      const isHeld = isUploading(entry) || held.some(({ to }) => to === entry.to);
+      if (isHeld) held.push(entry);
+      return !isHeld;
     });
   }
 
@@ -116,6 +127,7 @@ export class Outbox {
     local.set(this.#keyOf(entry), JSON.stringify(entry));
     if ('uploads' in entry) for (const key of entry.uploads ?? []) this.uploads.persist(key);
     this.flush();
+    return entry.id;
   }
 
   /** @type {(entry: Entry) => Entry | null} Returns an entry as it is stored now. */
@@ -136,9 +148,16 @@ export class Outbox {
     return isThere;
   }
 
+  /** @param {Entry} entry Like `remove`, for one that wasn't sent. The changes that follow it go too. */
+  discard(entry) {
+    if (!this.current(entry)) return false;
+    for (const change of this.changes()) if (change.follows === entry.id) this.remove(change);
+    return this.remove(entry);
+  }
+
   /** @param {string} boardId Removes and returns the entries that may have been made for this lost board. */
   withdraw(boardId) {
-    return this.entries().filter((entry) => (entry.board ?? boardId) === boardId && this.remove(entry));
+    return this.entries().filter((entry) => (entry.board ?? boardId) === boardId && this.discard(entry));
   }
 
   /**
@@ -166,7 +185,7 @@ export class Outbox {
           this.#setDoubt(entry, Boolean(entry.mayHaveArrived) || isInDoubt);
           if (error instanceof Unavailable) await backOff(error.after, failures++);
           else if (await this.#hasLoginEnded(error)) return;
-          else if (this.remove(entry)) this.hooks.refused(entry, error);
+          else if (this.discard(entry)) this.hooks.refused(entry, error);
         }
       }
     } finally {
@@ -202,7 +221,7 @@ export class Outbox {
     } catch (error) {
       if (await this.#hasLoginEnded(error)) return;
       const current = stored();
-      if (current && isUploading(current) && this.remove(current)) this.hooks.refused(current, error);
+      if (current && isUploading(current) && this.discard(current)) this.hooks.refused(current, error);
     }
     this.#uploading.delete(entry.id);
     this.flush({ keepsUnstored });
