@@ -145,13 +145,9 @@ type BoardEvent =
       quoted?: Post;
       attention?: number;
       summary?: import('../state/thread-list.js').Summary;
-<<<<<<< Updated upstream
       /** With an asker's follow-up: an excerpt of the question. `summary` counts the follow-up. */
       question?: Post;
       /** A busy board could not find out whether this is a follow-up. */
-=======
-      question?: Post;
->>>>>>> Stashed changes
       outdated?: boolean;
       people?: Profile[];
     }
