@@ -300,6 +300,13 @@ class UnreadableRowTests(RepairTestCase):
         self.assert_recovered(1, (ROWS_DROPPED, THREAD_READ, 2))
         self.assertEqual([*self.recovered().board.settings.get_all(THREAD_READ, "ana")], ["b"])
 
+    async def test_no_row_of_e_mail_prevents_a_rescue(self):
+        keys = "email\nana\n", "link_email\nana\na", "correio_config\n\n", "correio_rodada\n\n"
+        for key in keys:
+            self.store(key, {"a": 1})
+        result = await self.admin(0, "rescue", "--yes", *(f"--drop-row={key.split()[0]}" for key in keys))
+        self.assertEqual(len(result["dropped_rows"]), len(keys))
+
     async def test_a_row_that_only_the_log_has_is_found_and_dropped(self):
         self.disk.start()
         self.disk.write(
