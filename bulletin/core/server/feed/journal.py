@@ -248,6 +248,8 @@ class Journal:
             return []
         # The open reports move between the moderators and the administrators.
         users = *settings.roles.stored_roles_in(name), *settings.get_all(ADMINISTRATOR)
+        # A page forgets a hidden channel's notification level, and a public channel's readers have no role.
+        users += tuple(sorted(settings.attention.users_with_level[name]))
         listings = [Change(Kind.LISTING, channel) for channel in settings.trash.covered_by(name)]
         return listings + [Change(Kind.ACCOUNT, user) for user in users]
 

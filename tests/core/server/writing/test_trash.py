@@ -131,6 +131,14 @@ class TrashTests(ClassTestCase):
             gone = {event["channel"]: "deleted" in event for event in events if event["event"] == "channel"}
             self.assertEqual(gone, dict.fromkeys((SPACE, FORUM, CHAT), is_gone))
             self.assertIn({"event": "account"}, events)
+        # A page has dropped the notification level, and a public channel's readers have no role.
+        self.done("channel", channel="mural", **self.ana)
+        self.done("set", setting="avisos", which="mural", value="nada", **self.bia)
+        self.done("trash", channel="mural", **self.ana)
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.done("restore", channel="mural", **self.ana)
+        deliveries = self.done("changes", cursor=cursor, **self.bia)["deliveries"]
+        self.assertIn({"event": "account"}, [event for each in deliveries for event in each["events"]])
 
     def test_members_of_a_trashed_space_look_like_graduates_only_if_it_was_archived(self):
         for is_archived, expected in (None, 3), (True, 0):
