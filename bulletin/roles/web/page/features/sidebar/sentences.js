@@ -28,6 +28,6 @@ export const say = sentenceTable({
   files: 'Arquivos',
   members: 'Membros',
   tabs: 'Canais de {name}',
-  waiting: '{count} aguardando',
+  waiting: 'Pendentes: {count}',
   hasUnread: '(mensagens não lidas)',
 });
