@@ -1,4 +1,4 @@
-"""One table of cases on which push, the counts, "For me", the feed and the page's sound must agree.
+"""One table of cases on which push, the counts, Home, the feed and the page's sound must agree.
 
 The board runs in memory, and Node runs the page's own modules (``unit/attention.js``).
 """

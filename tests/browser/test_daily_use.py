@@ -110,19 +110,17 @@ class DailyUseTests(BrowserCase):
 
         self.jump("a", "[href='#@sam']")
         marta.press("Yes", Keys.ENTER, "And")
-        self.reach("#for-me-open")
+        self.reach("#home-open")
         marta.press(Keys.ENTER)
-        marta.expect_text("#for-me.beside .byline").to_contain("chapter 4")
+        marta.expect_text("#home-mentions .context").to_contain("chapter 4")
+        self.check_screen(marta, "home")
         marta.press(Keys.ARROW_DOWN, Keys.ENTER)
         marta.find(".post.found")
-        marta.wait_until_gone("#for-me-open .count")
+        marta.wait_until_gone("#home-open .count")
         marta.find("[href='#@sam'] .draft")
         marta.expect_text("[href='#@sam'] .last-line").to_contain("Yes")
-        self.check_screen(marta, "for-me")
-        marta.expect(lambda: marta.run(IS_BESIDE_THE_CONVERSATION)).to_be_true()
         marta.press("It is.", Keys.ENTER, Keys.ESCAPE)
         marta.wait_for_posts(["It is."])
-        marta.wait_until_gone("#for-me")
 
         self.reach("#search-open")
         marta.press(Keys.ENTER)
@@ -266,8 +264,7 @@ class DailyUseTests(BrowserCase):
             (".who", "#person-card"),
             (".post", "[data-action=moreActions]", ".sheet"),
             (".post", "[data-action=react]", ".emojis"),
-            ("#menu", "#for-me-open", "#for-me"),
-            ("#new-message-open", "#new-message"),
+            ("#menu", "#new-message-open", "#new-message"),
             ("#new-channel", "#question"),
             ("#all-read", "#question"),
             ("#me", "#my-menu"),

@@ -1,4 +1,4 @@
-"""One user's day with "For me", notification levels, badges, ``@all`` and the sound."""
+"""One user's day with Home, notification levels, badges, ``@all`` and the sound."""
 
 from urllib.parse import unquote
 
@@ -54,7 +54,7 @@ class InboxTests(BrowserCase):
         for step in (
             self.check_badges_count_mentions_and_replies,
             self.check_badges_follow_edits_deletions_and_a_reconnection,
-            self.check_for_me_is_live_paged_and_links_to_posts,
+            self.check_home_is_live_paged_and_links_to_posts,
             self.check_muted_channel_never_counts,
             self.check_hidden_tab_follows_the_levels,
             self.check_mentions_that_reach_nobody_are_pointed_out,
@@ -85,7 +85,7 @@ class InboxTests(BrowserCase):
         self.wait_for_total(for_me)
 
     def wait_for_total(self, for_me):
-        self.wait_for_texts("#for-me-open .count, #elsewhere", [str(for_me)] * 2)
+        self.wait_for_texts("#home-open .count, #elsewhere", [str(for_me)] * 2)
         self.wait_for("[document.title.match(/^\\((\\d+)\\)/)?.[1] ?? '0', appBadge]", [str(for_me), for_me])
         label = "9+" if for_me > 9 else for_me
         self.ana.wait_until(lambda: (f">{label}<" in self.favicon()) == (for_me > 0), "the favicon's badge")
@@ -112,14 +112,14 @@ class InboxTests(BrowserCase):
         self.ana.find(f"#levels [data-level={level}]").click()
         self.ana.find(f"#level-open[data-level={level}]")
 
-    def go_home(self):
+    def go_to_quiet_channel(self):
         self.ana.find("#channels [href='#home']").click()
         self.wait_for_texts("#title", ["#home"])
 
     def check_badges_count_mentions_and_replies(self):
-        self.ana.find("#for-me-open").click()
-        self.ana.find("#for-me .empty")
-        self.ana.find("#for-me header button").click()
+        self.ana.find("#home-open").click()
+        self.ana.find("#home .empty")
+        self.go_to_quiet_channel()
         self.publish("I do", reply=self.question)  # the page has never seen the question
         self.wait_for_badges(0, 1)
         before = self.requests()
@@ -145,46 +145,53 @@ class InboxTests(BrowserCase):
         self.wait_for_badges(12, 3)
         self.ana.run("setHidden(false)")
 
-    def check_for_me_is_live_paged_and_links_to_posts(self):
+    def check_home_is_live_paged_and_links_to_posts(self):
         texts = ["@ana, are you there?", "@todos: exam tomorrow", "@ana, look again"]
-        self.ana.find("#for-me-open").send_keys(Keys.ENTER)
-        self.wait_for_texts("#for-me .excerpt", texts)
+        self.ana.find("#home-open").send_keys(Keys.ENTER)
+        self.wait_for_texts("#home-mentions .excerpt", texts)
         self.check_accessibility()
         self.ana.run(REFUSE, "mentions")  # the events are enough
         for number in range(19):
             texts.insert(0, f"@ana {number}")
             last = self.publish(texts[0])
-        self.wait_for_texts("#for-me .excerpt", texts[:20])
-        self.ana.find("#for-me-older").click()
-        self.ana.find("#for-me .error:not(:empty)")
+        self.wait_for_texts("#home-mentions .excerpt", texts[:20])
+        self.ana.find("#home-mentions .more").click()
+        self.wait_for_texts("#home-mentions .excerpt", texts)
         self.ana.run("stopRefusing()")
-        self.wait_for_texts("#for-me .excerpt", texts)
         self.write("dora", "edit", channel="home", seq=self.before_joining, message="@all, but not ana")
         self.write("dora", "edit", channel="busy", seq=last, message="@ana, edited")
-        self.wait_for_texts("#for-me .excerpt", ["@ana, edited", *texts[1:]])
+        self.wait_for_texts("#home-mentions .excerpt", ["@ana, edited", *texts[1:]])
         self.write("dora", "delete", channel="busy", seq=last)
-        self.wait_for_texts("#for-me .excerpt", texts[1:])
+        self.wait_for_texts("#home-mentions .excerpt", texts[1:])
         self.wait_for_total(21)
-        self.ana.find(f"#for-me a[href='#busy/{self.everyone}']").send_keys(Keys.ENTER)
+        self.ana.find(f"#home-mentions a[href='#busy/{self.everyone}']").send_keys(Keys.ENTER)
         self.ana.expect_text(".post.found mark").to_equal("@todos")
         self.ana.expect(lambda: [each.text for each in self.ana.find_all(".post mark")]).not_to_contain(
             "@all"
         )
         self.ana.find("#text").send_keys(Keys.ESCAPE)
-        self.ana.wait_until_gone("#for-me")
         self.ana.run("document.getElementById('scroller').scrollTop = 0")
         self.ana.wait_until_gone("#newest.up")
         self.ana.wait_until(
             lambda: self.ana.press(Keys.PAGE_DOWN) or not self.ana.first_visible(f"{BUSY} .count"), "all read"
         )
         self.wait_for_total(0)
+        self.ana.driver.refresh()
+        self.ana.find("#home-open").click()
+        self.ana.find("#home-mentions .more").click()
+        self.wait_for_texts("#home-mentions .excerpt", texts[1:21])
+        self.ana.run(REFUSE, "mentions")
+        self.ana.find("#home-mentions .more").click()
+        self.ana.find("#home-notice")
+        self.ana.run("stopRefusing()")
+        self.wait_for_texts("#home-mentions .excerpt", texts[1:])
 
     def check_muted_channel_never_counts(self):
         self.choose_level("busy", "nada")
         self.ana.find("#level-open").click()
         self.check_accessibility()
         self.ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
-        self.go_home()
+        self.go_to_quiet_channel()
         self.ana.wait_until_gone("#side [href='#busy']")
         self.publish("@ana, muted")
         self.ana.driver.refresh()
@@ -227,6 +234,9 @@ class InboxTests(BrowserCase):
         self.ana.wait_until_gone("#mention-hint p")
 
     def check_hidden_tab_follows_other_devices(self):
+        self.wait_for_texts("#home-open .count", ["2"])  # the announcement and the private message
+        self.ana.run("location.hash = 'news'")
+        self.wait_for_total(1)
         for address, text in (("@dora", "In private"), ("home", "@ana in a muted channel")):
             self.ana.run("location.hash = arguments[0]", address)
             self.ana.wait_for_posts([text])

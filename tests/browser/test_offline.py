@@ -122,7 +122,7 @@ class OfflineTests(BrowserCase):
         ana.wait_until(lambda: ana.run(IS_DOWNLOADED, image), "the photo")
         address = image.get_attribute("src")
         self.wait_for_storage(has=["second in geral", address])
-        ana.find("#for-me-open").click()
+        ana.find("#search-open").click()
         self.relay.cut()
         ana.menu_entry("#leave").click()
         ana.find("#left")

@@ -134,9 +134,9 @@ class QuestionTests(ClassCase):
         self.check_screen(teacher, "asker")
         teacher.press(Keys.ESCAPE)
 
-        teacher.find("#for-me-open").click()
-        wait_for_texts(teacher, "#for-me li .count", ["2"])
-        teacher.find("#for-me header button").click()
+        teacher.find("#home-open").click()
+        wait_for_texts(teacher, "#home-mentions li .count", ["2"])
+        teacher.driver.back()
         teacher.find("#threads-read").click()
         wait_for_texts(teacher, counts, [])
         teacher.find(card(2)).click()
@@ -161,6 +161,7 @@ class QuestionTests(ClassCase):
         self.act("marta", "publish", channel="Calculo", message="Para sexta", files=files)
         pupil = self.person("bia", size=COMPUTER)
         pupil.log_in_with_password(PASSWORD)
+        pupil.find("#home-announcements a").click()
         pupil.wait_for_posts(["Para sexta"])
         pupil.find("#space-files").click()
         wait_for_texts(pupil, "#file-list .staff span > bdi", ["lista3.pdf"])
@@ -323,9 +324,9 @@ class QuestionTests(ClassCase):
         for root in [1] + [2] * 24:
             self.act("marta", "publish", message="Veja o livro.", reply=root)
         pupil = self.enter("jp", COMPUTER)
-        pupil.find("#for-me-open").click()
-        wait_for_texts(pupil, "#for-me li .count", ["24", "1"])
-        pupil.find("#for-me header button").click()
+        pupil.find("#home-open").click()
+        wait_for_texts(pupil, "#home-mentions li .count", ["24", "1"])
+        pupil.driver.back()
         pupil.find(card(1)).click()
         pupil.press_action(pupil.find(post(8)), "markUnread")
         pupil.expect(

@@ -38,7 +38,7 @@ def wait_for_threads(person, numbers):
 
 
 def wait_for_calls(person, count):
-    badge = "#for-me-open .count:not([hidden])"
+    badge = "#home-open .count:not([hidden])"
     wait_for_texts(person, badge, [str(count)] if count else [])
 
 
@@ -161,8 +161,8 @@ class ThreadTests(BrowserCase):
         teacher = self.teacher
         seq = self.publish("ana", "Thank you!", reply=10)
         wait_for_calls(teacher, 1)
-        teacher.find("#for-me-open").click()
-        teacher.find("#for-me .preview").click()
+        teacher.find("#home-open").click()
+        teacher.find("#home-mentions a").click()
         teacher.find(f"{post(seq)}.found")
         teacher.wait_until(lambda: teacher.post_numbers() == [10, 15, seq], "the thread")
         wait_for_calls(teacher, 0)

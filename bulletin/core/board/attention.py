@@ -15,7 +15,7 @@ from bulletin.core.board.settings import NOTIFY_ALL, NOTIFY_NONE
 from bulletin.core.value_class import value
 
 FOR_USER: Final = 1
-"""An attention flag: the channel post counts as a mention, and is listed under "For me"."""
+"""An attention flag: the channel post counts as a mention, and is listed on Home."""
 
 NOTIFIES: Final = 2
 """An attention flag: while the post is unread, it causes a push or a sound."""

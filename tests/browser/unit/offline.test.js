@@ -6,6 +6,7 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import { CROWD, load, message, newStorage, newStore, post, reply } from './page.js';
 
+const { HomeState } = await load('state/home/home');
 const { Follower, OfflineCopy, Store, database } = await load(
   'basics/database', 'state/follower', 'state/offline/copy', 'state/store',
 );
@@ -65,7 +66,7 @@ function openTab(t, { hidden = false, cursor = 'a:1' } = {}) {
   const { mock } = t.mock.method(document, 'addEventListener');
   document.hidden = hidden;
   const follower = Object.assign(new Follower(store, assert.fail), { cursor });
-  new OfflineCopy(store, follower);
+  new OfflineCopy(store, follower, new HomeState(store));
   document.hidden = false;
   const comeToFront = mock.calls[0].arguments[1];
   mock.restore();

@@ -3,11 +3,11 @@
 import { Refused, ignoreRefusal } from '../api/ask.js';
 import { retryNow } from '../api/backoff.js';
 import { Stream } from '../api/stream.js';
-import { address, postAddress } from '../basics/address.js';
+import { HOME, address, postAddress } from '../basics/address.js';
 import { find } from '../basics/dom.js';
 import { navigate, onNavigation } from '../basics/navigation.js';
 import { say } from '../basics/sentences.js';
-import { local, onChange } from '../basics/storage.js';
+import { onChange } from '../basics/storage.js';
 import { Account } from '../features/account/account.js';
 import { PrivacyNotice } from '../features/account/privacy.js';
 import { redirectIfGone, showMissing } from '../features/channels/missing.js';
@@ -24,6 +24,7 @@ import { PostActions } from '../features/conversation/post-actions.js';
 import { openFiles } from '../features/files/open.js';
 import { GroupMembers } from '../features/groups/members.js';
 import { NewMessage } from '../features/groups/new-message.js';
+import { Home } from '../features/home/home.js';
 import { Inbox } from '../features/inbox/inbox.js';
 import { Search } from '../features/inbox/search.js';
 import { openCard } from '../features/person/person-card.js';
@@ -39,7 +40,7 @@ import { plainText } from '../model/formatting/plain.js';
 import { isSamePost, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
-import { resolveAddress } from '../state/address.js';
+import { HomeState } from '../state/home/home.js';
 import { Loader } from '../state/loader.js';
 import { OfflineCopy } from '../state/offline/copy.js';
 import { keepPresenceCurrent } from '../state/presence.js';
@@ -53,6 +54,7 @@ import { reason } from '../widgets/question.js';
 import { toast } from '../widgets/toast.js';
 import { showHeading } from './heading.js';
 import { noteServedBuild } from './new-build.js';
+import { destination, rememberStart } from './route.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it
 const RENEW_AGES = 30000; // ms
@@ -79,7 +81,8 @@ export class Chat {
     this.outbox.uploads.listeners.push(() => this.outbox.posts().length && this.conversation?.show());
     this.loader = new Loader(this.board, () => this.#startAnew());
     this.loader.start();
-    this.copy = new OfflineCopy(this.board, this.loader.follower);
+    const homeState = new HomeState(this.board);
+    this.copy = new OfflineCopy(this.board, this.loader.follower, homeState);
     this.account = new Account(this.board, () => {
       this.stream.open();
       return this.loader.reloadLists();
@@ -111,6 +114,8 @@ export class Chat {
       look: (seq) => this.conversation.look(seq),
     });
     this.threads = new ThreadPane(this.board, this.sender, () => this.show());
+    this.threads.queue.spaces = homeState.spaces;
+    this.home = new Home(homeState, this.sender, this.threads.states);
     this.conversation = null;
     this.askedIn = null; // the list of threads in which a question was just sent
     this.problem = '';
@@ -120,7 +125,8 @@ export class Chat {
     this.sidebar = new Sidebar(this.board, this.account, {
       current: () => this.conversation?.name,
       go: (name) => this.go(name),
-      ready: () => this.composer.focus(),
+      ready: () => (this.home.isOpen ? this.home : this.composer).focus(),
+      waiting: (channel) => homeState.spaces.countWaiting(channel),
       sender: this.sender,
       showFiles: (space) => {
         this.sidebar.drawer(false);
@@ -181,6 +187,12 @@ export class Chat {
     });
     document.addEventListener('keydown', (event) => this.#key(event));
     find('newest').onclick = () => (this.conversation.reading.hasSkipped() && !this.conversation.reading.isHeld ? this.#start() : this.conversation.toNewest());
+    find('home-open').onclick = (event) => {
+      if (event.ctrlKey || event.metaKey || event.shiftKey) return; // the browser opens another tab
+      event.preventDefault(); // as for the sidebar's other links
+      this.go(HOME);
+      this.sidebar.chosen();
+    };
     find('new-poll').onclick = () => this.#createPoll();
     find('keys-open').onclick = () => find('keys').showModal();
     for (const dialog of document.querySelectorAll('dialog')) {
@@ -201,9 +213,10 @@ export class Chat {
     if (event.defaultPrevented || document.querySelector('dialog[open]:not(.beside)')) return;
     if ((event.ctrlKey || event.metaKey) && isK) this.sidebar.search();
     else if (steps > 0 && event.shiftKey && this.threads.queue.list) this.threads.queue.openNext();
+    else if (steps > 0 && event.shiftKey && this.home.isOpen) this.home.openOldestQuestion();
     else if (steps) {
-      const names = this.sidebar.names();
-      const next = names[names.indexOf(this.conversation?.name) + steps];
+      const names = [HOME, ...this.sidebar.names()];
+      const next = names[Math.max(0, names.indexOf(this.conversation?.name)) + steps];
       if (next) this.go(next);
     } else if (key === 'Home' && event.target === find('scroller')) {
       this.conversation?.toBeginning();
@@ -252,7 +265,8 @@ export class Chat {
       this.outbox.flush();
       setTimeout(() => this.show(), PATIENCE + 100); // posts from just before a reload may still be waiting
     }
-    if (['loaded', 'channels', 'channel', 'settings', 'people', 'names', 'erased'].includes(event) && board.ready) {
+    if (event === 'channels' || event === 'channel') rememberStart(board);
+    if (['loaded', 'channels', 'channel', 'settings', 'people', 'names', 'erased'].includes(event) && board.ready && !this.home.isOpen) {
       if (conversation) redirectIfGone(conversation.name, board, event);
       if (!(conversation && board.mayExist(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
     }
@@ -403,33 +417,15 @@ export class Chat {
     find('list').replaceChildren();
   }
 
-  /**
-   * Opens what the page's address names, or else the last conversation, unread announcements, or the first channel with posts.
-   * Before the board has answered, it is taken for granted that the conversation exists.
-   */
+  /** Opens what the page's address names. */
   route() {
     const { board } = this;
-    const last = `last/${this.user}`;
-    const exists = (name) => Boolean(name) && (!board.ready || board.mayExist(name));
-    const addressed = resolveAddress(location.hash, board);
-    if (!board.ready && !local.get(last)) {
-      find('composer').hidden = true;
-      return; // only the board knows where the unread posts begin
+    const screen = destination(board);
+    if (!screen) {
+      find('composer').hidden = !this.conversation;
+      return;
     }
-    if (addressed?.post && !(addressed.name[0] === '#' ? board.ready : board.people.size > 0)) return; // a conversation may be called 'geral/12'
-    let name = addressed?.name;
-    if (!name) {
-      const channels = board.namedChannels().map((channel) => `#${channel}`);
-      const isAnnounced = (each) => board.announcements.has(each.slice(1)) && board.unread.count(each) > 0;
-      const hasPosts = (each) => board.channels.get(each.slice(1)) > 0;
-      const active = channels.filter((each) => !board.isArchived(each));
-      name = [local.get(last), active.find(isAnnounced), active.find(hasPosts), channels[0]].find(exists);
-      if (name) history.replaceState(history.state, '', address(name));
-    }
-    const there = exists(name);
-    const isThreaded = there && board.isThreaded(name);
-    const chain = (addressed?.chain || isThreaded) && name[0] === '#' ? addressed?.post : undefined; // there, any post opens in its thread
-    const post = addressed?.chain && chain ? undefined : addressed?.post;
+    const { name, exists: there, isThreaded, chain, post } = screen;
     this.postHash = post ? location.hash : null;
     const same = there && name === this.conversation?.name;
     if (same && chain === this.conversation.chain?.seq && isThreaded === this.conversation.isThreaded) {
@@ -444,12 +440,13 @@ export class Chat {
     find('composer').hidden = !there;
     this.threads.open(isThreaded ? name.slice(1) : '', Boolean(chain));
     this.threadButtons.show(undefined, { isThreaded, moderates: false });
-    find('nothing').hidden = there || !board.ready;
+    find('nothing').hidden = there || name === HOME || !board.ready;
     find('title').textContent = boardName();
     find('chain').hidden = !(there && chain);
     if (!same) for (const part of [this.topic, this.privacy]) part.open(there ? name : '');
+    this.home.toggle(name === HOME);
     if (there) {
-      local.set(last, name);
+      rememberStart(board, name);
       const conversation = new (isOverview ? Overview : Conversation)(name, {
         board: this.board,
         log: this.log,
@@ -465,6 +462,7 @@ export class Chat {
         isReadOnly: () => Boolean(this.topic.contactNotice),
         missing: () => toast(say('noPost')),
         chain,
+        standIn: () => this.home.state.standIn(name, chain ?? post),
         root: this.threads.rootAt(chain),
         isThreaded,
       });
@@ -472,7 +470,7 @@ export class Chat {
       this.composer.open(name, chain);
       showHeading(board, conversation, this.composer);
       this.#start(post);
-    } else showMissing(name, board, () => this.route());
+    } else if (name !== HOME) showMissing(name, board, () => this.route());
     this.show();
   }
 
@@ -536,7 +534,8 @@ export class Chat {
             ? say('isArchived')
             : '';
       notice(this.problem || state, Boolean(this.problem));
-      find('unreachable').hidden = !offline || !find('composer').hidden;
+      find('unreachable').hidden = !offline || !find('composer').hidden || this.home.isOpen;
+      this.home.show(offline, this.problem);
       if (!conversation) return;
       const { chain, isThreaded } = conversation;
       if (chain) find('chain-back').href = isThreaded ? address(conversation.name) : this.#postAddress({ name: conversation.name, post: chain.seq });

@@ -22,10 +22,12 @@ export class Conversation {
    * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
    * isReadOnly() says whether the contact rule forbids writing here.
    * `root`: that chain's first post, if it is known.
+   * standIn() returns a post to show offline, if the conversation has no copy.
    * `isThreaded`: the channel is, so the chain has a read position of its own.
    */
   constructor(name, { board, log, sender, changed, actions, react, vote, pins, missing, chain, root,
-    isThreaded = false, isReadOnly = () => false }) {
+    isThreaded = false, isReadOnly = () => false, standIn = () => undefined }) {
+    this.standIn = standIn;
     this.isReadOnly = isReadOnly;
     Object.assign(this, { name, board, log, sender, changed, actions, react, vote, pins, missing, isThreaded });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
@@ -366,7 +368,7 @@ export class Conversation {
   /** Shows the offline copy of the posts, unless the board has answered. */
   showCopy() {
     const { board, chain, posts, reading } = this;
-    const single = board.isOffline ? (chain ? chain.root : board.latest.get(this.name)) : undefined;
+    const single = board.isOffline ? (chain ? chain.root : board.latest.get(this.name)) ?? this.standIn() : undefined;
     const copy = board.recent.find(this.name, chain?.seq, single);
     if (!copy || !this.open || this.isCopy || posts.items.length || posts.atEnd) return;
     if (copy.isUnopened && !board.isOffline) return; // the board's answer opens at the first unread post

@@ -1,13 +1,11 @@
 // @ts-check
-// Connects the parts that draw attention to posts: "For me", notification levels, badges and alerts.
+// Connects the parts that draw attention to posts: notification levels, badges and alerts.
 
 import { find } from '../../basics/dom.js';
 import { title } from '../../widgets/attention.js';
-import { isForUser } from '../../state/unread/attention.js';
 import { ReportNotice } from '../reports/notice.js';
 import { Alerts } from './alerts.js';
 import { showBadges } from './badges.js';
-import { ForMe } from './for-me.js';
 import { LevelMenu } from './level-menu.js';
 
 /**
@@ -26,7 +24,6 @@ export class Inbox {
   constructor(board, hooks) {
     this.board = board;
     this.hooks = hooks;
-    this.forMe = new ForMe(board, /** @type {HTMLElement} */ (find('for-me-open')), hooks.open);
     this.levelMenu = new LevelMenu(board, /** @type {HTMLElement} */ (find('level-open')), hooks.loadSettings);
     this.reports = new ReportNotice(board);
     this.alerts = new Alerts(board, hooks);
@@ -36,16 +33,11 @@ export class Inbox {
   follow(change) {
     this.alerts.follow(change);
     if (change.event === 'settings') this.reports.update();
-    if (change.event === 'counts' && change.news && this.forMe.dialog.open) this.forMe.refreshSoon();
-    if ((change.event === 'post' || change.event === 'edit') && change.post.channel) {
-      this.forMe.update(change.post, isForUser(change), change.event === 'edit', change.quoted);
-    }
   }
 
   show() {
     const { board } = this;
     const name = this.hooks.current();
-    this.forMe.show();
     this.levelMenu.show(board.ready && name && name !== `@${board.user}` && !board.isRemoved(name) ? name : '');
     const { calls: unreadCalls, count } = board.unread.totals();
     const calls = unreadCalls + this.reports.count;

@@ -3,12 +3,6 @@
 import { sentenceTable } from '../../basics/sentence-table.js';
 
 export const say = sentenceTable({
-  forMe: 'For me',
-  empty: 'Nothing for you yet',
-  emptyHelp: 'When somebody mentions you in a channel, or replies to you or in a thread that you follow, it appears here.',
-  mentionIn: 'in {name}',
-  replyIn: 'replied in {name}',
-  older: 'Show older',
   isUnread: 'Unread',
   notifications: 'Notifications',
   notificationsIn: 'Notifications in {name}',
@@ -36,15 +30,8 @@ export const say = sentenceTable({
   threadsHelp: 'Each new thread, and also mentions and replies',
   threadsSet: 'New threads in {name} will notify you.',
   missedPosts: 'New messages have arrived.',
-  replyTo: 'replied to “{thread}” in {name}',
   didYouMean: '{name} notified nobody. Did you mean:',
 }, {
-  forMe: 'Para mim',
-  empty: 'Nada para você ainda',
-  emptyHelp: 'Quando alguém mencionar você em um canal, ou responder a você ou em um tópico que você segue, a mensagem aparece aqui.',
-  mentionIn: 'em {name}',
-  replyIn: 'respondeu em {name}',
-  older: 'Mostrar mais antigas',
   isUnread: 'Não lida',
   notifications: 'Notificações',
   notificationsIn: 'Notificações em {name}',
@@ -72,6 +59,5 @@ export const say = sentenceTable({
   threadsHelp: 'Cada novo tópico, além de menções e respostas',
   threadsSet: 'Novos tópicos em {name} vão notificar você.',
   missedPosts: 'Chegaram novas mensagens.',
-  replyTo: 'respondeu a “{thread}” em {name}',
   didYouMean: '{name} não notificou ninguém. Você quis dizer:',
 });

@@ -34,7 +34,7 @@ export class ReportNotice {
       { id: 'reports-open', className: 'plain', hidden: true, 'aria-haspopup': 'dialog', onclick: this.#open },
       element('span', { className: 'hash' }, icon(DRAWINGS.report)),
       element('span', { className: 'label' }, say('reports')), this.#badge);
-    find('for-me-open')?.after(this.button);
+    find('home-open')?.after(this.button);
     // This listener precedes the router's, which would look for a channel of that name.
     addEventListener('hashchange', this.#followAddress);
     this.#followAddress();

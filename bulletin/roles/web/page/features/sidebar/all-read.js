@@ -25,7 +25,7 @@ export function offerAllRead(board, button, sender) {
     toast(say('allRead'));
   };
   button.onclick = () => {
-    find('for-me-open')?.focus(); // the dialog returns the focus there, since this button may be gone
+    find('home-open')?.focus(); // the dialog returns the focus there, since this button may be gone
     question({
       title: say('allReadQuestion'),
       help: say('allReadHelp', board.unread.totals()),

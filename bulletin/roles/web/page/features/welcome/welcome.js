@@ -47,6 +47,11 @@ function notificationSwitch() {
   return [...controls].at(-1);
 }
 
+function startPost() {
+  if (find('composer')?.hidden) find('lists')?.querySelector('a')?.click(); // Home has no composer
+  find('text')?.focus();
+}
+
 function turnOnNotifications() {
   const control = notificationSwitch();
   // The menu shows whether a subscription has worked, and why not. On a phone, it is in the drawer.
@@ -69,7 +74,7 @@ export function startWelcome(board) {
   const steps = [
     step('space', () => find('new-space')?.click()),
     step('channel', () => find('new-channel')?.click()),
-    step('post', () => find('text')?.focus()),
+    step('post', startPost),
     step('invite', () => find('open-invite')?.click()),
   ];
   const list = element('section', { id: 'first-steps', hidden: true },

@@ -56,12 +56,13 @@ export class HomeState {
    */
   standIn(name, seq) {
     const key = placeKey(name, seq);
-    const { post } = this.spaces.rows.byKey.get(key) ?? this.mentions.rows.byKey.get(key) ?? {};
+    const { post, ...summary } = this.spaces.rows.byKey.get(key) ?? this.mentions.rows.byKey.get(key) ?? {};
     const isThreaded = this.store.isThreaded(name);
     if (!post || (isThreaded && post.responde)) return undefined; // the replies before it would count as read
-    if ([...post.message].length !== EXCERPT_LENGTH) return post;
+    if ([...post.message].length !== EXCERPT_LENGTH) return { ...post, summary };
     // A cut announcement must stay unread, and editing a cut question would lose its end.
-    return isThreaded && !this.store.isOwn(post) ? { ...post, message: `${post.message}…` } : undefined;
+    if (!isThreaded || this.store.isOwn(post)) return undefined;
+    return { ...post, summary, message: `${post.message}…` };
   }
 
   snapshot() {

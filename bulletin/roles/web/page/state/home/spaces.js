@@ -157,8 +157,11 @@ export class Spaces {
     const row = known ?? (root && (isNew || summary) ? this.#add(root) : undefined);
     if (row && summary) {
       if (isNew && summary.last < row.last) return; // the reply to the request was newer
-      const isSameWait = summary.waiting_since === row.waiting_since;
-      if (isNew && !isSameWait && summary.waiting_since !== row.post.seq) row.since = writtenAt(post);
+      const { waiting_since: seq = 0 } = summary;
+      if (seq > row.post.seq && seq !== row.waiting_since && (isNew || seq === summary.last)) {
+        // A reopening lacks the time of the follow-up, which usually comes just before it.
+        row.since = isNew ? writtenAt(post) : Date.now() / 1000;
+      }
       Object.assign(row, { waiting_since: 0 }, summary);
     } else if (row && isNew && post.responde) {
       const wasWaiting = row.waiting_since;

@@ -14,7 +14,7 @@ import { refill } from './refill.js';
 
 const KEY = 'copy';
 const WRITER = 'copy-writer';
-const FORMAT = 1; // raise it when `Store.snapshot` changes
+const FORMAT = 2; // raise it when a `snapshot` changes
 const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
 // A day's changes cost more than the page's load, so a crowd drops its old copies and refills them slowly.
@@ -28,6 +28,7 @@ const CROWD_LAG_MAX = 1000; // log entries
  * @property {number} savedAt
  * @property {string} cursor The board's changes up to here are applied.
  * @property {ReturnType<import('../store.js').Store['snapshot']>} state
+ * @property {ReturnType<import('../home/home.js').HomeState['snapshot']>} home
  * @property {RecentPosts['places']} places
  */
 
@@ -46,8 +47,10 @@ export class OfflineCopy {
   /**
    * @param {import('../store.js').Store} store
    * @param {{cursor: string, inTurn: (job: () => Promise<unknown>) => Promise<unknown>}} follower
+   * @param {import('../home/home.js').HomeState} home Its saved rows are never adopted: a load replaces them.
    */
-  constructor(store, follower) {
+  constructor(store, follower, home) {
+    this.home = home;
     this.store = store;
     this.follower = follower;
     if (!isSecureContext) return; // without HTTPS, the page could not open from a copy
@@ -90,6 +93,7 @@ export class OfflineCopy {
     if (!copy || this.store.ready) return;
     this.store.recent.places = structuredClone(copy.places); // the load empties these, before `#adopt`
     this.store.recent.trim();
+    this.home.restore(copy.home);
     this.store.restore(copy.state);
   }
 
@@ -140,13 +144,15 @@ export class OfflineCopy {
     const fitting = store.recent.ranked().filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
     const posts = fitting.flatMap(([, { items }]) => items);
     keepOnlyPictures(new Set(posts.flatMap(({ arquivos = [] }) => arquivos.map(({ id }) => id))));
+    const home = this.home.snapshot();
     /** @type {Copy} */
     const copy = {
       format: FORMAT,
       user: store.user,
       savedAt: Date.now(),
       cursor,
-      state: store.snapshot(posts),
+      state: store.snapshot([...posts, ...[...home.spaces, ...home.mentions].map(({ post }) => post)]),
+      home,
       places: new Map(fitting.reverse()),
     };
     this.hasFailed = !(await database.set(KEY, copy));

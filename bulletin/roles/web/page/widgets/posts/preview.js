@@ -1,5 +1,5 @@
 // @ts-check
-// A post in short, as a button that leads to it: for search results, pins and "For me".
+// A post in short, as a button that leads to it: for search results and pins.
 
 import { FILE, element, icon } from '../../basics/dom.js';
 import { wanted } from '../../basics/sentences.js';
@@ -60,9 +60,8 @@ export function thumbnail(file, me) {
  * @param {() => void} options.open
  * @param {string} [options.place] The conversation, if the list has several.
  * @param {import('../../model/formatting/highlight.js').Phrase[]} [options.terms] What to highlight.
- * @param {string} [options.href] The post's address, which makes the preview a link.
  */
-export function preview(post, { me, open, place, terms = [], href }) {
+export function preview(post, { me, open, place, terms = [] }) {
   /** @param {string} text */
   const marked = (text) => highlighted(text, terms).map((piece) => (piece.hit ? element('mark', {}, piece.text) : piece.text));
   post = masked(post);
@@ -74,14 +73,7 @@ export function preview(post, { me, open, place, terms = [], href }) {
     formulas.includes(source) && !highlighted(source, terms).some(({ hit }) => hit);
   const words = splitFormulas(text, isRendered).flatMap((piece, index) => (index % 2 ? formula : marked)(piece));
   const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(listedName(file)))));
-  /** @param {MouseEvent} event */
-  const follow = (event) => {
-    if (event.ctrlKey || event.metaKey || event.shiftKey) return; // the browser opens another tab
-    event.preventDefault();
-    open();
-  };
-  const properties = href ? { href, onclick: follow } : { type: 'button', onclick: open };
-  return element(href ? 'a' : 'button', { className: 'plain preview', ...properties },
+  return element('button', { type: 'button', className: 'plain preview', onclick: open },
     avatar(author),
     element('span', { className: 'byline' },
       element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ...badgeOf(post), ' ',

@@ -1,0 +1,240 @@
+// @ts-check
+// Home: one screen with everything that needs the user. Showing a post here marks nothing as read.
+
+import { element, find, icon } from '../../basics/dom.js';
+import { navigate } from '../../basics/navigation.js';
+import { keyOf } from '../../state/home/live-rows.js';
+import { itemForKey } from '../../widgets/arrows.js';
+import { newCount, showCount } from '../../widgets/count.js';
+import { reason } from '../../widgets/question.js';
+import { CHECK, threadAddress } from '../threads/card.js';
+import { conversationRow, postRow, questionRow } from './rows.js';
+import { Section } from './section.js';
+import { say } from './sentences.js';
+
+const HOUSE = 'M3.5 9 10 3.5 16.5 9v7.5H12V12H8v4.5H3.5z';
+const FEW_ANNOUNCEMENTS = 3; // with more, a phone would not show the oldest waiting question
+const TWO_COLUMNS = matchMedia('(min-width: 68rem)');
+
+const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (find(id));
+
+export class Home {
+  #node = part('home');
+  #badge = newCount('calls');
+  #status = element('span', { role: 'status' });
+  #refresh = element('button', { type: 'button', className: 'plain' }, say('refresh'));
+  #notice = element('p', { id: 'home-notice', hidden: true }, this.#status, this.#refresh);
+  #empty = element('div', { className: 'empty', hidden: true },
+    icon(CHECK), element('h2', {}, say('empty')), element('p', { className: 'muted' }, say('emptyHelp')));
+  #unfold = element('button', { type: 'button', id: 'home-anonymous', className: 'plain' }, say('anonymous'));
+  /** Screens get projected, so each visit begins with the user's anonymous questions folded. */
+  #showsAnonymous = false;
+  /** @type {Set<string>} The questions that were resolved during this visit. They stay, for an undo. */
+  #resolved = new Set();
+  /** @type {HTMLElement | null} The row through which the user left. */
+  #exit = null;
+  #isOffline = false;
+  #problem = '';
+
+  /**
+   * @param {import('../../state/home/home.js').HomeState} state
+   * @param {import('../composer/sender.js').Sender} sender
+   * @param {import('../../state/pending-states.js').PendingStates} pendingStates
+   */
+  constructor(state, sender, pendingStates) {
+    this.pendingStates = pendingStates;
+    this.state = state;
+    this.board = state.store;
+    this.sender = sender;
+    const names =
+      /** @type {const} */ (['announcements', 'waiting', 'questions', 'private', 'mine', 'mentions']);
+    this.sections = Object.fromEntries(names.map((name) => [name, new Section(name, this.#draw)]));
+    const nodes = names.map((name) => this.sections[name].node);
+    this.sections.mine.node.append(this.#unfold);
+    this.#node.append(this.#notice, this.#empty, element('div', { className: 'columns' },
+      element('div', {}, ...nodes.slice(0, 3)), element('div', {}, ...nodes.slice(3))));
+    part('home-open').append(element('span', { className: 'hash' }, icon(HOUSE)),
+      element('span', { className: 'label' }, say('home')), this.#badge);
+    this.#node.onkeydown = (event) => this.#step(event);
+    this.#node.onclick = ({ target }) => void (this.#exit = /** @type {Element} */ (target).closest('a'));
+    this.#refresh.onclick = () => {
+      this.#node.focus(); // the button is about to go
+      state.refresh();
+    };
+    this.#unfold.onclick = () => {
+      this.#showsAnonymous = true;
+      this.#draw();
+      this.sections.mine.focus(0);
+    };
+  }
+
+  get isOpen() {
+    return this.state.isOpen;
+  }
+
+  /** @param {boolean} isOpen */
+  toggle(isOpen) {
+    this.state.navigated(isOpen);
+    this.#node.hidden = !isOpen;
+    part('home-open').toggleAttribute('aria-current', isOpen);
+    part(isOpen ? 'conversation' : 'composer').append(part('toast')); // Home hides the composer
+    if (!isOpen) return;
+    part('home-open').setAttribute('aria-current', 'page');
+    Object.assign(part('title'), { textContent: say('home'), title: '' });
+    this.#showsAnonymous = false;
+    this.#resolved.clear();
+    if (!this.#exit) for (const section of Object.values(this.sections)) section.extra = 0;
+    this.#draw();
+    // On a slow connection, the user may be busy elsewhere by now.
+    if (!document.activeElement?.closest('dialog, #filter, #side footer')) this.focus();
+    this.#exit = null;
+  }
+
+  openOldestQuestion() {
+    const [oldest] = this.state.spaces.waiting;
+    if (oldest) navigate(threadAddress(this.board, oldest.post));
+  }
+
+  focus() {
+    (this.#exit?.isConnected ? this.#exit : this.#node).focus();
+  }
+
+  /**
+   * @param {boolean} isOffline
+   * @param {string} problem The reason why the board has refused something.
+   */
+  show(isOffline, problem) {
+    const { unread } = this.board;
+    [this.#isOffline, this.#problem] = [isOffline, problem];
+    const count = [...unread.posts.keys()]
+      .reduce((sum, name) =>
+        sum + (this.#isAnnouncements(name) ? unread.count(name) : unread.calls(name)), 0);
+    showCount(this.#badge, count, 'unread');
+    this.#draw();
+  }
+
+  #isAnnouncements = (/** @type {string} */ name) =>
+    this.board.announcements.has(name.slice(1)) && !this.board.isArchived(name);
+
+  #isPrivate = (/** @type {string} */ name) => name[0] === '@' || this.board.isGroup(name);
+
+  #draw = () => {
+    if (!this.isOpen) return;
+    const { board, state: { spaces, mentions } } = this;
+    const lists = [spaces.rows, mentions.rows];
+    const failure = lists.find((rows) => rows.failure)?.failure;
+    const isOutdated = lists.some((rows) => rows.isOutdated && !rows.isLoading && (rows.isLoaded || failure));
+    const status = this.#problem
+      || (this.#isOffline ? say('offline') : failure ? reason(failure) : isOutdated ? say('outdated') : '');
+    if (this.#status.textContent !== status) this.#status.textContent = status;
+    this.#notice.hidden = !status;
+    this.#refresh.hidden = !isOutdated || this.#isOffline;
+    // Until a list's reply has come, counts in its place would only flash.
+    const [hasSpaces, hasMentions] = lists.map((rows) =>
+      board.ready && Boolean(rows.isLoaded || rows.failure || board.isOffline || !board.isLoaded));
+    this.#node.setAttribute('aria-busy', `${!hasSpaces || !hasMentions}`);
+    if (!hasSpaces) return;
+    const hadFocus = this.#node.contains(document.activeElement);
+    this.#drawWaiting();
+    this.#drawAnnouncements();
+    this.#drawPrivate();
+    this.#drawMine();
+    if (hasMentions) this.#drawMentions();
+    this.#empty.hidden = !hasMentions || Boolean(status || this.#node.querySelector('section:not([hidden])'));
+    if (hadFocus && !this.#node.contains(document.activeElement)) this.#node.focus();
+  };
+
+  /** @param {(name: string) => number} countIn Returns a row for each conversation in which it counts any. */
+  #conversations(countIn) {
+    const { board } = this;
+    const clock = (/** @type {string} */ name) => board.latest.get(name)?.clock ?? 0;
+    return [...board.unread.posts.keys()].filter((name) => countIn(name) > 0)
+      .sort((a, b) => clock(b) - clock(a)).map((name) => conversationRow(board, name, countIn(name)));
+  }
+
+  #drawAnnouncements() {
+    const { board, sections, state: { spaces: { announcements } } } = this;
+    const unlisted = this.#conversations((name) => (this.#isAnnouncements(name)
+      ? board.unread.count(name) - announcements.filter(({ post }) => `#${post.channel}` === name).length
+      : 0));
+    const rows = announcements.map((entry) => postRow(board, entry));
+    const spaces = announcements.filter(({ rank }) => !rank).length;
+    rows.splice(spaces, 0, ...unlisted);
+    const first = Math.max(FEW_ANNOUNCEMENTS, sections.waiting.node.hidden ? spaces + unlisted.length : 0);
+    sections.announcements.show(rows, { first });
+  }
+
+  #drawWaiting() {
+    const { board, sender, state: { spaces } } = this;
+    const pending = sender.outbox.changes();
+    const kept = spaces.rows.all.filter(({ post }) => this.#resolved.has(keyOf(post)));
+    const threads = [...new Set([...spaces.waiting, ...kept])].sort((a, b) => a.since - b.since);
+    const rows = threads.map((thread) => {
+      const isResolved = Boolean(this.pendingStates.apply(thread, pending).post.resolved);
+      const toggleResolved = () => {
+        this.#resolved.add(keyOf(thread.post));
+        sender.setOutcome(thread.post, isResolved ? 'waiting' : 'solved');
+      };
+      return { ...questionRow(board, thread), isResolved, toggleResolved };
+    });
+    const { count, isCut } = spaces.countWaiting();
+    const first = TWO_COLUMNS.matches ? 10 : 5;
+    this.sections.waiting.show(rows, { first, total: isCut ? `${count}+` : count });
+    // Without the queues, such as at a held level, the staff must not be told that they are up to date.
+    const lacksQueue = (/** @type {string} */ channel) => board.spaces.has(channel)
+      && !spaces.hasQueue(channel)
+      && board.settings.fios_moderados?.includes(channel) && !board.archived.has(channel);
+    this.sections.questions.show(
+      this.#conversations((name) => (lacksQueue(name.slice(1)) ? board.unread.count(name) : 0)));
+  }
+
+  #drawPrivate() {
+    const rows = this.#conversations((name) => (this.#isPrivate(name) ? this.board.unread.calls(name) : 0));
+    this.sections.private.show(rows);
+  }
+
+  #drawMine() {
+    const { board, sections, state: { spaces: { mine }, mentions } } = this;
+    const anonymous = mine.filter(({ post }) => post.anonymous);
+    const unfolded = this.#showsAnonymous ? anonymous : [];
+    const pending = this.sender.outbox.changes();
+    const rows = [...unfolded, ...mine.filter(({ post }) => !post.anonymous)]
+      .map((thread) => ({ ...thread, ...this.pendingStates.apply(thread, pending) }))
+      .map((thread) => questionRow(board, thread, mentions.unreadInThread(thread.post)));
+    sections.mine.show(rows, { first: 3 + unfolded.length });
+    sections.mine.node.hidden = !mine.length;
+    this.#unfold.hidden = unfolded.length === anonymous.length;
+  }
+
+  #drawMentions() {
+    const { board, state: { spaces, mentions } } = this;
+    const announced = new Set(spaces.announcements.map(({ post }) => post.clock));
+    // The answers to an anonymous question would give it away, so they are only counted while it is folded.
+    const folded = new Set(spaces.mine.flatMap(({ post }) =>
+      (post.anonymous && !this.#showsAnonymous ? keyOf(post) : [])));
+    const threads = mentions.threads
+      .filter(({ key, post }) => !announced.has(post.clock) && !folded.has(key));
+    const unlisted = this.#conversations((name) => (this.#isPrivate(name) || this.#isAnnouncements(name)
+      ? 0
+      : threads.reduce((rest, { post, count }) => rest - (`#${post.channel}` === name ? count : 0),
+        board.unread.calls(name))));
+    const rows = threads.map((thread) => postRow(board, thread));
+    const unread = threads.filter(({ count }) => count).length;
+    rows.splice(unread, 0, ...unlisted);
+    const loadOlder = mentions.hasOlder ? () => mentions.loadOlder() : undefined;
+    const first = Math.min(Math.max(3, unread + unlisted.length), 20);
+    this.sections.mentions.show(rows, { first, loadOlder });
+  }
+
+  /** @param {KeyboardEvent} event */
+  #step(event) {
+    /** @type {NodeListOf<HTMLElement>} */
+    const stops = this.#node.querySelectorAll('li > a, section > button:not([hidden])');
+    const index = [...stops]
+      .findIndex((stop) => (stop.closest('li') ?? stop).contains(document.activeElement));
+    const next = !event.altKey && itemForKey(event.key, [...stops], index);
+    if (!next) return;
+    next.focus();
+    event.preventDefault();
+  }
+}

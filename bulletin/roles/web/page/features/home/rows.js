@@ -1,0 +1,110 @@
+// @ts-check
+// Home's rows. They show no thumbnails, since a post must cause no request.
+
+import { address, postAddress } from '../../basics/address.js';
+import { element } from '../../basics/dom.js';
+import { ago } from '../../model/ago.js';
+import { splitMention } from '../../model/formatting/mention.js';
+import { excerpt } from '../../model/formatting/plain.js';
+import { displayName } from '../../model/names/directory.js';
+import { writtenAt } from '../../model/posts.js';
+import { stateOf } from '../../model/questions.js';
+import { keyOf } from '../../state/home/live-rows.js';
+import { newCount, showCount } from '../../widgets/count.js';
+import { avatar, botTag } from '../../widgets/people/avatar.js';
+import { shieldOf } from '../../widgets/people/badge.js';
+import { importedTag } from '../../widgets/posts/imported.js';
+import { previewKey, renderedExcerpt } from '../../widgets/posts/preview.js';
+import { withFormulas } from '../../widgets/posts/rendered.js';
+import { stateTag, threadAddress, titleOf } from '../threads/card.js';
+import { say } from './sentences.js';
+
+const EXCERPT_LENGTH = 200;
+const THREAD_NAME_LENGTH = 60;
+
+/**
+ * @typedef {import('../../state/store.js').Store} Store
+ *
+ * @typedef {object} Row
+ * @property {string} key
+ * @property {string} href
+ * @property {string} version Changes whenever `draw` would return something else.
+ * @property {() => (Node | string)[]} draw
+ * @property {() => void} [toggleResolved]
+ * @property {boolean} [isResolved]
+ */
+
+/** @type {(className: string, ...children: (Node | string)[]) => HTMLElement} */
+const span = (className, ...children) => element('span', { className }, ...children);
+
+/** @type {(content: Node | string, count: number) => HTMLElement[]} */
+const headline = (content, count) => {
+  const badge = newCount('calls');
+  showCount(badge, count, 'unread');
+  return [element('span', { className: 'excerpt', dir: 'auto' }, content), badge];
+};
+
+/** @type {(place: string, middle: (Node | string)[], time: string) => HTMLElement} */
+const facts = (place, middle, time) =>
+  span('facts', element('bdi', { className: 'place' }, place), ...middle, element('time', {}, time));
+
+/** @param {Post} post Anybody can create a space and announce there, so the badge matters. */
+const author = (post) =>
+  [...shieldOf(post), element('bdi', {}, displayName(post.user)), ...botTag(post), ...importedTag(post)];
+
+/** @type {(board: Store, post: Post) => string} */
+const placeTitle = (board, { channel }) =>
+  board.spaceTitle(board.spaceOf(`#${channel}`)) || board.title(`#${channel}`);
+
+/**
+ * An announcement, a mention or a reply.
+ * @param {Store} board
+ * @param {{post: Post, key?: string, root?: Post, count?: number}} entry
+ * @returns {Row}
+ */
+export function postRow(board, { post, key = keyOf(post), root, count = 0 }) {
+  const [place, time] = [placeTitle(board, post), ago(writtenAt(post))];
+  const message = post.responde ? splitMention(post.message, board.user, post)[1] : post.message;
+  return {
+    key,
+    href: postAddress({ name: `#${post.channel}`, post: post.seq }, (name) => board.exists(name)),
+    version: previewKey(post, message, place, time, root && previewKey(root, root.deleted), count),
+    draw: () => [
+      root && !root.deleted
+        ? span('context', withFormulas(say('replyTo', { thread: excerpt(root, THREAD_NAME_LENGTH) })))
+        : '',
+      ...headline(renderedExcerpt({ ...post, message }, EXCERPT_LENGTH), count),
+      facts(place, author(post), time),
+    ],
+  };
+}
+
+/**
+ * The user's own question shows its state, and anybody else's its asker.
+ * @param {Store} board
+ * @param {import('../../state/home/spaces.js').Row} thread
+ * @returns {Row}
+ */
+export function questionRow(board, thread, count = 0) {
+  const { post, since } = thread;
+  const isOwn = board.isOwn(post);
+  const [place, time] = [placeTitle(board, post), ago(isOwn ? writtenAt(post) : since)];
+  return {
+    key: keyOf(post),
+    href: threadAddress(board, post),
+    version: previewKey(post, place, time, count, stateOf(thread), post.accepted_by),
+    draw: () =>
+      [...headline(titleOf(post), count), facts(place, isOwn ? [stateTag(thread)] : author(post), time)],
+  };
+}
+
+/**
+ * A conversation with the number of its unread posts, but without their text.
+ * @type {(board: Store, name: string, count: number) => Row}
+ */
+export const conversationRow = (board, name, count) => ({
+  key: name,
+  href: address(name),
+  version: `${count} ${board.shown(name)}`,
+  draw: () => headline(span('name', name[0] === '@' ? avatar(name.slice(1)) : '', board.shown(name)), count),
+});

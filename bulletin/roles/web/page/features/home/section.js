@@ -1,0 +1,69 @@
+// @ts-check
+// A section of Home: a heading and its first few rows. It is hidden while it is empty.
+
+import { arrange, element, icon } from '../../basics/dom.js';
+import { CHECK } from '../threads/card.js';
+import { say } from './sentences.js';
+
+const STEP = 20; // rows
+
+export class Section {
+  /** How many more rows than at first the user has asked for. */
+  extra = 0;
+  #total = element('span', { className: 'total' });
+  #list = element('ol');
+  #more = element('button', { type: 'button', className: 'plain more' }, say('more'));
+
+  /**
+   * @param {'announcements' | 'waiting' | 'questions' | 'private' | 'mine' | 'mentions'} name
+   * @param {() => void} redraw
+   */
+  constructor(name, redraw) {
+    this.redraw = redraw;
+    this.node = element('section', { id: `home-${name}`, hidden: true },
+      element('h2', {}, say(name), ' ', this.#total), this.#list, this.#more);
+  }
+
+  /**
+   * @param {import('./rows.js').Row[]} rows
+   * @param {{first?: number, total?: string | number, loadOlder?: () => Promise<unknown>}} options
+   */
+  show(rows, { first = 5, total = '', loadOlder } = {}) {
+    const shown = rows.slice(0, first + this.extra);
+    this.node.hidden = !rows.length && !loadOlder;
+    this.#total.textContent = total || '';
+    arrange(this.#list, shown, newItem, updateItem);
+    this.#more.hidden = shown.length === rows.length && !loadOlder;
+    this.#more.onclick = async () => {
+      if (shown.length === rows.length) await loadOlder?.();
+      this.extra += STEP;
+      this.redraw();
+      this.focus(shown.length);
+    };
+  }
+
+  /** @param {number} index */
+  focus(index) {
+    (this.#list.children[index] ?? this.#list.lastChild)?.firstChild.focus();
+  }
+}
+
+/** @param {import('./rows.js').Row} row */
+function newItem({ toggleResolved }) {
+  const button =
+    { type: 'button', className: 'plain icon', title: say('resolve'), 'aria-label': say('resolve') };
+  return element('li', {}, element('a'), toggleResolved ? element('button', button, icon(CHECK)) : '');
+}
+
+/**
+ * @param {HTMLElement} item Its link stays, and keeps the focus.
+ * @param {import('./rows.js').Row} row
+ */
+function updateItem(item, { href, version, draw, toggleResolved, isResolved }) {
+  const [link, button] = [item.children[0], item.querySelector('button')];
+  link.setAttribute('href', href);
+  button?.setAttribute('aria-pressed', `${isResolved}`);
+  if (button && toggleResolved) button.onclick = toggleResolved;
+  if (item.dataset.version !== version) link.replaceChildren(...draw());
+  item.dataset.version = version;
+}

@@ -1,0 +1,132 @@
+"""Home, for a teacher of several classes and for a pupil on a phone."""
+
+from collections import Counter
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+from tests.browser.relay import Relay
+from tests.browser.test_channel import wait_for_texts
+from tests.browser.test_offline import STORED
+
+PHONE, PASSWORD = (360, 700), "segredo1"
+NAMES = {"marta": "Marta Lima", "bia": "Beatriz Souza", "jp": "João Pedro Araújo"}
+WAITING, ANNOUNCED, MINE = (f"#home-{name} .excerpt" for name in ("waiting", "announcements", "mine"))
+REQUESTS = r"return performance.getEntries().flatMap(({ name }) => name.match(/api\/(\w+)/)?.[1] ?? [])"
+IS_IN_VIEW = "return arguments[0].getBoundingClientRect().bottom <= innerHeight"
+HIDE = """
+    Object.defineProperty(document, 'hidden', { value: true });
+    document.dispatchEvent(new Event('visibilitychange'));
+"""
+
+
+class HomeTests(BrowserCase):
+    def setUp(self):
+        super().setUp()
+        self.tokens = {
+            user: self.page.write("login", user=user, password=PASSWORD)["token"] for user in NAMES
+        }
+        for user, name in NAMES.items():
+            self.act(user, "set", setting="apelido", value=name)
+        self.questions = {}
+
+    def act(self, user, operation, **fields):
+        return self.page.write(operation, user=user, token=self.tokens[user], **fields)
+
+    def create_class(self, name):
+        self.act("marta", "create_space", space=name, members=["bia", "jp"])
+        threaded = self.act("marta", "settings")["settings"]["fios"]
+        (self.questions[name],) = set(threaded) - set(self.questions.values())
+
+    def ask(self, user, space, text, operation="publish", **fields):
+        return self.act(user, operation, channel=self.questions[space], message=text, **fields)["seq"]
+
+    def requests(self, person):
+        person.find("#home[aria-busy=false]")
+        person.wait_until_idle()
+        return Counter(person.run(REQUESTS))
+
+    def test_a_teacher_works_through_all_classes_at_the_cost_of_one(self):
+        self.create_class("Cálculo")
+        self.ask("bia", "Cálculo", "Quando sai a nota?")
+        self.ask("marta", "Cálculo", "Sexta.", reply=1)
+        self.ask("jp", "Cálculo", "Pode usar calculadora?")
+        teacher = self.person("marta")
+        teacher.install_fake_clock()
+        teacher.log_in_with_password(PASSWORD)
+        teacher.find(WAITING)
+        teacher.open()
+        with_one = self.requests(teacher)
+        teacher.driver.get("about:blank")
+        for number in range(19):
+            self.create_class(f"Turma {number}")
+        teacher.open()
+        self.assertEqual(self.requests(teacher), with_one)
+
+        self.ask("jp", "Turma 7", "Vai ter aula?")
+        self.ask("bia", "Cálculo", "Qual sexta?", reply=1)
+        self.act("bia", "message", dst="marta", message="Meu atestado")
+        titles = ["Pode usar calculadora?", "Vai ter aula?", "Quando sai a nota?"]
+        wait_for_texts(teacher, WAITING, titles)
+        teacher.expect_text("#home-private").to_contain("Beatriz")
+        self.assertNotIn("atestado", teacher.find("#home").text)
+        self.assertEqual(self.requests(teacher), with_one)
+        self.check_screen(teacher, "home-teacher")
+
+        teacher.press(Keys.ARROW_DOWN, Keys.ENTER)
+        teacher.wait_for_posts(titles[:1])
+        teacher.send_posts("Pode.")
+        for title in titles[1:]:
+            teacher.find("#thread-next").click()
+            teacher.wait_for_posts([title])
+            teacher.wait_until_idle()
+        teacher.find("#home-open").click()
+        wait_for_texts(teacher, WAITING, titles[1:])
+        for count in (1, 2):  # resolves, then undoes that
+            teacher.find("#home-waiting li button").send_keys(Keys.ENTER)
+            teacher.expect_text("#home-waiting .total").to_equal(str(count))
+            teacher.expect(lambda: len(self.act("marta", "home")["waiting"])).to_equal(count)
+        self.assertEqual([each for each in teacher.console_errors() if "api/login" not in each], [])
+
+    def test_a_pupil_sees_every_class_at_once_and_offline(self):
+        for name in ("Química", "Física", "História", "Biologia", "Cálculo"):
+            self.create_class(name)
+            self.act("marta", "publish", channel=name, message=f"Aula de {name} cancelada!")
+        for number in range(4):
+            self.act("marta", "publish", channel="Cálculo", message=f"Lista {number}")
+        self.act("marta", "set", channel=self.questions["Física"], setting="anonimas", value=True)
+        self.ask("bia", "Cálculo", "Quando sai a nota?")
+        relay = Relay(self.page)
+        self.addCleanup(relay.stop)
+        pupil = self.person("bia", size=PHONE)
+        pupil.page = relay
+        pupil.log_in_with_password(PASSWORD)
+        oldest = "#home-announcements li:last-child"
+        pupil.expect_text(oldest).to_contain("Aula de Química")
+        self.assertTrue(pupil.run(IS_IN_VIEW, pupil.find(oldest)))
+
+        self.ask("bia", "Física", "Meu segredo", "ask_anonymously")
+        self.ask("marta", "Física", "Seu segredo está guardado.", reply=1)
+        self.ask("marta", "Cálculo", "Sexta.", reply=1)
+        pupil.find("#home-mine .answered")
+        pupil.find("#home-anonymous")
+        pupil.expect_text("#home").not_to_contain("segredo")
+        self.check_screen(pupil, "home-pupil")
+        pupil.find("#home-anonymous").click()
+        wait_for_texts(pupil, MINE, ["Meu segredo", "Quando sai a nota?"])
+
+        pupil.wait_until(
+            lambda: pupil.run("return Boolean(navigator.serviceWorker.controller)"), "the worker"
+        )
+        pupil.run(HIDE)
+        pupil.expect(lambda: pupil.run(STORED)).to_contain("guardado")
+        relay.cut()
+        pupil.open()
+        wait_for_texts(pupil, MINE, ["Quando sai a nota?"])
+        pupil.find(f"{oldest} a").click()
+        pupil.wait_for_posts(["Aula de Química cancelada!"])
+        pupil.driver.back()
+        pupil.find("#home-notice")
+        pupil.expect_text("#home-announcements").not_to_contain("Química")
+        pupil.find(MINE).click()
+        pupil.wait_for_posts(["Quando sai a nota?", "Sexta."])
