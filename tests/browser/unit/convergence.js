@@ -97,7 +97,7 @@ class Page {
       this.store.onChange((change) => conversation.follow(change));
       conversation.start();
     }
-    this.lists = ['all', 'open'].map(
+    this.lists = ['all', 'open', 'unanswered'].map(
       (view) => new ThreadList(this.store, 'geral', view, () => {}),
     );
     for (const list of this.lists) this.store.onChange((change) => list.follow(change));

@@ -34,7 +34,6 @@ export class ThreadList {
   /** @type {string[]} */
   #administrators = [];
   #wanted;
-  /** @type {(root?: number) => Post | undefined} */ findElsewhere = () => undefined;
   /** The channel's last imported post, as far as the list has it. */
   #imported = 0;
   #isExpired = false;
@@ -226,7 +225,7 @@ export class ThreadList {
     const thread = this.#find(root);
     if (!thread && this.view === 'unanswered') {
       if (question && summary) return this.#add(question, summary);
-      if (outdated || this.findElsewhere(root)?.user === reply.user) return this.#expire();
+      if (outdated) return this.#expire();
     }
     // A thread whose first post is deleted is listed again once it has a reply.
     if (!root || (!thread && !this.onlyOpen && this.#isInRange(root))) return this.#expire();

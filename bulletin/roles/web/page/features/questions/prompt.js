@@ -1,8 +1,9 @@
 // @ts-check
 // The line below a question's replies. It asks the asker "Did this answer it?", and then shows the state.
+// It lets the staff return an answered question to the queue.
 
 import { element, find } from '../../basics/dom.js';
-import { isByMember, promptFor } from '../../model/questions.js';
+import { isByMember, promptFor, stateOf } from '../../model/questions.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
 
@@ -43,8 +44,10 @@ export class QuestionPrompt {
     if (!thread || !isByMember(thread.post, moderators)) return this.hide();
     const { post } = thread;
     if (!board.isOwn(post)) {
-      this.#line.hidden = true;
-      return this.followUp.offer(board.hasLevel22 && !post.resolved ? 'staff' : undefined);
+      if (!board.hasLevel22 || post.resolved) return this.hide();
+      this.followUp.offer('staff');
+      this.#waiting.onclick = () => this.sender.setOutcome(post, 'waiting');
+      return this.#draw(atEnd && stateOf(thread) === 'answered' && 'isAnswered');
     }
     const replies = items.filter((each) => each.responde && !each.deleted && !board.isBlocked(each));
     if (!post.resolved && !thread.answered && replies.every(board.isOwn)) return this.hide();
@@ -53,8 +56,7 @@ export class QuestionPrompt {
     const answer = last && !board.isOwn(last) && !this.#declined.has(last.clock) ? last : undefined;
     this.#solved.onclick = () => this.sender.setOutcome(post, 'solved');
     this.#waiting.onclick = () => this.#decline(thread, last);
-    if (atEnd) this.#draw(promptFor(thread, answer, moderators));
-    else this.#line.hidden = true;
+    this.#draw(atEnd && promptFor(thread, answer, moderators));
   }
 
   /**
@@ -69,18 +71,22 @@ export class QuestionPrompt {
     find('text')?.focus();
   }
 
-  /** @param {ReturnType<typeof promptFor>} prompt */
+  /** @param {ReturnType<typeof promptFor> | 'isAnswered' | false} prompt */
   #draw(prompt) {
     const [line, solved, waiting] = [this.#line, this.#solved, this.#waiting];
     if (!line.hidden && line.dataset.prompt === prompt) return;
     const [asks, focused] = [prompt === 'didItAnswer', document.activeElement];
-    line.hidden = false;
+    line.hidden = !prompt;
+    if (!prompt) {
+      if (line.contains(focused)) find('scroller')?.focus();
+      return;
+    }
     line.dataset.prompt = prompt;
     this.#text.textContent = say(prompt);
     solved.textContent = say(asks ? 'yes' : 'solved');
-    waiting.textContent = say(asks ? 'no' : 'needHelp');
+    waiting.textContent = say(asks ? 'no' : prompt === 'isAnswered' ? 'requeue' : 'needHelp');
     solved.classList.toggle('outlined', !asks);
-    solved.hidden = prompt === 'isResolved';
+    solved.hidden = prompt === 'isResolved' || prompt === 'isAnswered';
     waiting.hidden = prompt === 'isWaiting';
     if (focused === solved && solved.hidden) waiting.focus();
     if (focused === waiting && waiting.hidden) solved.focus();

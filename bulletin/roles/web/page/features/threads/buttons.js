@@ -80,14 +80,13 @@ export class ThreadButtons {
   /** @param {import('../../model/questions.js').Thread} thread */
   #showHeading(thread) {
     const { post, post: { accepted } } = thread;
-    const version = previewKey(post, post.deleted, stateOf(thread), accepted, post.accepted_by);
+    const version = previewKey(post, post.deleted, stateOf(thread), accepted);
     if (version === this.#version) return;
     this.#version = version;
     this.#title.replaceChildren(titleOf(post));
-    const tag = stateTag(thread);
-    this.#state.replaceChildren(!(tag && accepted) ? tag : element('button',
+    this.#state.replaceChildren(!accepted ? stateTag(thread) : element('button',
       { type: 'button', className: 'plain', title: say('toAnswer'), onclick: () => this.hooks.look(accepted) },
-      tag, icon(DOWN)));
+      icon(DOWN), say('answer')));
   }
 
   /** @param {Post} post */

@@ -56,7 +56,8 @@ export class ThreadPane {
       { type: 'button', id: `threads-${view}`, className: 'plain', onclick: () => this.#filter(view) },
       say(FILTERS[view][0])),
   );
-  #start = element('a', { id: 'threads-new' }, icon(PLUS), say('start'));
+  #start = element('a', { id: 'threads-new', title: say('start') },
+    icon(PLUS), element('span', {}, say('start')));
   #allRead = element('button', {
     type: 'button', id: 'threads-read', className: 'plain icon', hidden: true,
     title: say('markRead'), 'aria-label': say('markRead'), onclick: () => this.#markAllRead(),
@@ -161,7 +162,6 @@ export class ThreadPane {
     const channel = this.list?.channel ?? '';
     const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
     queue.show(moderates && board.hasLevel21 ? channel : '', current);
-    if (queue.list) queue.list.findElsewhere = (root) => this.rootAt(root);
     // A team's incidents are often begun by bots or owners. Those never wait, so it needs the open threads.
     const offered = board.spaces.has(channel) && board.hasLevel21
       ? ['unanswered', 'all', queue.list ? 'unconfirmed' : 'mine']

@@ -45,6 +45,7 @@ export const say = sentenceTable({
   unfollowed: 'You no longer follow this thread.',
   resolve: 'Resolve',
   reopen: 'Reopen',
+  answer: 'Answer',
   toAnswer: 'Go to the answer',
 }, {
   kind: 'Tipo de canal',
@@ -89,5 +90,6 @@ export const say = sentenceTable({
   unfollowed: 'Você deixou de seguir este tópico.',
   resolve: 'Resolver',
   reopen: 'Reabrir',
+  answer: 'Resposta',
   toAnswer: 'Ir para a resposta',
 });
