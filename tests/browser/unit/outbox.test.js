@@ -88,8 +88,9 @@ test("a question's state waits for an uploading reply, and goes if its reply is 
   const done = new Promise((resolve) => (finish = resolve));
   t.mock.method(outbox.uploads, 'persist', () => {});
   outbox.uploads.all.set('key', { content: new Blob(['x']), done });
-  const follows = outbox.add({ to: '#geral', chain: 1, text: 'reply', files: [{ id: '' }], uploads: ['key'] });
-  outbox.add({ name: '#geral', operation: 'keep_waiting', target: { seq: 1 }, text: 'with the reply', follows });
+  const follows =
+    outbox.add({ to: '#geral', chain: 1, text: 'reply', files: [{ id: '' }], uploads: ['key'] });
+  outbox.add({ name: '#geral', operation: 'keep_waiting', target: { seq: 1 }, text: 'its state', follows });
   outbox.add({ name: '#geral', operation: 'resolve', target: { seq: 1 }, text: 'later' });
   outbox.add({ name: '#geral', operation: 'resolve', target: { seq: 2 }, text: 'elsewhere' });
   await outbox.flush();

@@ -100,7 +100,7 @@ test('repeated reloads slow down only in a crowd, and only while their cause las
   assert.ok((await reloadsIn(5, true)) >= 1);
 });
 
-test('the queue follows the summaries in events, and reloads only if a busy board leaves one out', async (t) => {
+test('the queue follows the summaries in events, and reloads only if one is missing', async (t) => {
   const { list, after } = await openList(t, 100, 'unanswered');
   const summary = (since) => ({ replies: 2, last: 102, answered: true, waiting_since: since });
   assert.deepEqual(await after(
@@ -109,7 +109,8 @@ test('the queue follows the summaries in events, and reloads only if a busy boar
     { event: 'edit', post: post(99), summary: summary(99) },
   ), []);
   assert.deepEqual(list.threads.map((thread) => [thread.post.seq, thread.replies]), [[99, 2], [7, 2]]);
-  for (const change of [{ event: 'post', post: reply(104, 8), outdated: true }, { event: 'edit', post: post(99) }]) {
+  const outdated = { event: 'post', post: reply(104, 8), outdated: true };
+  for (const change of [outdated, { event: 'edit', post: post(99) }]) {
     assert.ok((await after(change)).includes('unanswered'));
   }
 });

@@ -369,7 +369,8 @@ export class Chat {
     posts.map(apply);
     if (chain?.root) chain.root = apply(chain.root);
     const loaded = [...posts.items, chain?.root].find((post) => post && isSamePost(post, target));
-    if (loaded && ['edit', 'delete', 'resolve', 'accept', 'keep_waiting'].includes(operation)) conversation.readAgain(loaded).catch(ignoreRefusal);
+    const revises = ['edit', 'delete', 'resolve', 'accept', 'keep_waiting'].includes(operation);
+    if (loaded && revises) conversation.readAgain(loaded).catch(ignoreRefusal);
     if (edit) this.hint.check(name, edit.text, this.#corrector(edit));
   }
 
@@ -542,7 +543,8 @@ export class Chat {
       this.threads.show(chain?.first);
       const { moderates, contactNotice } = this.topic;
       const thread = this.threads.threadOf(chain?.root);
-      this.threadButtons.show(chain?.root, { isThreaded, moderates, isReadOnly: Boolean(contactNotice) }, thread);
+      this.threadButtons.show(chain?.root,
+        { isThreaded, moderates, isReadOnly: Boolean(contactNotice) }, thread);
       this.prompt.show(this.threadButtons.mayResolve ? thread : undefined, conversation.posts);
       find('new-poll').hidden = conversation.name[0] !== '#';
       showHeading(this.board, conversation, this.composer); // the title may have changed

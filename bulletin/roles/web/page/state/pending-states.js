@@ -44,6 +44,7 @@ export class PendingStates {
     const changes = [...this.#confirmed, ...unsent].filter(({ target }) => isSamePost(target, post));
     const waits = board.hasLevel22 && changes.some(reopens)
       && isByMember(post, board.details.get(post.channel ?? '')?.moderators ?? []);
-    return { ...thread, post: withChanges(post, changes, board.user), ...(waits && { waiting_since: post.seq }) };
+    const since = waits ? post.seq : thread.waiting_since;
+    return { ...thread, post: withChanges(post, changes, board.user), waiting_since: since };
   }
 }

@@ -122,7 +122,7 @@ export class Composer {
       draft: () => this.draft,
       bytesMax: () => board.settings.arquivo_max,
       attach: (file) => this.attachments.add([file]),
-      submit: () => this.#submit(this.drafts.get(this.draft).outcome), // resumes after the recording has ended
+      submit: () => this.#submit(this.drafts.get(this.draft).outcome), // once the recording has ended
       focus: () => this.focus(),
     });
     await this.voice.start();
@@ -268,7 +268,8 @@ export class Composer {
   #submit(outcome = this.followUp.defaultOutcome) {
     const { draft, editing } = this;
     if (this.completion.pending) {
-      this.completion.pending.then(() => draft === this.draft && editing === this.editing && this.#submit(outcome));
+      this.completion.pending.then(() =>
+        draft === this.draft && editing === this.editing && this.#submit(outcome));
       return;
     }
     if (editing) {

@@ -21,7 +21,8 @@ export class FollowUpOptions {
   #choice = element('label', { className: 'tick', hidden: true }, this.#keeps, say('keepWaiting'));
   #solved = element('button', { type: 'button', id: 'send-solved' }, say('solved'));
   #waiting = element('button', { type: 'button', id: 'send-waiting' }, say('needHelp'));
-  #buttons = element('div', { id: 'send-as', role: 'group', 'aria-labelledby': 'send-as-label', hidden: true },
+  #buttons = element('div',
+    { id: 'send-as', role: 'group', 'aria-labelledby': 'send-as-label', hidden: true },
     element('span', { id: 'send-as-label', className: 'muted' }, say('sendAs')), this.#solved, this.#waiting);
   /** @type {Offer | undefined} */
   #offer;

@@ -12,7 +12,7 @@ export class QuestionPrompt {
   #solved = element('button', { type: 'button', id: 'prompt-solved' });
   #waiting = element('button', { type: 'button', id: 'prompt-waiting', className: 'outlined' });
   #line = element('div', { id: 'prompt', hidden: true }, this.#text, this.#solved, this.#waiting);
-  /** The clocks of the replies that didn't help. Saying so changes nothing in a question that waits already. */
+  /** The clocks of the replies that didn't help. Saying so changes nothing in a waiting question. */
   #declined = new Set();
 
   /**

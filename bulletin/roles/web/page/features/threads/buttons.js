@@ -84,9 +84,9 @@ export class ThreadButtons {
     if (version === this.#version) return;
     this.#version = version;
     this.#title.replaceChildren(titleOf(post));
+    const onclick = () => accepted && this.hooks.look(accepted);
     this.#state.replaceChildren(!accepted ? stateTag(thread) : element('button',
-      { type: 'button', className: 'plain', title: say('toAnswer'), onclick: () => this.hooks.look(accepted) },
-      icon(DOWN), say('answer')));
+      { type: 'button', className: 'plain', title: say('toAnswer'), onclick }, icon(DOWN), say('answer')));
   }
 
   /** @param {Post} post */

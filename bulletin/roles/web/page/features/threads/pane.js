@@ -145,7 +145,7 @@ export class ThreadPane {
     return this.#threadAt(seq)?.post;
   }
 
-  /** @param {Post} [root] Returns its thread, with the user's pending changes. A missing summary is loaded. */
+  /** @param {Post} [root] Returns its thread, with pending changes. A missing summary is loaded. */
   threadOf(root) {
     const { board, list } = this;
     if (!root || !list) return undefined;
@@ -199,7 +199,8 @@ export class ThreadPane {
     const forUser = [...board.unread.mentions(`#${list.channel}`).values()];
     const unsent = this.outbox.changes();
     const threads = this.#matching(list).map((thread) => this.states.apply(thread, unsent));
-    const cards = [...this.#waiting(list), ...threads.map((thread) => this.#card(list.channel, thread, forUser))];
+    const cards =
+      [...this.#waiting(list), ...threads.map((thread) => this.#card(list.channel, thread, forUser))];
     this.#anchor.keep(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
       updateCard(item, card, board);
       item.firstElementChild?.setAttribute('aria-current', `${card.thread.post.seq === current}`);

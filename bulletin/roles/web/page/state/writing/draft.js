@@ -107,5 +107,6 @@ export function toEntry(draft, { place, user, staff }) {
   if (title) return entry;
   // The root's author isn't mentioned, or every reply would notify them, even after they stopped following.
   const reply = answered ? numberOf(answered) : root;
-  return { ...entry, text: withMention(text, answered, user), reply, chain: root, ...(outcome && { outcome }) };
+  return { ...entry, text: withMention(text, answered, user), reply, chain: root,
+    ...(outcome && { outcome }) };
 }

@@ -24,8 +24,8 @@ import { Uploads } from './uploads.js';
  * @typedef {{id: string, requestId?: string, time: number, board?: string, mayHaveArrived?: boolean}} Stamp
  * @typedef {NewPost & Stamp} PostEntry
  * @typedef {import('../../model/pending.js').PostChange} PostChange
- * @typedef {PostChange & Stamp & {name: string, edit?: Edit, follows?: string}} ChangeEntry `follows` is the id
- *   of the reply that it was sent with.
+ * @typedef {PostChange & Stamp & {name: string, edit?: Edit, follows?: string}} ChangeEntry `follows` is
+ *   the id of the reply that it was sent with.
  * @typedef {import('./edits.js').Edit} Edit
  * @typedef {PostEntry | ChangeEntry} Entry
  */

@@ -1,5 +1,5 @@
 // @ts-check
-// The tag of an accepted answer. The asker's choice gets neither colour nor check mark, since it may be wrong.
+// The tag of an accepted answer. The asker's choice gets no colour or check mark, since it may be wrong.
 
 import { element, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
