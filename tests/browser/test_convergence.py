@@ -161,6 +161,8 @@ class ConvergenceTests(FeedTestCase):
                 ("edit", who | post | {"message": text + mention}),
                 ("delete", who | post),
                 *[("resolve", self.ana | post | {"remove": rng.random() < 0.4})] * 2,
+                ("keep_waiting", who | post | {"remove": rng.random() < 0.2}),
+                ("accept", who | post | {"remove": rng.random() < 0.3}),
                 ("follow", self.bia | post | {"remove": not flag}),
                 ("mark_thread", self.bia | post | {"thread": rng.choice((0, 1, seq))}),
                 ("message", who | {"to": other, "message": text}),

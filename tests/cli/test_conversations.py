@@ -66,6 +66,7 @@ class ThreadTests(ConversationTestCase):
         self.assertIn("✓", self.run_as("eva", "history geral")[1])
         self.run_as("ana", "resolve geral 1 --remove")
         self.assertEqual(self.values("seq", "eva", "thread geral --unresolved"), [1, 2])
+        self.assertIn("waiting", self.run_as("eva", "thread geral --before 2")[1])
 
     def test_replies_are_mentions_while_the_thread_is_followed(self):
         self.run_as("ana", "publish geral um")

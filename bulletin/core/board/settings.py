@@ -669,6 +669,15 @@ REACTION: Final = declare("reacao", Scope.POST, Key.OTHER, internal(int),
     personal=[Personal(Place.KEY_SUFFIX, export={}, key_label="emoji")])
 """The Lamport clock of each `StoredReaction`."""
 
+BY_STAFF: Final = "staff"
+BY_ASKER: Final = "asker"
+
+# Batches remove values in the order of declaration, and this one must not outlast RESOLVED.
+ACCEPTED_BY: Final = declare("aceita_por", Scope.CHANNEL, Key.SEQ, internal(str),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=22,
+    personal=[])
+"""`BY_STAFF` or `BY_ASKER`, for this question's accepted answer. A name would reveal an anonymous asker."""
+
 RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
 """The thread that begins with this post is resolved. The value is its accepted answer's ``seq``, or True."""
@@ -678,15 +687,7 @@ WAITING: Final = declare("em_espera", Scope.CHANNEL, Key.SEQ, internal(int),
     personal=[])
 """The channel's last ``seq`` when this question was kept waiting. Only a later staff reply answers it."""
 
-BY_STAFF: Final = "staff"
-BY_ASKER: Final = "asker"
-
-ACCEPTED_BY: Final = declare("aceita_por", Scope.CHANNEL, Key.SEQ, internal(str),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=22,
-    personal=[])
-"""`BY_STAFF` or `BY_ASKER`, for this question's accepted answer. A name would reveal an anonymous asker."""
-
-QUESTION_STATE: Final = frozenset({RESOLVED, WAITING, ACCEPTED_BY})
+QUESTION_STATE: Final[frozenset[str]] = frozenset({RESOLVED, WAITING, ACCEPTED_BY})
 
 ASKER: Final = declare("autor_anonimo", Scope.CHANNEL, Key.SEQ, record(Asker),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=21,

@@ -135,14 +135,15 @@ def unsettled(connection: apsw.Connection, kept_at: Mapping[int, int], staff: It
 
     :param kept_at: maps each root to the ``seq`` up to which staff replies don't answer it.
     """
-    statement = """WITH staff AS MATERIALIZED (SELECT value FROM json_each(?2))
-        SELECT json_group_array(question.key) FROM json_each(?1) AS kept
-        CROSS JOIN clocks AS question ON question.key = CAST(kept.key AS INTEGER)
-        WHERE (SELECT reply.author != question.author AND reply.key & ?3 > kept.value
+    # Most threads end with a staff reply, so the asker is looked up only where needed.
+    asker = "(SELECT author FROM clocks WHERE clocks.key = 0 + kept.key)"
+    statement = f"""WITH staff AS MATERIALIZED (SELECT value FROM json_each(?2))
+        SELECT json_group_array(0 + kept.key) FROM json_each(?1) AS kept
+        WHERE (SELECT author IN staff AND reply.key & ?3 > kept.value
             FROM replies AS reply INDEXED BY undeleted_replies
-            WHERE reply.root = question.key AND NOT reply.deleted
-                AND (reply.author = question.author OR authenticated AND reply.author IN staff)
-            ORDER BY reply.key DESC LIMIT 1) IS NOT TRUE AND question.author NOT IN staff"""
+            WHERE reply.root = 0 + kept.key AND NOT deleted
+                AND (authenticated AND author IN staff OR author = {asker})
+            ORDER BY reply.key DESC LIMIT 1) IS NOT TRUE AND {asker} NOT IN staff"""
     keys: Any = connection.execute(statement, (json.dumps(kept_at), json.dumps(list(staff)), SEQ_MAX)).get
     return list(json.loads(keys))
 

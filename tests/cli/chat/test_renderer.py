@@ -54,6 +54,16 @@ class RendererTests(SynchronousTestCase):
         self.make_renderer(None).post(post())
         self.assertEqual(self.output.lines, ["geral #3 2023-11-14 22:13:20 L103 bia: oi"])
 
+    def test_each_change_of_a_resolution_is_shown_once(self):
+        shown = set()
+        for accepted, by in (0, ""), (4, ""), (4, "asker"), (4, "staff"), (5, "staff"):
+            question = attrs.evolve(post(), resolved=True, accepted=accepted, accepted_by=by)
+            self.assertTrue(self.renderer.has_new_resolution(question))
+            shown.add(self.lines(question)[-1])
+            self.assertFalse(self.renderer.has_new_resolution(question))
+        self.assertEqual(len(shown), 5)
+        self.assertTrue(self.renderer.has_new_resolution(post()))
+
     def test_imitator_gets_neither_the_badge_nor_the_label_of_an_administrator(self):
         self.renderer.known_names.set_display_name("prof", "Márcia", is_removed=False)
         official = attrs.evolve(post(user="prof"), by_administrator=True)

@@ -84,6 +84,24 @@ class LevelTests(BoardTestCase):
             self.restart(*self.board.servers)
             self.assertEqual(ask("space_members", token=ana, space="7A")["owners"], owners)
 
+    def test_questions_get_their_new_states_only_after_the_upgrade(self):
+        self.form(21)
+        ask = self.board.ask
+        ana = {"channel": "duvidas", "token": ask("login", user="ana", password="segredo")["token"]}
+        ask("channel", **ana, threads=True)
+        ask("publish", user="bia", channel="duvidas", message="Como?")
+        ask("publish", **ana, message="Assim", reply=1)
+        for level, is_new in (21, False), (NEW, True):
+            self.assert_level(level)
+            self.assertEqual("home" in ask("unread", **ana, final=True), is_new)
+            for operation in "home", "keep_waiting":
+                self.assertEqual("erro" not in ask(operation, **ana, seq=1), is_new)
+            ask("accept", **ana, seq=2)
+            self.assertEqual("accepted_by" in ask("history", **ana)["messages"][0], is_new)
+            ask("resolve", **ana, seq=1, remove=True)
+            self.assertEqual(bool(ask("unanswered", **ana)["messages"]), is_new)
+            self.restart(*self.board.servers)
+
     def test_one_server_holds_the_upgrade_until_the_operator_finishes_it(self):
         first, *others = self.board.servers
         self.restart(first, holds_upgrade=True)
