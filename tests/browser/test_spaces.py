@@ -99,6 +99,10 @@ class TermTests(BrowserCase):
         for letter in "ABCDEFGH":
             self.write("root", "create_space", space=f"7{letter}", moderators=["marta"])
         self.write("root", "publish", channel="7H", message="Aula cancelada!")
+        self.write("root", "create_link", kind="join", space="7A", key="k" * 22)
+        self.register("bia", invite="k" * 22)
+        self.write("bia", "join_space", key="k" * 22)
+        self.write("bia", "publish", channel="7A-duvidas", message="Cai na prova?")
         teacher.open("/#7A")
         log_in(teacher)
         teacher.find("#space-tabs [aria-current]").send_keys(Keys.ARROW_RIGHT)
@@ -110,6 +114,7 @@ class TermTests(BrowserCase):
         wait_for_texts(teacher, OPEN_TAB, ["7B", "Avisos"])
 
         click(teacher, "#menu:has(#elsewhere:not([hidden]))")
+        teacher.expect_text(".space[data-key='7A'] small").to_contain("1")
         row, lists = teacher.find(".space[data-key='7H'] .unread").rect, teacher.find("#lists").rect
         self.assertLessEqual(row["y"] + row["height"], lists["y"] + lists["height"])
         click(teacher, ".space[data-key='7A'] .draft")

@@ -25,7 +25,7 @@ export class ChannelSections {
    * @param {import('../../state/store.js').Store} board
    * @param {(list: Element | null, channels: string[]) => void} fill
    * @param {() => void} redraw
-   * @param {import('./space-rows.js').Waiting} [waiting]
+   * @param {import('./space-rows.js').Waiting} waiting
    */
   constructor(board, fill, redraw, waiting) {
     this.waiting = waiting;

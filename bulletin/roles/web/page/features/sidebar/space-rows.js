@@ -29,7 +29,7 @@ const newRow = () => element('li', { className: 'space' }, element('a', {},
  * @param {SpaceGroup[]} spaces
  * @param {import('../../state/store.js').Store} board
  * @param {string} current The open conversation.
- * @param {Waiting} [waiting]
+ * @param {Waiting} waiting
  */
 export function showSpaceRows(list, spaces, board, current, waiting) {
   const drafted = withDrafts(board).filter((name) => name !== current);
@@ -51,7 +51,7 @@ export function showSpaceRows(list, spaces, board, current, waiting) {
       face.textContent = initials(name);
       face.style.setProperty('--hue', `${hue(key)}`);
     }
-    const queues = waiting ? channels.map(waiting) : [];
+    const queues = channels.map(waiting);
     const count = queues.reduce((sum, each) => sum + each.count, 0);
     const isCut = queues.some((each) => each.isCut);
     const note = count ? say('waiting', { count: isCut ? `${count}+` : count }) : '';
