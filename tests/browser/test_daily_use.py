@@ -114,12 +114,12 @@ class DailyUseTests(BrowserCase):
         marta.press(Keys.ENTER)
         marta.expect_text("#home-mentions .context").to_contain("chapter 4")
         self.check_screen(marta, "home")
-        marta.press(Keys.ARROW_DOWN, Keys.ENTER)
+        marta.press(Keys.END, Keys.ENTER)
         marta.find(".post.found")
-        marta.wait_until_gone("#home-open .count")
+        marta.expect_text("#home-open .count").to_equal("2")  # an announcement and a private message
         marta.find("[href='#@sam'] .draft")
         marta.expect_text("[href='#@sam'] .last-line").to_contain("Yes")
-        marta.press("It is.", Keys.ENTER, Keys.ESCAPE)
+        marta.press("It is.", Keys.ENTER)
         marta.wait_for_posts(["It is."])
 
         self.reach("#search-open")
