@@ -9,7 +9,7 @@ reopened it:
 - ``board``: the reference and three servers, one of which replaced another, all killed during writes. It
   includes a user's session files with two unsent messages.
 - ``etcd``: one server and the etcd that holds its log, both killed.
-- ``backup``: a file written by ``bulletin-admin backup``.
+- ``backup``: a file written by ``bulletin-admin backup``. From format 22, its contact rule is a restriction.
 - ``incremental``: a directory after two runs of ``bulletin-admin backup --to``; only with ``--incremental``.
 """
 
@@ -20,6 +20,7 @@ import signal
 import tarfile
 import tempfile
 from argparse import ArgumentParser
+from contextlib import nullcontext
 from pathlib import Path
 
 from bulletin.torture.cluster import ProcessCluster
@@ -28,7 +29,9 @@ from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
 from tests.recorded.question_data import add_question_data
 from tests.recorded.recorded_board import NOTES, RecordedBoard
+from tests.recorded.safety_data import add_mail_data, add_safety_data, restricted_contact
 from tests.recorded.sample_data import (
+    ACCOUNTS,
     ADMINISTRATOR,
     CHAT,
     GENERAL,
@@ -44,6 +47,8 @@ from tests.recorded.sample_data import (
     session_environment,
 )
 from tests.recorded.school_data import add_school_data
+from tests.recorded.stored_settings import REQUIRED_SETTINGS
+from tests.support.smtp_server import SmtpServer, parse_mail
 
 EXCLUDED_FILES = ("control", "lock", "ballast", "logs")
 """Files left out of an archive: those recreated at each start, and large ones without content."""
@@ -67,7 +72,9 @@ class Recorder:
 
     def record_board_and_backup(self):
         folder = self.scratch / "board"
-        board = ProcessCluster(folder)
+        board, smtp = ProcessCluster(folder), SmtpServer(self.scratch)
+        for server in board.servers:
+            server.environment |= smtp.environment
         try:
             self.start(board)
             people = SampleUsers(board)
@@ -83,14 +90,20 @@ class Recorder:
                 add_school_data(people, ADMINISTRATOR, board.data(board.servers[0]) / "control")
             if people.supports("unanswered"):
                 add_question_data(people)
+            if people.supports("list_trash"):
+                add_safety_data(people, ADMINISTRATOR)
+                self.use_mail(board, people, smtp)
+                people.notes["settings"] = REQUIRED_SETTINGS
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()
-            self.admin(board, "backup", backup / "backup")
+            with restricted_contact(people, ADMINISTRATOR) if "safety" in people.notes else nullcontext():
+                self.admin(board, "backup", backup / "backup")
             (backup / NOTES).write_text(json.dumps(people.notes))
             self.record_sessions(board, people)
         finally:
             board.destroy()
+            smtp.stop()
         self.check_killed_in_time(board)
         (folder / NOTES).write_text(json.dumps(people.notes))
         people.close()
@@ -115,6 +128,16 @@ class Recorder:
         chat = self.scratch / "chat.txt"
         chat.write_text("25/12/2024 19:02 - Gabi: Feliz Natal, @bia\n")
         self.admin(board, "import", chat, "--channel", "importado", "--yes")
+
+    def use_mail(self, board, people, smtp):
+        people.set(ADMINISTRATOR, "pagina", "https://board.invalid")
+        self.admin(board, "mail", "on", "--times", "07:00", "--zone", "America/Sao_Paulo")
+        add_mail_data(
+            people,
+            READER,
+            ACCOUNTS[READER],
+            lambda: [parse_mail(each.content).get_content() for each in smtp.envelopes],
+        )
 
     def replace(self, board):
         """Replace the first server with a new one."""
@@ -193,6 +216,8 @@ class Recorder:
             seen = opened.observe()
         finally:
             opened.close()
+        missing = [setting for setting, rows in seen.get("settings", {}).items() if not rows]
+        assert not missing, f"add sample data for these settings: {missing}"
         (self.target / f"{name}.json").write_text(f"{format_json(seen)}\n")
 
 

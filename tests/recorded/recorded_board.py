@@ -23,6 +23,7 @@ from tests.recorded.sample_data import (
     log_reader_in,
     session_environment,
 )
+from tests.recorded.stored_settings import read_settings
 
 NOTES = "notes.json"
 
@@ -65,7 +66,10 @@ class RecordedBoard:
     def observe(self):
         """Start the board and return everything that its users can see."""
         self.board.start()
-        seen = self.people.observe()
+        seen = {}
+        if names := self.people.notes.get("settings"):
+            seen["settings"] = read_settings(self.board.data(self.board.servers[0]), names)
+        seen |= self.people.observe()
         if (self.board.folder / "state").exists():
             seen["session"] = self.resume_session()
         return seen

@@ -17,6 +17,7 @@ from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.raw_client import RawClient
 from bulletin.torture.waiting import until
 from tests.recorded.question_data import observe_question_data
+from tests.recorded.safety_data import observe_safety_data
 from tests.recorded.school_data import observe_school_data
 
 TIMEOUT_SECONDS = 60.0
@@ -111,10 +112,15 @@ class SampleUsers:
     def write(self, user, operation, **fields):
         """Send a write request, assert that it succeeds and record it in the notes."""
         fields["id"] = f"{len(self.notes['requests']) + 1}-{operation}"
+        reply = self.write_unnoted(user, operation, **fields)
+        self.notes["requests"].append([user, operation, fields, reply])
+        return reply
+
+    def write_unnoted(self, user, operation, **fields):
+        """Send a write request that will not be repeated, and assert that it succeeds."""
         reply = self.call(user, operation, **fields)
         if reply["status"] == "erro":
             raise AssertionError(f"{operation} {fields}: {reply}")
-        self.notes["requests"].append([user, operation, fields, reply])
         return reply
 
     def set(self, user, setting, value, channel=None, which=None):
@@ -311,6 +317,8 @@ class SampleUsers:
             seen["school"] = observe_school_data(self, ADMINISTRATOR)
         if "questions" in self.notes:
             seen["questions"] = observe_question_data(self)
+        if "safety" in self.notes:
+            seen["safety"] = observe_safety_data(self, ADMINISTRATOR)
         # A repeated request must get its original reply, with the same receipt and sequence number.
         seen["answered anew"] = [
             [fields["id"], reply, again]

@@ -65,5 +65,5 @@ for _version in VERSIONS:
     _add_test("backup", _version)
 for _version in ("2834dba", "deec4b4c", *VERSIONS[VERSIONS.index("format-15") :]):
     _add_test("etcd", _version, ETCD)
-for _version in ("format-11", "format-20", "format-21"):
+for _version in ("format-11", *VERSIONS[VERSIONS.index("format-20") :]):
     _add_test("incremental", _version)
