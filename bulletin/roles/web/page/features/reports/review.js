@@ -8,6 +8,7 @@ import { element } from '../../basics/dom.js';
 import { language, say as sayCommon } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
 import { PREVIEW, THUMBNAIL, path, scaled, size } from '../../model/files.js';
+import { withSpace } from '../../model/formatting/channel-links.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { displayName } from '../../model/names/directory.js';
@@ -22,7 +23,7 @@ import { formatDays, say } from './sentences.js';
  * @typedef {Pick<Post, 'message' | 'arquivos'> & {
  *   id: number, case: number, reporter: string, reason: string, to_moderators: boolean, channel: string,
  *   in_group: boolean, author: string, accused: string, by_webhook: boolean, posted_at: number, seq: number,
- *   kept_until?: number,
+ *   kept_until?: number, space_title?: string, channel_title?: string,
  * }} Report
  */
 
@@ -126,8 +127,8 @@ export class ReviewDialog {
   #card(reports) {
     const { board } = this;
     const [report] = reports;
-    const { author, accused, channel } = report;
-    const place = channel ? board.shown(`#${channel}`) : say(report.in_group ? 'group' : 'private');
+    const { author, accused } = report;
+    const place = this.#place(report);
     const time = new Date(report.posted_at * 1000)
       .toLocaleString(language, { dateStyle: 'medium', timeStyle: 'short' });
     // Links, not pictures: a reviewer chooses when to look, and the offline cache keeps no copy.
@@ -158,6 +159,12 @@ export class ReviewDialog {
       ...reports.map((each) => this.#reporterLine(each)),
       outcome,
       element('footer', {}, ...actions));
+  }
+
+  /** @param {Report} report The page itself knows only the titles of the user's own spaces. */
+  #place({ channel, in_group: inGroup, space_title: space, channel_title: title }) {
+    if (space && title) return withSpace(`#${readable(title)}`, readable(space));
+    return channel ? this.board.shown(`#${channel}`) : say(inGroup ? 'group' : 'private');
   }
 
   /** @param {Report} report An administrator may review a post of a channel that they can't read. */
