@@ -40,6 +40,8 @@ class Trash:
         elif not accounts.get("lixeira", name):
             return Code.FORBIDDEN if accounts.get("lixeira", self._parent(name)) else Code.NO_SUCH_CHANNEL
         is_owner = requester.is_authenticated and accounts.stored_role(name, requester.user) == "dono"
+        if command.kind == CommandKind.RESTORE and accounts.restricts_contact:
+            is_owner = is_owner and accounts.is_teacher(requester.user)
         if not (is_owner or accounts.moderates(requester, "")):
             return Code.FORBIDDEN
         if refused := accounts.mute_refusal(

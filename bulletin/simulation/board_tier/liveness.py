@@ -5,7 +5,7 @@ from functools import partial
 from typing import Final
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import POLICY, PRIVATE
+from bulletin.core.board.settings import CONTACT_RULE, POLICY, PRIVATE
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.membership import Membership
@@ -98,15 +98,17 @@ def _lift_restrictions(cluster: BoardCluster) -> bool:
     """Open the board to the probe and the readers. Return False if a request found no leader."""
     changes = [
         *[SetProvider("")] * cluster.options.has_sso,
+        *[SetSetting("", CONTACT_RULE, "", "", None)] * cluster.options.has_spaces,
         SetSetting("", POLICY, "", "", None),
         *(SetSetting("", PRIVATE, name, "", None) for name in CHANNELS),
     ]
     opened = [cluster.auditor.administer(cluster.servers[0], change) for change in changes]
     cluster.wait_until(lambda: all(call.outcome for call in opened), 6.0, "L5: an admin request got no reply")
-    # The open policy is forbidden if it overtakes the removal of the provider.
+    # The open policy is forbidden if it overtakes the removal of the provider or the contact rule.
+    overtaken = Reason.SSO_OPEN_POLICY, Reason.CONTACT_OPEN_POLICY
     return not any(
         isinstance(call.outcome, Refusal)
-        and (call.outcome.code is Code.NO_LEADER or call.outcome.reason is Reason.SSO_OPEN_POLICY)
+        and (call.outcome.code is Code.NO_LEADER or call.outcome.reason in overtaken)
         for call in opened
     )
 

@@ -10,12 +10,17 @@ from bulletin.core.board.commands import Command, token_id
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import (
+    ACCOUNTS,
     ARCHIVED,
+    CONTACT_CLASSMATES,
+    CONTACT_RULE,
+    CONTACT_TEACHERS,
     MAY_INVITE,
     MEMBER,
     MODERATOR,
     MUTED,
     OWNER,
+    POLICY,
     PRIVATE,
     REMOVED,
     ROLE,
@@ -63,8 +68,21 @@ class SpaceClient(SimulatedClient):
         if rng.random() < 0.02:
             permission = SetSetting("", MAY_INVITE, "", TEACHER, rng.choice((True, None)))
             self.administer(rng.choice(self._cluster.servers), permission)
+        if rng.random() < 0.03:
+            self._change_contact_rule()
         request = (self._management if manages else self._participation)(user, space, channel, key)
         self.ask(request, None, self._schedule_request, user, self._tokens[user])
+
+    def _change_contact_rule(self) -> None:
+        """Restrict contact, or more often lift that, since it shuts out the clients without a password."""
+        rule = self.rng.choice((CONTACT_CLASSMATES, CONTACT_TEACHERS, *[None] * 4))
+        server = self.rng.choice(self._cluster.servers)
+        changes = [
+            SetSetting("", CONTACT_RULE, "", "", rule),
+            SetSetting("", POLICY, "", "", rule and ACCOUNTS),
+        ]
+        for change in reversed(changes) if rule else changes:  # A restriction excludes the open policy.
+            self.administer(server, change)
 
     def _management(self, user: str, space: str, channel: str, key: str) -> Write:
         rng = self.rng
