@@ -9,7 +9,6 @@ import { reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
 import { anonymityNote } from './follow-up.js';
 import { say } from './sentences.js';
-import { SimilarQuestions } from './similar.js';
 
 export class AskForm {
   /** The conversation whose draft the form shows, or ''. */
@@ -27,7 +26,9 @@ export class AskForm {
   #staffNote = element('p', { className: 'muted' });
   #problem = element('p', { className: 'error', role: 'alert' });
   #submit = element('button', { id: 'ask-send' });
+  /** @type {import('./similar.js').SimilarQuestions | undefined} It is loaded when typing begins. */
   #similar;
+  #hasRequestedSimilar = false;
 
   /**
    * @param {import('../../state/store.js').Store} board
@@ -38,11 +39,10 @@ export class AskForm {
     this.board = board;
     this.drafts = drafts;
     this.conversationWith = conversationWith;
-    this.#similar = new SimilarQuestions(board);
     const fold = element('button', { type: 'button', id: 'ask-fold', className: 'plain icon' }, icon(CLOSE));
     fold.setAttribute('aria-label', (fold.title = say('fold')));
     fold.onclick = () => this.#unfold(false);
-    find('attached')?.before(this.#similar.element, element('div', { id: 'ask-head' }, this.title, fold));
+    find('attached')?.before(element('div', { id: 'ask-head' }, this.title, fold));
     this.#form.append(element('div', { id: 'ask-foot' },
       this.#anonymityNote, this.#staffNote, this.#problem, this.#audience, this.#submit));
     this.title.onclick = () => this.#unfold(true);
@@ -65,15 +65,23 @@ export class AskForm {
 
   /** @param {string} name The open conversation. */
   open(name) {
-    this.#similar.open(name.slice(1));
+    this.#similar?.open(name.slice(1));
     this.#isUnfolded = undefined;
     this.#problem.textContent = '';
+  }
+
+  async #loadSimilar() {
+    this.#hasRequestedSimilar = true;
+    const { SimilarQuestions } = await import('./similar.js');
+    this.#similar = new SimilarQuestions(this.board);
+    find('ask-head')?.before(this.#similar.element);
+    if (this.name) this.show(this.name);
   }
 
   /** @param {boolean} isUnfolded */
   #unfold(isUnfolded) {
     this.#isUnfolded = isUnfolded;
-    if (!isUnfolded) this.#similar.close();
+    if (!isUnfolded) this.#similar?.close();
     this.#problem.textContent = '';
     if (this.name) this.show(this.name);
   }
@@ -98,8 +106,11 @@ export class AskForm {
     this.#form.classList.toggle('asking', Boolean(name));
     this.#form.classList.toggle('folded', Boolean(name) && !this.#isUnfolded);
     this.#anonymityNote.hidden = audience !== 'anonymous';
-    this.#similar.show(name && this.#isUnfolded ? title.value : '');
+    if (name) this.#similar?.open(name.slice(1));
+    this.#similar?.show(name && this.#isUnfolded ? title.value : '');
     if (!name) return;
+    // Asking works without suggestions, so a failure doesn't interrupt the typing.
+    if (title.value && !this.#hasRequestedSimilar) this.#loadSimilar().catch(console.warn);
     const staff = this.#staff(name);
     const isStaff = staff.includes(board.user) || Boolean(board.settings.administrador);
     const offers = {
@@ -155,7 +166,7 @@ export class AskForm {
 
   /** Folds the form after its question was sent. */
   reset() {
-    this.#similar.close();
+    this.#similar?.close();
     this.#isUnfolded = undefined;
   }
 }

@@ -4,6 +4,7 @@
 import { arrange, element } from '../../basics/dom.js';
 import { spread } from '../../basics/spread.js';
 import { inWords } from '../../model/files.js';
+import { QuestionIndex, suggest } from '../../model/similarity.js';
 import { ThreadList } from '../../state/thread-list.js';
 import { newCard, threadAddress, updateCard } from '../threads/card.js';
 import { say } from './sentences.js';
@@ -21,9 +22,7 @@ export class SimilarQuestions {
   #title = '';
   /** @type {ThreadList | undefined} It is loaded when typing begins. */
   #list;
-  /** @type {typeof import('../../model/similarity.js') | undefined} It is loaded with the list. */
-  #ranking;
-  /** @type {import('../../model/similarity.js').QuestionIndex | undefined} */
+  /** @type {QuestionIndex | undefined} */
   #index;
   /** @type {string[]} The version of each question in the index. */
   #indexed = [];
@@ -63,19 +62,13 @@ export class SimilarQuestions {
     const list = new ThreadList(this.board, this.#channel, 'all', () => this.show(), QUESTIONS_FIRST);
     const loadOlder = () => list === this.#list && list.loadOlder(QUESTIONS_MAX - QUESTIONS_FIRST);
     spread(loadOlder, () => this.board.online)();
-    // Asking works without suggestions, so a failure doesn't interrupt the typing.
-    import('../../model/similarity.js').then((ranking) => {
-      this.#ranking = ranking;
-      if (list === this.#list) this.show();
-    }, console.warn);
     return list;
   }
 
   /** @param {string} title */
   #find(title) {
     this.#list ??= this.#load();
-    if (!this.#ranking) return [];
-    this.#index ??= new this.#ranking.QuestionIndex();
+    this.#index ??= new QuestionIndex();
     const readable = this.#list.threads.filter(({ post }) => !post.deleted && !this.board.isBlocked(post));
     const threads = new Map(readable.map((thread) => [`${thread.post.seq} ${thread.post.editada}`, thread]));
     const indexed = new Set(this.#indexed);
@@ -89,6 +82,6 @@ export class SimilarQuestions {
       return [];
     }
     const ranked = this.#index.rank(title).filter(({ number }) => threads.has(this.#indexed[number]));
-    return this.#ranking.suggest(ranked).flatMap((number) => threads.get(this.#indexed[number]) ?? []);
+    return suggest(ranked).flatMap((number) => threads.get(this.#indexed[number]) ?? []);
   }
 }
