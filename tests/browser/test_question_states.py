@@ -47,6 +47,7 @@ class QuestionStateTests(ClassCase):
         pupil.driver.execute_cdp_cmd("Network.enable", {})
         pupil.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*/api/*"]})
         pupil.find("#text").send_keys("E no infinito?")
+        pupil.wait_until_gone("#prompt")
         self.check_screen(pupil, "two-send-buttons")
         pupil.find("#send-waiting").click()
         pupil.find("#thread-state .unanswered")

@@ -49,6 +49,8 @@ export class FollowUpOptions {
     this.#offer = offer;
     const waits = this.defaultOutcome === 'waiting';
     this.#buttons.hidden = !offer || offer === 'staff';
+    // A :has() selector across the list would restyle all posts for each new one.
+    find('prompt')?.classList.toggle('replaced', !this.#buttons.hidden && hasContent(this.#draft));
     this.#choice.hidden = offer ? offer !== 'staff' : !waits; // a restored choice is always visible
     this.#keeps.checked = waits;
     this.#solved.classList.toggle('outlined', waits);
