@@ -22,7 +22,7 @@ from bulletin.core.board.model import Post
 from bulletin.core.board.reading.selections import ForUser
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
-from bulletin.storage.indexes.thread_index import replies_of_others
+from bulletin.storage.indexes.thread_index import replies_of_others, with_replies_of_others
 
 TABLES: Final = (
     """CREATE TABLE recipients (
@@ -124,10 +124,14 @@ def newest(
     }
     to_everyone: Any = connection.execute(_NEWEST_FOR_EVERYONE, bindings).fetchall()
     rows: Any = connection.execute(_NEWEST_FOR_USER, bindings)
-    followed = [
-        _followed(connection, selection, post_key(number, root), post_key(number, after), before)
+    threads = {
+        post_key(number, root): post_key(number, after)
         for number, root, after in selection.following
         if after != UNFOLLOWED and number in channels
+    }
+    followed = [
+        _followed(connection, selection, root, threads[root], before)
+        for root in with_replies_of_others(connection, threads, selection.user)
     ]
     with closing(rows):
         accepted = _accepted(selection, _following(selection), rows)
@@ -202,14 +206,16 @@ def unread(
         candidates = _above(connection, bindings, number, positions.get(number, 0))
         accepted = _accepted(selection, following, candidates)
         sources[number].append((key, root) for key, root, _ in accepted if key > read.get(root, 0))
+    last_read = {}
     for number, root, after in selection.following:
-        if after != UNFOLLOWED:
+        if after != UNFOLLOWED and number in channels:
             first = post_key(number, root)
-            last_read = max(
+            last_read[first] = max(
                 post_key(number, min(max(after, positions.get(number, 0)), SEQ_MAX)), read.get(first, 0)
             )
-            replies = _followed(connection, selection, first, last_read, CLOCK_MAX + 1)
-            sources[number].append(zip((key for _, key in replies), repeat(first)))
+    for first in with_replies_of_others(connection, last_read, selection.user):
+        replies = _followed(connection, selection, first, last_read[first], CLOCK_MAX + 1)
+        sources[first >> SEQ_BITS].append(zip((key for _, key in replies), repeat(first)))
     # A position that is named after a reply means that the user has seen that one.
     turns = deque(
         (post for post in _union(sources[number]) if post[0] > read.get(post[0], 0))

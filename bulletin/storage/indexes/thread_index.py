@@ -156,6 +156,18 @@ def newest_first(connection: apsw.Connection, keys: Iterable[int], *, only_roots
     return list(json.loads(found))
 
 
+def with_replies_of_others(connection: apsw.Connection, threads: Mapping[int, int], user: str) -> list[int]:
+    """Return the roots for which `replies_of_others` can find any. It saves a statement for each other one.
+
+    :param threads: maps each root to the key above which its replies count.
+    """
+    statement = """SELECT json_group_array(0 + thread.key) FROM json_each(?) AS thread WHERE EXISTS (
+        SELECT 1 FROM replies INDEXED BY undeleted_replies
+        WHERE replies.root = 0 + thread.key AND replies.key > thread.value AND author != ? AND NOT deleted)"""
+    keys: Any = connection.execute(statement, (json.dumps(threads), user)).get if threads else "[]"
+    return list(json.loads(keys))
+
+
 def replies_of_others(
     connection: apsw.Connection, root: int, user: str, after: int, before_clock: int
 ) -> Iterator[tuple[int, int, str]]:
