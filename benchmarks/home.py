@@ -83,12 +83,21 @@ async def add_classes(deployment):
     await asyncio.gather(*(add_class(deployment, number) for number in range(CLASSES)))
 
 
+async def wait_for_upgrade(page):
+    async with asyncio.timeout(120):
+        while True:
+            if (await page.ask("unread", write=True, final=True)).get("home"):
+                return
+            await asyncio.sleep(1)
+
+
 async def sample(deployment, samples, *, is_baseline):
     actions = {}
     for role, user in ("teacher", TEACHER), ("pupil", PUPIL):
         page = page_of(deployment, user)
         actions[role, "a channel, other version" if is_baseline else "a channel"] = page.load
         if not is_baseline:
+            await wait_for_upgrade(page)
             actions[role, "Home"] = page.visit
             actions[role, "only the request home"] = partial(page.ask, "home", write=True)
     for act in [*actions.values()] * 6:  # warms the caches of all servers
