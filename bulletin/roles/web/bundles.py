@@ -11,7 +11,6 @@ named imports, ``export`` before ``const``, ``class`` or ``function``, and ``imp
 import posixpath
 import re
 from collections.abc import Iterable, Mapping
-from graphlib import TopologicalSorter
 from typing import Final
 
 _MODULE_SCRIPT: Final = re.compile(r'(?<=<script type="module" src=")[^"]+')
@@ -88,15 +87,22 @@ class _Bundler:
         return name
 
     def _dependencies(self, entry: str) -> Iterable[str]:
-        """Return a module and all that it imports, each after its own imports."""
-        graph: dict[str, list[str]] = {}
-        waiting = [entry]
-        while waiting:
-            path = waiting.pop()
-            if path not in graph:
-                graph[path] = [_resolve(path, match[2]) for match in _IMPORT.finditer(self._texts[path])]
-                waiting += graph[path]
-        return TopologicalSorter(graph).static_order()
+        """Return a module and all that it imports, each after its own imports.
+
+        The order is depth-first, as in a browser. It keeps related modules together, which compresses better.
+        """
+        ordered: dict[str, None] = {}
+
+        def visit(path: str, importers: tuple[str, ...]) -> None:
+            if path in importers:
+                raise ValueError(f"imports form a cycle: {' -> '.join((*importers, path))}")
+            if path not in ordered:
+                for match in _IMPORT.finditer(self._texts[path]):
+                    visit(_resolve(path, match[2]), (*importers, path))
+                ordered[path] = None
+
+        visit(entry, ())
+        return ordered
 
     def _exports(self, path: str) -> str:
         return ",".join(match[2] for match in _EXPORT.finditer(self._texts[path]))
