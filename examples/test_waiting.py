@@ -63,5 +63,5 @@ class WaitingBotTests(unittest.IsolatedAsyncioTestCase):
         await pupil.publish("calc/Questions", "What is a derivative?")
         await waiting_bot.remind(bot, MORNING.date())  # as after a restart of the bot
         [reminder] = (await teacher.inbox()).posts
-        self.assertRegex(reminder.text, r"^1 ")
+        self.assertRegex(reminder.text, r"^1 .*#Questions · calc")
         self.assertEqual((await pupil.inbox()).posts, ())

@@ -27,12 +27,14 @@ async def reminders(board: Board) -> dict[str, list[str]]:
             continue
         roster = await board.space_members(space.name)
         staff = {*roster.owners, *roster.moderators} - {*roster.bots}
-        for channel in space.channels:
+        for channel, title in zip(space.channels, space.titles, strict=True):
             is_threaded = (await board.settings(channel)).get("fios")
             if is_threaded and (waiting := await board.unanswered(channel)).posts:
                 count = f"{len(waiting.posts)}{'+' if waiting.more else ''}"
+                # People know a channel by its title. The page turns this form into a link.
+                link = f"#{title} · {space.title or space.name}"
                 for user in staff:
-                    lines.setdefault(user, []).append(f"{count} waiting in #{channel}")
+                    lines.setdefault(user, []).append(f"{count} waiting in {link}")
     return lines
 
 
