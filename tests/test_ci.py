@@ -1,4 +1,4 @@
-"""Checks that the GitHub workflow is valid, and runs every stage of ``.ci/run``."""
+"""Checks that the GitHub workflow is valid, and that it and the installer know the stages of ``.ci/run``."""
 
 import re
 import subprocess
@@ -24,3 +24,10 @@ class WorkflowTests(SynchronousTestCase):
         jobs = YAML(typ="safe").load(ROOT / ".github/workflows/ci.yml")["jobs"]
         in_matrix = jobs.pop("stages")["strategy"]["matrix"]["stage"]
         self.assertCountEqual([*in_matrix, *jobs], re.findall(r"^  (\w+)", usage, re.MULTILINE))
+
+
+class InstallProgramsTests(SynchronousTestCase):
+    def test_unknown_argument_is_refused(self):
+        for argument, status in ("slwo", 2), ("--dry-run", 2), ("bare", 0):  # 'bare' needs no programs
+            command = [BASH.path, ROOT / ".ci/install-programs", argument]
+            self.assertEqual(subprocess.run(command, capture_output=True, check=False).returncode, status)
