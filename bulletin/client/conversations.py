@@ -111,14 +111,17 @@ class ConversationOperations(DirectoryOperations):
     async def keep_waiting(self, channel: str, seq: int, *, remove: bool = False) -> int:
         """Keep the thread of a post waiting until a later staff reply. Return the question's number.
 
-        It reopens a resolved thread.
+        Only the asker and the channel's staff may. It reopens a resolved thread.
 
         :param remove: take the mark back, so that earlier staff replies count again.
         """
         return (await self.ask(KeepWaiting(self.user, channel, seq, remove), Amended)).seq
 
     async def home(self) -> Home:
-        """Return the waiting questions, own questions and unread announcements of all the user's spaces."""
+        """Return the waiting questions, own questions and unread announcements of all the user's spaces.
+
+        Questions wait only for owners and moderators. A bot that is a plain member uses ``unanswered``.
+        """
         return await self.ask(ShowHome(ReadLevel.LINEARIZABLE), Home)
 
     async def reveal_asker(self, channel: str, seq: int) -> str:

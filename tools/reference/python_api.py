@@ -61,6 +61,11 @@ def method_sections() -> Iterator[str]:
             yield from description_blocks(method)
 
 
+def field_meanings(result: type) -> dict[str, str]:
+    """Return the descriptions of a type's fields, including the inherited ones."""
+    return {name: text for base in result.__mro__[::-1] for name, text in parse_docstring(base)[1].items()}
+
+
 def field_table(result: type, meanings: dict[str, str]) -> str:
     """Return a table of a type's public fields and properties, or nothing if it has none."""
     types = get_type_hints(result)
@@ -85,9 +90,9 @@ def result_sections() -> Iterator[str]:
         result = getattr(client, name)
         if not inspect.isclass(result) or result in DESCRIBED_ELSEWHERE:
             continue
-        description, meanings = parse_docstring(result) if result.__doc__ else ("", {})
+        description = parse_docstring(result)[0] if result.__doc__ else ""
         if attrs.has(result):
-            yield from (f"### Type {name}", description, field_table(result, meanings))
+            yield from (f"### Type {name}", description, field_table(result, field_meanings(result)))
         elif issubclass(result, Enum):
             members = ", ".join(code(member.name) for member in result)
             yield from (f"### Type {name}", description, f"Its members are {members}.")

@@ -58,6 +58,7 @@ class Poll:
     :param multiple: whether a voter may choose several options.
     :param counts: the number of votes for each option.
     :param voters: the number of voters, of whom ``votes`` may lack some in a very large poll.
+    :param votes: each voter with the numbers of the options that they chose, from 1.
     """
 
     question: str

@@ -253,7 +253,13 @@ POSTS: Final = Field("messages", _read_posts, pack=_pack_posts)
 
 @value
 class PublishedPage(Reply):
-    """A page of posts, as a client receives it."""
+    """A page of posts, as a client receives it.
+
+    :param more: whether there may be further posts that this page lacks.
+    :param gone: in a history, the ``seq`` of the last post that a retention limit has deleted, or 0.
+    :param filters: the filters in the text of a search.
+    :param quoted: on request, excerpts of the posts that these reply to.
+    """
 
     posts: Annotated[tuple[Published, ...], POSTS]
     more: Annotated[bool, MORE]
