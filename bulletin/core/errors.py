@@ -806,8 +806,14 @@ class Reason(Enum):
     )
     SSO_REQUIRED = (
         "sso_obrigatorio",
-        "Aqui é preciso usar o login único, na página do mural. Lá, o menu Perfil dá um token para o terminal.",
-        "Single sign-on is required. Log in on the board's page, whose Profile menu has a token for the terminal.",
+        (
+            "Aqui é preciso usar o login único, na página do mural. "
+            "Lá, o menu Perfil dá um token para o terminal."
+        ),
+        (
+            "Single sign-on is required. "
+            "Log in on the board's page, whose Profile menu has a token for the terminal."
+        ),
     )
     SSO_OPEN_POLICY = (
         "sso_mural_aberto",

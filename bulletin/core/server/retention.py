@@ -64,11 +64,11 @@ class Retention:
                 begun_before = time - DAY
                 waiting = board.settings.files.unattached
                 for file in [file for file, begun in waiting.items() if begun < begun_before]:
-                    await self._set(request, draft_change(FILE, file, "", None))
+                    await self._propose(request, draft_change(FILE, file, "", None))
             if (time := settled_time(self._time, board.settings, self._start_step(request))) is not None:
                 kept = board.settings.get_all(KEPT_REPORT)
                 for key in [key for key, report in kept.items() if report.kept_until < time]:
-                    await self._set(request, draft_change(KEPT_REPORT, "", key, None))
+                    await self._propose(request, draft_change(KEPT_REPORT, "", key, None))
             await self._expire_trash(request, board)
             channels = {*board.settings.by_subject(KEEP_DAYS), *board.settings.by_subject(KEEP_POSTS)}
             if channels:
@@ -76,7 +76,7 @@ class Retention:
                 await CATCH_UP  # A new leader may not have applied a limit that its predecessor raised.
             for channel in sorted(channels):
                 while removal := await self._next_removal(request, board, channel):
-                    if not await self._set(request, removal):
+                    if not await self._propose(request, removal):
                         break
         finally:
             self._current_scan = None
@@ -87,14 +87,14 @@ class Retention:
         for name in list(board.settings.by_subject(TRASHED)):
             time = settled_time(self._time, board.settings, self._start_step(request))
             if time is not None and is_due(board.settings, name, time):
-                await self._set(request, EXPIRE_TRASHED.draft(name, TrashExpiry(time)))
+                await self._propose(request, EXPIRE_TRASHED.draft(name, TrashExpiry(time)))
 
     def _start_step(self, request: Request) -> Instant:
         now = self._requests.now()
         request.deadline = now.monotonic + STEP_TIMEOUT_SECONDS
         return now
 
-    async def _set(self, request: Request, change: Draft) -> bool:
+    async def _propose(self, request: Request, change: Draft) -> bool:
         """Propose a removal, and return whether it was accepted. The next scan retries a refused one."""
         try:
             await self._requests.command(request, self._start_step(request), change, deduplicate=False)

@@ -82,7 +82,7 @@ class ThreadRoots:
 
 @value
 class Unanswered:
-    """Selects those of the newest open threads that wait for a reply by the ``answerers``, the longest wait first.
+    """Selects those of the newest open threads that wait for the ``answerers``, the longest wait first.
 
     :param kept_waiting: a copy of the channel's values of ``WAITING``.
     :param bots: the names of all bots. It is not copied, so another thread may only test for membership.

@@ -37,7 +37,7 @@ import { Overview } from '../features/threads/overview.js';
 import { ThreadPane } from '../features/threads/pane.js';
 import { splitMention, withoutMention } from '../model/formatting/mention.js';
 import { plainText } from '../model/formatting/plain.js';
-import { isSamePost, withChanges } from '../model/pending.js';
+import { isSamePost, setsState, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
 import { HomeState } from '../state/home/home.js';
@@ -59,6 +59,8 @@ import { destination, rememberStart } from './route.js';
 const PATIENCE = 2500; // ms without a connection before the page mentions it
 const RENEW_AGES = 30000; // ms
 const RETRY_FILES = 30000; // ms
+/** After these, the open conversation may be gone or of another kind, or a missing one may exist. */
+const REROUTING_EVENTS = ['loaded', 'channels', 'channel', 'settings', 'people', 'names', 'erased'];
 
 export class Chat {
   constructor(user) {
@@ -113,9 +115,8 @@ export class Chat {
       pending: this.outbox.changes,
       look: (seq) => this.conversation.look(seq),
     });
-    this.threads = new ThreadPane(this.board, this.sender, () => this.show());
-    this.threads.queue.spaces = homeState.spaces;
-    this.home = new Home(homeState, this.sender, this.threads.states);
+    this.threads = new ThreadPane(this.board, this.sender, homeState.spaces, () => this.show());
+    this.home = new Home(homeState, this.sender, this.threads.pendingStates);
     this.conversation = null;
     this.askedIn = null; // the list of threads in which a question was just sent
     this.problem = '';
@@ -266,7 +267,7 @@ export class Chat {
       setTimeout(() => this.show(), PATIENCE + 100); // posts from just before a reload may still be waiting
     }
     if (event === 'channels' || event === 'channel') rememberStart(board);
-    if (['loaded', 'channels', 'channel', 'settings', 'people', 'names', 'erased'].includes(event) && board.ready && !this.home.isOpen) {
+    if (REROUTING_EVENTS.includes(event) && board.ready && !this.home.isOpen) {
       if (conversation) redirectIfGone(conversation.name, board, event);
       if (!(conversation && board.mayExist(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
     }
@@ -361,7 +362,7 @@ export class Chat {
     const { operation, target, name, edit } = change;
     const { conversation } = this;
     if (operation === 'follow') this.threadButtons.followed(change, answer);
-    this.threads.states.confirmed(change);
+    this.threads.pendingStates.confirmed(change);
     this.show();
     if (conversation?.name !== name) return;
     const { posts, chain } = conversation;
@@ -369,7 +370,7 @@ export class Chat {
     posts.map(apply);
     if (chain?.root) chain.root = apply(chain.root);
     const loaded = [...posts.items, chain?.root].find((post) => post && isSamePost(post, target));
-    const revises = ['edit', 'delete', 'resolve', 'accept', 'keep_waiting'].includes(operation);
+    const revises = operation === 'edit' || operation === 'delete' || setsState(change);
     if (loaded && revises) conversation.readAgain(loaded).catch(ignoreRefusal);
     if (edit) this.hint.check(name, edit.text, this.#corrector(edit));
   }

@@ -166,8 +166,8 @@ async function start() {
     button.disabled = false;
     chat.show();
     const count = chat.outbox.entries().length;
-    if (count) question({ title: say('unsent'), help: say('unsentHelp', { count }), button: say('leaveUnsent'), send: () => leave(user),
-      isDestructive: true });
+    const texts = { title: say('unsent'), help: say('unsentHelp', { count }), button: say('leaveUnsent') };
+    if (count) question({ ...texts, send: () => leave(user), isDestructive: true });
     else leave(user);
   };
   const leaveWithOthers = () => isKnown(user) || leave(user);

@@ -43,7 +43,7 @@ export class PendingStates {
     const [{ board }, { post }] = [this, thread];
     const changes = [...this.#confirmed, ...unsent].filter(({ target }) => isSamePost(target, post));
     const waits = board.hasLevel22 && changes.some(reopens)
-      && isByMember(post, board.details.get(post.channel ?? '')?.moderators ?? []);
+      && isByMember(post, board.moderatorsOf(post.channel));
     const since = waits ? post.seq : thread.waiting_since;
     return { ...thread, post: withChanges(post, changes, board.user), waiting_since: since };
   }

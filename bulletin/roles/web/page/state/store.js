@@ -504,10 +504,12 @@ export class Store {
   /** @param {Post} post */
   isOwn = (post) => (post.anonymous ? this.hasAskedAnonymously(post) : (post.src ?? post.user) === this.user);
 
+  /** @type {(channel?: string) => string[]} Includes the owners. It is empty until the details are loaded. */
+  moderatorsOf = (channel = '') => this.details.get(channel)?.moderators ?? [];
+
   /** @param {Post} post Whether its author is a human owner or moderator of its space now. */
   isByStaff = ({ channel = '', user, bot, imported }) =>
-    !bot && !imported && this.spaces.has(channel)
-    && Boolean(this.details.get(channel)?.moderators.includes(user));
+    !bot && !imported && this.spaces.has(channel) && this.moderatorsOf(channel).includes(user);
 
   /** @param {Post} post Announcements arrive despite a block. */
   isBlocked = ({ src, user, channel = '' }) => !this.announcements.has(channel) && Boolean(

@@ -40,7 +40,8 @@ export class About {
     };
     this.webhooks = new Webhooks(board);
     dialog.querySelector('header')?.after(this.#topic, this.#facts);
-    dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()),
+    dialog.querySelector('#members')?.before(
+      element('section', {}, element('h3', {}, say('pins')), pins.list()),
       element('section', {}, element('h3', {}, say('files')), this.#files));
     dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());

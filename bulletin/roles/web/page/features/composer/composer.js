@@ -187,8 +187,8 @@ export class Composer {
       this.#endEdit();
       proceed();
     };
-    question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'), send,
-      isDestructive: true });
+    question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'),
+      send, isDestructive: true });
   }
 
   #endEdit() {

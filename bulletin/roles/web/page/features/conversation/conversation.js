@@ -368,7 +368,8 @@ export class Conversation {
   /** Shows the offline copy of the posts, unless the board has answered. */
   showCopy() {
     const { board, chain, posts, reading } = this;
-    const single = board.isOffline ? (chain ? chain.root : board.latest.get(this.name)) ?? this.standIn() : undefined;
+    const known = chain ? chain.root : board.latest.get(this.name);
+    const single = board.isOffline ? known ?? this.standIn() : undefined;
     const copy = board.recent.find(this.name, chain?.seq, single);
     if (!copy || !this.open || this.isCopy || posts.items.length || posts.atEnd) return;
     if (copy.isUnopened && !board.isOffline) return; // the board's answer opens at the first unread post

@@ -40,7 +40,7 @@ export class QuestionPrompt {
   show(thread, { items, atEnd }) {
     const { board } = this.sender;
     const channel = thread?.post.channel ?? '';
-    const moderators = board.details.get(channel)?.moderators ?? [];
+    const moderators = board.moderatorsOf(channel);
     if (!thread || !isByMember(thread.post, moderators)) return this.hide();
     const { post } = thread;
     if (!board.isOwn(post)) {

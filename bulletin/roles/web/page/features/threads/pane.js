@@ -77,15 +77,16 @@ export class ThreadPane {
   /**
    * @param {import('../../state/store.js').Store} board
    * @param {import('../composer/sender.js').Sender} sender
+   * @param {import('../../state/home/spaces.js').Spaces} spaces
    * @param {() => void} changed Has the page drawn again.
    */
-  constructor(board, sender, changed) {
+  constructor(board, sender, spaces, changed) {
     this.board = board;
     this.sender = sender;
     this.outbox = sender.outbox;
     this.changed = changed;
-    this.queue = new Queue(board, changed);
-    this.states = new PendingStates(board, changed);
+    this.queue = new Queue(board, spaces, changed);
+    this.pendingStates = new PendingStates(board, changed);
     find('pinned')?.after(this.#section);
     this.#scroller.addEventListener('scroll', () => {
       this.#anchor.update();
@@ -153,7 +154,7 @@ export class ThreadPane {
     if (!thread && list.isLoaded && root.seq < (list.threads.at(-1)?.post.seq ?? 0)) {
       this.#single ??= new ThreadList(board, list.channel, root.seq, this.changed);
     }
-    return this.states.apply({ ...NO_REPLIES, ...thread, post: root }, this.outbox.changes());
+    return this.pendingStates.apply({ ...NO_REPLIES, ...thread, post: root }, this.outbox.changes());
   }
 
   /** @param {number} [current] */
@@ -198,7 +199,7 @@ export class ThreadPane {
     if (board.ready) this.#listedBefore ??= board.unread.readTo(`#${list.channel}`, LIST);
     const forUser = [...board.unread.mentions(`#${list.channel}`).values()];
     const unsent = this.outbox.changes();
-    const threads = this.#matching(list).map((thread) => this.states.apply(thread, unsent));
+    const threads = this.#matching(list).map((thread) => this.pendingStates.apply(thread, unsent));
     const cards =
       [...this.#waiting(list), ...threads.map((thread) => this.#card(list.channel, thread, forUser))];
     this.#anchor.keep(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
@@ -237,7 +238,7 @@ export class ThreadPane {
 
   /** @param {ThreadList} list */
   #matching({ threads, channel }) {
-    const moderators = this.board.details.get(channel)?.moderators ?? [];
+    const moderators = this.board.moderatorsOf(channel);
     if (this.#view === 'unconfirmed') return threads.filter((thread) => isUnconfirmed(thread, moderators));
     return this.#view === 'mine' ? threads.filter(({ post }) => this.board.isOwn(post)) : threads;
   }

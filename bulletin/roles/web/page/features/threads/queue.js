@@ -1,5 +1,5 @@
 // @ts-check
-// The staff's queue of unanswered questions in the open channel, and the button that leads through it.
+// The staff's queue of waiting questions in the open channel, and the button that leads through it.
 // In a space, the button leads through the queues of all the user's spaces.
 
 import { element, find, icon } from '../../basics/dom.js';
@@ -13,8 +13,6 @@ const ARROW = 'M4 10h12M11 5l5 5-5 5';
 export class Queue {
   /** @type {ThreadList | null} */
   list = null;
-  /** @type {import('../../state/home/spaces.js').Spaces | undefined} */
-  spaces;
   /** When the question that was opened last began to wait. It keeps the place once that is answered. */
   #place = 0;
   /** @type {Post | undefined} */
@@ -25,10 +23,12 @@ export class Queue {
 
   /**
    * @param {import('../../state/store.js').Store} board
+   * @param {import('../../state/home/spaces.js').Spaces} spaces
    * @param {() => void} changed
    */
-  constructor(board, changed) {
+  constructor(board, spaces, changed) {
     this.board = board;
+    this.spaces = spaces;
     this.changed = changed;
     this.#button.onclick = () => this.openNext();
     find('chain')?.append(this.#button);
@@ -49,7 +49,7 @@ export class Queue {
       this.list?.close();
       this.list = channel ? new ThreadList(this.board, channel, 'unanswered', this.changed) : null;
     }
-    const threads = this.spaces?.hasQueue(channel)
+    const threads = this.spaces.hasQueue(channel)
       ? this.spaces.waiting
       : (this.list?.threads ?? []).map(({ post, waiting_since: since = 0 }) => ({ post, since }));
     const index = threads.findIndex(({ post }) => post.channel === channel && post.seq === current);
