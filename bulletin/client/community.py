@@ -107,7 +107,7 @@ class CommunityOperations(ABC):
         return await self._create_link(LinkKind.INVITE, "", days, for_teacher=True)
 
     async def accept_invitation(self, key: str) -> None:
-        """Become a teacher with the key of a teacher's invitation. This needs a login, and uses the link up."""
+        """Become a teacher with the key of a teacher's invitation. It needs a login, and uses the link up."""
         await self.ask(AcceptInvitation(self.user, key), Noted)
 
     async def create_reset_link(self, user: str, days: int | None = None) -> NewLink:

@@ -49,7 +49,7 @@ def update_status(admin: Admin, **changes: Any) -> bool:
 
 
 def record_bug(admin: Admin, server: Path, bug: Bug | None) -> None:
-    """Record the bug that a backup of a server has found. None clears the unreadable row of an earlier run."""
+    """Record the bug that a server's backup has found. None clears the unreadable row of an earlier run."""
     try:
         if isinstance(bug, RowUnreadable):
             write_private(server / ROW_FILE, encode_row_record(bug))

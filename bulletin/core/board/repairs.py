@@ -32,7 +32,7 @@ DISPOSABLE: Final[frozenset[str]] = frozenset({
 })  # fmt: skip
 """The settings whose loss lets nobody read or do more, and on which no other row depends.
 
-``restricts=False`` is not enough: dropping a value of ``REMOVED``, ``BARRED`` or ``LOGIN_CUTOFF`` opens access.
+``restricts=False`` is not enough: dropping ``REMOVED``, ``BARRED`` or ``LOGIN_CUTOFF`` opens access.
 """
 
 _NEW_POSTS: Final = frozenset({posts.PUBLISH, posts.SEND, anonymous_posts.POST_ANONYMOUSLY})
@@ -77,7 +77,7 @@ def is_disposable_command(encoded: bytes) -> bool:
 def leave_deleted_post(board: BoardState, actor: Actor, command: Command) -> None:
     """Stand in for a dropped command: if it has added a post, add a deleted one.
 
-    Later commands depend on the post's number and on its sender's registration. Otherwise a deletion would hit
+    Later commands depend on the post's number and its sender's registration. Otherwise a deletion would hit
     the wrong post, and the sender's removal would be refused.
     """
     rule, payload = COMMAND_RULES[command.kind], decode_payload(command)

@@ -46,7 +46,7 @@ def remove_with(settings: BoardSettings, event: Ends, name: str) -> None:
 def remove_with_posts(
     settings: BoardSettings, stream: str, seqs: range, spared: Collection[AnySetting]
 ) -> None:
-    """Remove the values that are declared to end with these posts, except those of the ``spared`` settings."""
+    """Remove the values declared to end with these posts, except those of the ``spared`` settings."""
 
     def posts_among(keys: Collection[str]) -> list[str]:
         if len(seqs) <= len(keys):  # scanning all reactions of a large board is slow

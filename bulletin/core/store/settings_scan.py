@@ -58,7 +58,7 @@ def decode_settings(
 
     Equal values may be one object, so never change one in place.
 
-    :param on_unreadable: gets the error of each row that can't be decoded. If it returns, the row is left out.
+    :param on_unreadable: gets the error of each row that can't be decoded. If it returns, the row is skipped.
     :param shares_keys: whether equal keys are one object. That saves memory only if the groups are kept.
     :raises RowDamaged: a row is damaged.
     """

@@ -23,7 +23,7 @@ ORIGINAL_BYTES_MAX: Final = 16 * MIB
 CACHE_BYTES_MAX: Final = 64 * MIB
 
 JOBS_MAX: Final = 3
-"""Only this many jobs hold an original. Two read theirs, perhaps from a distant store, while one is scaled."""
+"""Only this many jobs hold an original. Two read theirs, perhaps from a remote store, while one is scaled."""
 
 WAIT_SECONDS: Final = 15.0
 """A request whose job hasn't started after this time gets the original."""

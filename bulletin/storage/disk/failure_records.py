@@ -1,4 +1,4 @@
-"""Keeps, in a server's directory, what ``doctor`` and ``rescue`` must know about a bug that stops the server."""
+"""Keeps, in a server's directory, what ``doctor`` and ``rescue`` must know about a fatal bug."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Recovers a board from a lost quorum or a bug, by making a new single-server board from the surviving data."""
+"""Recovers a board from a lost quorum or a bug, by making a single-server board from the surviving data."""
 
 from collections.abc import Collection, Sequence
 from pathlib import Path
@@ -58,7 +58,7 @@ _UNFETCHED: Final = N_(
 )
 
 SINGLE_CUTS_MAX: Final = 10
-"""Finding a failing command costs a load of the board. After this many, the rest of its kind are cut untried."""
+"""Finding a failing command loads the whole board. After this many, the rest of its kind are cut untried."""
 
 
 class ForkedData(UserError):
@@ -137,7 +137,7 @@ def _end_of(data: OfflineData) -> tuple[int, int]:
 
 
 def _rehearse(data: OfflineData, repairs: Repairs) -> tuple[PostSummary, Membership, Bug | None]:
-    """Apply the log in memory, up to the first bug. Return the resulting posts and membership, and that bug."""
+    """Apply the log in memory, up to the first bug. Return the resulting posts, membership and bug."""
     try:
         dropped = {row.key for row in repairs.rows_to_drop(data.connection)}
         return *_apply_log(data, dropped, None), None
@@ -161,7 +161,7 @@ def _apply_log(
 def avoid_bug(best: SurvivingData, disks: Sequence[SurvivingData], repairs: Repairs) -> SurvivingData:
     """Return the best log together with the tables from which it can be applied furthest.
 
-    A server with a shorter log may have tables that are already past the failing command or the unreadable row.
+    A server with a shorter log may have tables that are past the failing command or the unreadable row.
     """
     log, chosen = best.entries, best
     starts = {best.applied, *((entry.index, entry.term) for entry in log)}

@@ -564,7 +564,8 @@ def verify_tables(
 ) -> None:
     """Verify SQLite's file structure, every row's checksum and every stream's hash chain.
 
-    The rows are streamed, so the memory doesn't grow with the board. Settings are not decoded; ``load_check`` does that.
+    The rows are streamed, so the memory doesn't grow with the board.
+    Settings are not decoded; ``load_check`` does that.
 
     :param window: the size of the deduplication window, in operations.
     :param progress: called periodically with the number of posts verified so far.

@@ -27,7 +27,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 CLAIM_TOKENS_MAX: Final = 16
-"""The board also knows earlier tokens of its claim, since a deposed leader's write may reach the store late."""
+"""The board also knows earlier tokens of its claim: a deposed leader's write may reach the store late."""
 
 UPLOAD_IDLE_SECONDS: Final = 30.0
 """How long an unfinished upload must be idle before it may be deleted to make room for a new one.
