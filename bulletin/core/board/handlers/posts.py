@@ -18,7 +18,7 @@ from bulletin.core.board.content.attachments import file_stream_name, piece_coun
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.evidence import keep_reports
 from bulletin.core.board.handlers.leftovers import defer_if_many
-from bulletin.core.board.handlers.threads import clear_resolution, follow_on_reply
+from bulletin.core.board.handlers.threads import follow_on_reply, reopen
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
 from bulletin.core.board.post_completion import complete_post, has_teacher_badge
@@ -254,7 +254,7 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
         to_all = False  # The permission would tell the asker's role.
     board.rows.append(EditRow(stream.number, seq, message, actor.user, actor.time, mentions, to_all))
     if not is_moderator(board.settings, actor.user, actor.auth, stream.name):
-        _withdraw_acceptance(board.settings, stream.name, seq)  # Nobody has accepted the new text.
+        _withdraw_acceptance(board, actor.revision, stream.name, seq)  # Nobody has accepted the new text.
     if not message:
         clean_up_deleted_post(board, actor, stream.name, seq)
         record_deletions(board.settings, actor, stream.name, [seq])
@@ -300,25 +300,34 @@ def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
     forget_expired_askers(board.settings, stream.name, last)
 
 
-def _withdraw_acceptance(settings: BoardSettings, channel: str, seq: int) -> None:
+def _withdraw_acceptance(board: BoardState, revision: int, channel: str, seq: int) -> None:
     """Reopen the question whose accepted answer is this post, if any."""
-    if root := settings.posts.accepted_in.get((channel, seq)):
-        clear_resolution(settings, channel, root)
+    if root := board.settings.posts.accepted_in.get((channel, seq)):
+        reopen(board, revision, channel, root)
 
 
 def clean_up_deleted_post(board: BoardState, actor: Actor, stream: str, seq: int) -> None:
     """Remove a deleted post's files and settings. Thousands of reactions or votes follow in batches."""
-    remove_dependents(board, stream, seq - 1, seq, spared=defer_if_many(board, actor, stream, seq))
+    spared = defer_if_many(board, actor, stream, seq)
+    remove_dependents(board, stream, seq - 1, seq, spared, actor.revision)
 
 
 def remove_dependents(
-    board: BoardState, stream: str, after: int, last: int, spared: tuple[AnySetting, ...] = ()
+    board: BoardState,
+    stream: str,
+    after: int,
+    last: int,
+    spared: tuple[AnySetting, ...] = (),
+    revision: int = 0,
 ) -> None:
-    """Remove the files and settings, such as reactions and pins, of the posts with ``after < seq <= last``."""
+    """Remove the files and settings, such as reactions and pins, of the posts with ``after < seq <= last``.
+
+    :param revision: that of the deleting command. A purge needs none, since it leaves no question to reopen.
+    """
     for id_ in board.settings.files.between(stream, after, last):
         drop_attachment(board, id_)
     remove_with_posts(board.settings, stream, range(after + 1, last + 1), spared)
-    _withdraw_acceptance(board.settings, stream, last)
+    _withdraw_acceptance(board, revision, stream, last)
     # Only a purge removes several posts, and `purged_seq` records that.
     for report in board.settings.reports.of_post(stream, last):
         board.settings.set(REPORT, report.queue, report.key, report.stored._replace(is_deleted=True))

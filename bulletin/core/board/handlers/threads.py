@@ -154,15 +154,11 @@ def _check_unexpired(settings: BoardSettings, channel: str, root: int) -> None:
         raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the thread's value
 
 
-def clear_resolution(settings: BoardSettings, channel: str, root: int) -> None:
-    """Make a resolved thread open, without an accepted answer."""
-    settings.set(RESOLVED, channel, str(root), None)
-    settings.discard(ACCEPTED_BY, channel, str(root))
-
-
-def _reopen(board: BoardState, actor: Actor, channel: str, root: int) -> None:
-    clear_resolution(board.settings, channel, root)
-    if actor.revision >= Gate.QUESTION_STATES:
+def reopen(board: BoardState, revision: int, channel: str, root: int) -> None:
+    """Make a resolved thread open, without an accepted answer, and return it to the queue."""
+    board.settings.set(RESOLVED, channel, str(root), None)
+    board.settings.discard(ACCEPTED_BY, channel, str(root))
+    if revision >= Gate.QUESTION_STATES:
         board.settings.set(WAITING, channel, str(root), board.last_seq(channel))
 
 
@@ -171,7 +167,7 @@ def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag
     _check_unexpired(settings, command.target, root)
     if mark.removes == settings.posts.is_resolved(command.target, root):
         if mark.removes:
-            _reopen(board, actor, command.target, root)
+            reopen(board, actor.revision, command.target, root)
         else:
             check_room(settings, actor, "seq")
             settings.set(RESOLVED, command.target, str(root), True)
@@ -203,7 +199,7 @@ def _accept(board: BoardState, actor: Actor, command: Command, answer: ThreadFla
         if actor.revision >= Gate.QUESTION_STATES and (is_staff or not is_accepted):
             settings.set(ACCEPTED_BY, channel, str(root), BY_STAFF if is_staff else BY_ASKER)
     elif is_accepted:
-        _reopen(board, actor, channel, root)
+        reopen(board, actor.revision, channel, root)
     return AtPost(root)
 
 
@@ -220,7 +216,7 @@ def _keep_waiting(board: BoardState, actor: Actor, command: Command, mark: Threa
     if mark.removes:
         settings.discard(WAITING, channel, str(root))
     elif settings.posts.is_resolved(channel, root):
-        _reopen(board, actor, channel, root)
+        reopen(board, actor.revision, channel, root)
     else:
         if not settings.posts.kept_waiting_at(channel, root):
             check_room(settings, actor, "seq")

@@ -63,6 +63,16 @@ class QueueTests(QuestionsTestCase):
         self.done("delete", **self.marta, **HERE, seq=answer)
         self.assertEqual(self.queue(), [1, 2])
 
+    def test_a_question_that_loses_its_accepted_answer_waits_again(self):
+        self.write(self.marta, "Vou ver", reply=self.write(self.bia))
+        for who, operation in (self.marta, "delete"), (self.rui, "delete"), (self.rui, "edit"):
+            self.done("keep_waiting", **self.marta, **HERE, seq=1)
+            answer = self.write(self.rui, reply=1)
+            self.done("accept", **self.bia, **HERE, seq=answer)
+            self.assertEqual(self.queue(), [])
+            self.done(operation, **who, **HERE, seq=answer, message="Não sei")
+            self.assertEqual(self.queue(), [1], (who["user"], operation))
+
     def test_events_carry_what_returns_a_question_to_the_queue(self):
         def event_of(operation, who, **fields):
             events = self.events_of(self.eva, lambda: self.done(operation, **who, **HERE, **fields))
