@@ -88,6 +88,19 @@ class HomeTests(BrowserCase):
             teacher.expect(lambda: len(self.act("marta", "home")["waiting"])).to_equal(count)
         self.assertEqual([each for each in teacher.console_errors() if "api/login" not in each], [])
 
+    def test_answers_to_an_anonymous_question_stay_folded_when_it_is_not_listed(self):
+        self.create_class("Física")
+        self.act("marta", "channel", channel="plantao", threads=True)
+        self.act("marta", "set", channel="plantao", setting="anonimas", value=True)
+        self.act("bia", "ask_anonymously", channel="plantao", message="Meu segredo")
+        self.act("marta", "publish", channel="plantao", message="Seu segredo está guardado.", reply=1)
+        pupil = self.person("bia", size=PHONE)
+        pupil.log_in_with_password(PASSWORD)
+        pupil.find("#home[aria-busy=false] #home-mentions li")
+        self.assertNotIn("segredo", pupil.find("#home").text)
+        pupil.find("#home-anonymous").click()
+        pupil.expect_text("#home-mentions").to_contain("guardado")
+
     def test_a_pupil_sees_every_class_at_once_and_offline(self):
         for name in ("Química", "Física", "História", "Biologia", "Cálculo"):
             self.create_class(name)

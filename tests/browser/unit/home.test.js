@@ -85,3 +85,25 @@ test('the offline copy gets no post that may have been deleted', async (t) => {
   store.apply({ event: 'stale', channel: 'geral', seq: 3 });
   assert.deepEqual(home.snapshot().spaces, []);
 });
+
+test('the offline copy omits the questions that Home does not list', async (t) => {
+  const { store, home } = await openHome(t);
+  store.applyAll([posted(post(4)), posted(reply(5, 4, { user: 'ana' }))]);
+  assert.deepEqual(home.snapshot().spaces.map((row) => row.post.seq), [3]);
+});
+
+test('a member who returns sees no post that may have been deleted meanwhile', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { store, home } = await openHome(t);
+  store.apply(posted(post(4), { attention: 1 }));
+  store.setSettings({ canais: {}, privados: ['geral'] });
+  store.apply({ event: 'channel', channel: 'geral', seq: 4, settings: SETTINGS });
+  assert.deepEqual([queue(home), home.mentions.threads], [[], []]);
+});
+
+test("a reply's row does not quote a blocked author", async (t) => {
+  const { store, home } = await openHome(t);
+  store.setBlocks({ autores_bloqueados: ['bia'] });
+  store.apply(posted(reply(4, 1, { user: 'caio' }), { attention: 1, quoted: post(1) }));
+  assert.deepEqual(home.mentions.threads.map((row) => [row.post.seq, row.root]), [[4, undefined]]);
+});

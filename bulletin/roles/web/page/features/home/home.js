@@ -193,6 +193,9 @@ export class Home {
     this.sections.private.show(rows);
   }
 
+  /** @param {{post: Post}} row The answers to an anonymous question would give it away too. */
+  #isFolded = ({ post }) => !this.#showsAnonymous && this.board.hasAskedAnonymously(post);
+
   #drawMine() {
     const { board, sections, state: { spaces: { mine }, mentions } } = this;
     const anonymous = mine.filter(({ post }) => post.anonymous);
@@ -202,18 +205,14 @@ export class Home {
       .map((thread) => ({ ...thread, ...this.pendingStates.apply(thread, pending) }))
       .map((thread) => questionRow(board, thread, mentions.unreadInThread(thread.post)));
     sections.mine.show(rows, { first: 3 + unfolded.length });
-    sections.mine.node.hidden = !mine.length;
-    this.#unfold.hidden = unfolded.length === anonymous.length;
+    this.#unfold.hidden = ![...anonymous, ...mentions.threads].some(this.#isFolded);
+    sections.mine.node.hidden &&= this.#unfold.hidden;
   }
 
   #drawMentions() {
     const { board, state: { spaces, mentions } } = this;
     const announced = new Set(spaces.announcements.map(({ post }) => post.clock));
-    // The answers to an anonymous question would give it away, so they are only counted while it is folded.
-    const folded = new Set(spaces.mine.flatMap(({ post }) =>
-      (post.anonymous && !this.#showsAnonymous ? keyOf(post) : [])));
-    const threads = mentions.threads
-      .filter(({ key, post }) => !announced.has(post.clock) && !folded.has(key));
+    const threads = mentions.threads.filter((row) => !announced.has(row.post.clock) && !this.#isFolded(row));
     const unlisted = this.#conversations((name) => (this.#isPrivate(name) || this.#isAnnouncements(name)
       ? 0
       : threads.reduce((rest, { post, count }) => rest - (`#${post.channel}` === name ? count : 0),

@@ -68,9 +68,9 @@ export function postRow(board, { post, key = keyOf(post), root, count = 0 }) {
   return {
     key,
     href: postAddress({ name: `#${post.channel}`, post: post.seq }, (name) => board.exists(name)),
-    version: previewKey(post, message, place, time, root && previewKey(root, root.deleted), count),
+    version: previewKey(post, message, place, time, root && previewKey(root), count),
     draw: () => [
-      root && !root.deleted
+      root
         ? span('context', withFormulas(say('replyTo', { thread: excerpt(root, THREAD_NAME_LENGTH) })))
         : '',
       ...headline(renderedExcerpt({ ...post, message }, EXCERPT_LENGTH), count),
@@ -87,7 +87,8 @@ export function postRow(board, { post, key = keyOf(post), root, count = 0 }) {
  */
 export function questionRow(board, thread, count = 0) {
   const { post, since } = thread;
-  const isOwn = board.isOwn(post);
+  // In the queue, a state would single out the anonymous question of somebody who has since joined the staff.
+  const isOwn = board.isOwn(post) && !board.settings.fios_moderados?.includes(post.channel ?? '');
   const [place, time] = [placeTitle(board, post), ago(isOwn ? writtenAt(post) : since)];
   return {
     key: keyOf(post),

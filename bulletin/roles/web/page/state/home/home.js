@@ -67,7 +67,7 @@ export class HomeState {
 
   snapshot() {
     const { spaces, mentions } = this;
-    return { channels: spaces.channels, spaces: spaces.rows.snapshot(), mentions: mentions.rows.snapshot() };
+    return { channels: spaces.channels, spaces: spaces.snapshot(), mentions: mentions.rows.snapshot() };
   }
 
   /** @param {ReturnType<HomeState['snapshot']>} snapshot */

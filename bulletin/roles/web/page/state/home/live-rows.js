@@ -114,6 +114,9 @@ export class LiveRows {
       const isNamed = (/** @type {Post} */ { user, mencoes = [] }) =>
         erasedAmong(new Set([user, ...mencoes]), change).length > 0;
       this.#distrust(this.all.filter(({ post }) => isNamed(post)).map(({ post }) => post.channel));
+    } else if (change.event === 'settings') {
+      // A removed member misses the channel's deletions, and may be added again.
+      this.drop(({ post }) => !this.store.channels.has(post.channel ?? ''));
     } else if (change.event === 'channel') {
       const { channel, settings, apagado_ate: expired = 0 } = change;
       const deleted = fromBounds(change.em_massa);

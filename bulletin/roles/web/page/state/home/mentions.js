@@ -44,10 +44,11 @@ export class Mentions {
     for (const post of this.#posts) {
       if (!posts.has(threadKey(post)) || unread.has(post)) posts.set(threadKey(post), post);
     }
+    const visible = new Map(this.rows.all.map(({ post }) => [keyOf(post), post]));
     return [...posts].map(([key, post]) => ({
       key,
       post,
-      root: post.responde ? this.rows.byKey.get(key)?.post : undefined,
+      root: post.responde ? visible.get(key) : undefined,
       count: this.unreadInThread(post),
     })).sort((a, b) => Math.sign(b.count) - Math.sign(a.count));
   }

@@ -100,6 +100,15 @@ export class Spaces {
       .sort((a, b) => a.rank - b.rank);
   }
 
+  get #listedPosts() {
+    return [...this.waiting, ...this.mine, ...this.announcements].map(({ post }) => post);
+  }
+
+  snapshot() {
+    const listed = new Set(this.#listedPosts);
+    return this.rows.snapshot().filter(({ post }) => listed.has(post));
+  }
+
   /** @param {HomeReply} reply */
   #fill({ waiting, mine, announcements, channels }) {
     this.channels = new Map(channels.map((channel) => {
@@ -117,8 +126,8 @@ export class Spaces {
   #add(post) {
     const { rows } = this;
     if (rows.byKey.size >= ROWS_MAX) {
-      const needed = [...this.waiting, ...this.mine, ...this.announcements];
-      const kept = new Set(needed.slice(0, ROWS_MAX / 2).map((row) => row.post));
+      const needed = this.#listedPosts;
+      const kept = new Set(needed.slice(0, ROWS_MAX / 2));
       rows.drop((row) => !kept.has(row.post));
       rows.isOutdated ||= kept.size < needed.length;
     }
