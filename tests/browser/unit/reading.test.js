@@ -229,3 +229,10 @@ test('an unopened private conversation is read again after a reload', async (t) 
   await done;
   assert.equal(recent.find(name).items.length, 3);
 });
+
+test('a channel that turns out to be threaded is not read as a discussion', async (t) => {
+  const { store, open, counts } = setUp(t, 6, [2, 5]);
+  store.threaded.add('geral');
+  await open();
+  assert.deepEqual(counts(), [6, 2]);
+});

@@ -42,6 +42,7 @@ export class Reading {
     this.posts = posts;
     this.log = log;
     this.chain = chain;
+    this.isThreaded = isThreaded;
     /** A reply chain has no read position, except in a threaded channel. */
     this.hasPosition = !chain || isThreaded;
     const [held, position] = JSON.parse(session.get(HOLD) ?? '[]');
@@ -100,6 +101,8 @@ export class Reading {
     /** @type {Post[]} */
     const posts = this.posts.items;
     if (this.isHeld || isCovered() || !ready || !posts.length) return false;
+    // A link can open a channel before its kind is known. That view is replaced before anybody can read it.
+    if (!this.isThreaded && this.board.isThreaded(name)) return false;
     const [isBack, hasSkipped] = [this.wasAway, this.hasSkipped()];
     this.wasAway = false;
     if (isBack && hasSkipped && log.following) return true;
