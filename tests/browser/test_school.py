@@ -80,6 +80,8 @@ class SchoolTests(BrowserCase):
         self.fill_in_setup("equipe")
         click(head, "#setup [value=contas]", "#setup > button")
         head.wait_for_channels()
+        head.find("#step-channel")
+        head.expect_all("#step-space:not([hidden])").to_be_absent()
         self.write("eva", "create_space", space="Fake")
         self.write("marta", "create_space", space="7B", moderators=["eva", "root"])
         self.write("root", "set", setting="convida", which="eva", value=True)

@@ -48,8 +48,11 @@ function notificationSwitch() {
 }
 
 function startPost() {
-  if (find('composer')?.hidden) find('lists')?.querySelector('a')?.click(); // Home has no composer
-  find('text')?.focus();
+  // A list of threads shows only the title's field. A hidden field doesn't take the focus.
+  const focus = () => ['text', 'ask-title'].forEach((id) => find(id)?.focus());
+  if (!find('composer')?.hidden) return focus();
+  find('lists')?.querySelector('a')?.click(); // Home has no composer
+  addEventListener('hashchange', focus, { once: true });
 }
 
 function turnOnNotifications() {
@@ -107,10 +110,11 @@ export function startWelcome(board) {
     const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), !board.isAlone];
     const hasSpace = board.spaces.size > 0;
     const isNewAdministrator = board.settings.administrador && !(hasPosts && hasPeople);
-    const isNewTeacher = board.settings.convida && !hasSpace;
+    const hasClasses = board.settings.finalidade !== 'equipe';
+    const isNewTeacher = hasClasses && board.settings.convida && !hasSpace;
     [hasSpace, board.channels.size > 1, hasPosts, hasPeople].forEach((isDone, index) => {
       steps[index].firstChild.hidden = !isDone;
-      steps[index].hidden = index > 0 && !isNewAdministrator;
+      steps[index].hidden = !(index === 0 ? hasClasses : isNewAdministrator);
     });
     list.hidden = !(isNewAdministrator || isNewTeacher) || local.get(STEPS_DISMISSED) !== null;
     offer.hidden = !list.hidden || local.get(offered) !== null || !(needsHomeScreen || notificationSwitch());
