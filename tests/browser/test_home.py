@@ -101,6 +101,13 @@ class HomeTests(BrowserCase):
         pupil.find("#home-anonymous").click()
         pupil.expect_text("#home-mentions").to_contain("guardado")
 
+    def test_an_owner_sees_unread_threads_outside_spaces(self):
+        self.act("marta", "channel", channel="incidentes", threads=True)
+        self.act("bia", "publish", channel="incidentes", message="Disco cheio")
+        owner = self.person("marta")
+        owner.log_in_with_password(PASSWORD, "/#@")
+        wait_for_texts(owner, "#home-questions [href='#incidentes'] .count", ["1"])
+
     def test_a_pupil_sees_every_class_at_once_and_offline(self):
         for name in ("Química", "Física", "História", "Biologia", "Cálculo"):
             self.create_class(name)

@@ -180,9 +180,8 @@ export class Home {
     const { count, isCut } = spaces.countWaiting();
     const first = TWO_COLUMNS.matches ? 10 : 5;
     this.sections.waiting.show(rows, { first, total: isCut ? `${count}+` : count });
-    // Without the queues, such as at a held level, the staff must not be told that they are up to date.
-    const lacksQueue = (/** @type {string} */ channel) => board.spaces.has(channel)
-      && !spaces.hasQueue(channel)
+    // Outside spaces and at a held level, Home has no queue. It must not say that all is done.
+    const lacksQueue = (/** @type {string} */ channel) => !spaces.hasQueue(channel)
       && board.settings.fios_moderados?.includes(channel) && !board.archived.has(channel);
     this.sections.questions.show(
       this.#conversations((name) => (lacksQueue(name.slice(1)) ? board.unread.count(name) : 0)));
