@@ -1,6 +1,7 @@
 // @ts-check
 // The SVG paths for `icon` that several features show.
 
+export const CHECK = 'M4.5 10.5l3.7 3.7 7.3-8';
 export const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
 export const THREADS_SIGN = 'M2.5 3.5h11v7.5H8l-3 2.5V11H2.5zM16 7.5h1.5V15H15v2.5L12 15H9v-1.2';
 
@@ -17,9 +18,9 @@ export const DRAWINGS = {
   markUnread: 'M11 5H3v10.5h14V10M3 5.5l7 5.5 2.6-2M16 3.2a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
   seenBy: 'M2.5 10q7.5-10 15 0-7.5 10-15 0ZM10 8a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
   report: 'M5 17.5V3.5h10.5L13 7.2l2.5 3.8H5',
-  accept: 'M4.5 10.5l3.7 3.7 7.3-8',
-  confirmAnswer: 'M4.5 10.5l3.7 3.7 7.3-8',
-  unaccept: 'M4.5 10.5l3.7 3.7 7.3-8M5 4l11 12',
+  accept: CHECK,
+  confirmAnswer: CHECK,
+  unaccept: `${CHECK}M5 4l11 12`,
   reveal: 'M10 9.5a3 3 0 1 0 0-6 3 3 0 0 0 0 6zM4 16.5c1-5.5 11-5.5 12 0',
   pin: PIN,
   unpin: `${PIN}M3.5 3.5l13 13`,

@@ -2,7 +2,7 @@
 // A section of Home: a heading and its first few rows. It is hidden while it is empty.
 
 import { arrange, element, icon } from '../../basics/dom.js';
-import { CHECK } from '../threads/card.js';
+import { CHECK } from '../../widgets/drawings.js';
 import { say } from './sentences.js';
 
 const STEP = 20; // rows

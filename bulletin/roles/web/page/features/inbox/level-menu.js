@@ -5,6 +5,7 @@ import { write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
 import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED, NEW_THREADS } from '../../model/levels.js';
 import { itemForKey } from '../../widgets/arrows.js';
+import { CHECK } from '../../widgets/drawings.js';
 import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { withDialogs } from '../privacy/menu.js';
@@ -20,7 +21,6 @@ const NAMES = /** @type {const} */ ({
 });
 /** @type {Level[]} */
 const LEVELS = [EVERYTHING, NEW_THREADS, MENTIONS, MUTED];
-const CHECK = 'm4.5 10.5 3.5 3.5 7.5-8';
 
 export class LevelMenu {
   #channel = '';

@@ -6,9 +6,10 @@ import { LEVEL_ICONS, MENTIONS, MUTED } from '../../model/levels.js';
 import { isSamePost, withChanges } from '../../model/pending.js';
 import { UNFOLLOWED, rootOf } from '../../model/places.js';
 import { stateOf } from '../../model/questions.js';
+import { CHECK } from '../../widgets/drawings.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { toast } from '../../widgets/toast.js';
-import { CHECK, stateTag, titleOf } from './card.js';
+import { stateTag, titleOf } from './card.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../../model/pending.js').PostChange} PostChange */

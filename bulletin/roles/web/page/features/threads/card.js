@@ -10,6 +10,7 @@ import { displayName } from '../../model/names/directory.js';
 import { writtenAt } from '../../model/posts.js';
 import { splitTitle, stateOf } from '../../model/questions.js';
 import { newCount, showCount } from '../../widgets/count.js';
+import { CHECK } from '../../widgets/drawings.js';
 import { botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
 import { acceptanceTag } from '../../widgets/posts/acceptance.js';
@@ -17,7 +18,6 @@ import { moment, previewKey, renderedExcerpt } from '../../widgets/posts/preview
 import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { say } from './sentences.js';
 
-export const CHECK = 'M4.5 10.5l3.7 3.7 7.3-8';
 const EXCERPT_LENGTH = 200;
 
 /**
