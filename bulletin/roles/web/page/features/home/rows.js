@@ -46,7 +46,8 @@ const headline = (content, count) => {
 
 /** @type {(place: string, middle: (Node | string)[], time: string) => HTMLElement} */
 const facts = (place, middle, time) =>
-  span('facts', element('bdi', { className: 'place' }, place), ...middle, element('time', {}, time));
+  span('facts', element('bdi', { className: 'place' }, place),
+    span('origin', ...middle, element('time', {}, time)));
 
 /** @param {Post} post Anybody can create a space and announce there, so the badge matters. */
 const author = (post) =>

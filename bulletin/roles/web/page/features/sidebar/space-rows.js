@@ -17,6 +17,8 @@ import { countImportant, tabToOpen } from './space-summary.js';
  *   that wait for the user. `isCut` means that there may be more.
  */
 
+const YEAR = /\s\(?20\d\d\b\S*/; // as in 'Physics 2027.1', which would give every class the initial 2
+
 const newRow = () => element('li', { className: 'space' }, element('a', {},
   element('span', { className: 'face', 'aria-hidden': 'true' }),
   element('span', { className: 'label' }, element('bdi'), element('small')),
@@ -48,7 +50,7 @@ export function showSpaceRows(list, spaces, board, current, waiting) {
     const name = board.spaceTitle(key);
     if (title.textContent !== name) {
       title.textContent = name;
-      face.textContent = initials(name);
+      face.textContent = initials(name.replace(YEAR, ''));
       face.style.setProperty('--hue', `${hue(key)}`);
     }
     const queues = channels.map(waiting);

@@ -30,6 +30,7 @@ export class Queue {
     this.board = board;
     this.spaces = spaces;
     this.changed = changed;
+    this.#button.title = 'Alt-Shift-↓';
     this.#button.onclick = () => this.openNext();
     find('chain')?.append(this.#button);
   }
