@@ -13,7 +13,7 @@ const posted = (each, more) => ({ event: 'post', post: each, attention: 0, ...mo
 const edited = (each, more) => posted(each, { event: 'edit', ...more });
 
 /** Loads ana's Home. Question 1 is answered by post 2, and question 3 waits. */
-async function openHome(t, { hasLevel22 = true, waiting = 1, duringRequest = [] } = {}) {
+async function openHome(t, { hasLevel22 = true, waiting = 1, duringRequest = [], unsent = [] } = {}) {
   const store = newStore(3, { settings: { fios: ['geral'], fios_moderados: ['geral'] } });
   Object.assign(store, { hasLevel22 }).spaces.set('geral', 'geral');
   const asked = [];
@@ -27,7 +27,7 @@ async function openHome(t, { hasLevel22 = true, waiting = 1, duringRequest = [] 
     };
     return { ok: true, json: async () => answer };
   });
-  const home = Object.assign(new HomeState(store), { isOpen: true });
+  const home = Object.assign(new HomeState(store, () => unsent), { isOpen: true });
   store.signal({ event: 'loaded' });
   await settled();
   return { store, home, asked };
@@ -106,4 +106,28 @@ test("a reply's row does not quote a blocked author", async (t) => {
   store.setBlocks({ autores_bloqueados: ['bia'] });
   store.apply(posted(reply(4, 1, { user: 'caio' }), { attention: 1, quoted: post(1) }));
   assert.deepEqual(home.mentions.threads.map((row) => [row.post.seq, row.root]), [[4, undefined]]);
+});
+
+test('offline, the queue follows the outbox, and the copy keeps the question', async (t) => {
+  const unsent = [];
+  const { store, home } = await openHome(t, { unsent });
+  store.isOffline = true;
+  const change = (operation, fields = {}) => ({ operation, target: { channel: 'geral', seq: 3 }, fields });
+  for (const [entry, expected] of [
+    [{ to: '#outro', chain: 3 }, [3]],
+    [{ to: '#geral', chain: 3 }, []],
+    [change('keep_waiting'), [3]],
+    [change('react'), [3]],
+    [change('resolve'), []],
+    [change('resolve', { remove: true }), [3]],
+  ]) {
+    unsent.push(entry);
+    assert.deepEqual([queue(home), home.snapshot().spaces.length], [expected, 1]);
+  }
+});
+
+test("offline, a reply's row opens its question", async (t) => {
+  const { home } = await openHome(t);
+  home.mentions.rows.put({ post: reply(4, 3), isListed: true });
+  assert.equal(home.standIn('#geral', 4).seq, 3);
 });

@@ -83,7 +83,7 @@ export class Chat {
     this.outbox.uploads.listeners.push(() => this.outbox.posts().length && this.conversation?.show());
     this.loader = new Loader(this.board, () => this.#startAnew());
     this.loader.start();
-    const homeState = new HomeState(this.board);
+    const homeState = new HomeState(this.board, () => this.outbox.entries());
     this.copy = new OfflineCopy(this.board, this.loader.follower, homeState);
     this.account = new Account(this.board, () => {
       this.stream.open();

@@ -32,6 +32,18 @@ export const reopens = (change) =>
   change.operation === 'keep_waiting' || (setsState(change) && Boolean(change.fields.remove));
 
 /**
+ * Whether a staff member's unsent replies and changes will take a question out of the queue.
+ * @param {Post} question
+ * @param {(PostChange | {to: string, chain?: number})[]} entries Those of the outbox, oldest first.
+ */
+export function leavesQueue(question, entries) {
+  const last = entries.filter((entry) => ('to' in entry
+    ? entry.to === `#${question.channel}` && entry.chain === question.seq
+    : setsState(entry) && isSamePost(entry.target, question))).at(-1);
+  return Boolean(last && ('to' in last || !reopens(last)));
+}
+
+/**
  * @param {ShownPost} post
  * @param {PostChange} change
  * @param {string} user

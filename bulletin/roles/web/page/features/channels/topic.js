@@ -95,7 +95,9 @@ export class Topic {
 
   /** Whether this person may delete what others wrote here, and mute them. */
   get moderates() {
-    return this.owns || this.#role === 'moderador';
+    // Offline, the channel's roles are missing, but the staff must still be able to keep a question waiting.
+    return this.owns || this.#role === 'moderador'
+      || Boolean(!this.settings.papel && this.board.settings.fios_moderados?.includes(this.channel));
   }
 
   /** The explanation, if the contact rule makes the open conversation read-only. */

@@ -374,7 +374,7 @@ export class Conversation {
     if (!copy || !this.open || this.isCopy || posts.items.length || posts.atEnd) return;
     if (copy.isUnopened && !board.isOffline) return; // the board's answer opens at the first unread post
     Object.assign(posts, { items: [...copy.items], atStart: copy.atStart, atEnd: copy.atEnd });
-    if (chain) chain.root ??= copy.items[0];
+    if (chain) chain.root ??= (this.isThreaded && !copy.atStart && single) || copy.items[0];
     this.isCopy = this.isOutdated = true;
     reading.line = posts.hasNews(reading.position, board.user) ? reading.position : null;
     this.#draw();

@@ -43,20 +43,22 @@ export class QuestionPrompt {
     const moderators = board.moderatorsOf(channel);
     if (!thread || !isByMember(thread.post, moderators)) return this.hide();
     const { post } = thread;
+    // Otherwise the staff would miss a follow-up, and the asker would judge an answer that isn't shown.
+    const gap = board.isOffline && thread.last > (items.at(-1)?.seq ?? 0) && 'lacksReplies';
     if (!board.isOwn(post)) {
       if (!board.hasLevel22 || post.resolved) return this.hide();
       this.followUp.offer('staff');
       this.#waiting.onclick = () => this.sender.setOutcome(post, 'waiting');
-      return this.#draw(atEnd && stateOf(thread) === 'answered' && 'isAnswered');
+      return this.#draw(gap || (atEnd && stateOf(thread) === 'answered' && 'isAnswered'));
     }
     const replies = items.filter((each) => each.responde && !each.deleted && !board.isBlocked(each));
-    if (!post.resolved && !thread.answered && replies.every(board.isOwn)) return this.hide();
+    if (!gap && !post.resolved && !thread.answered && replies.every(board.isOwn)) return this.hide();
     this.followUp.offer(board.spaces.has(channel) ? (post.resolved ? 'resolved' : 'open') : undefined);
     const last = replies.at(-1);
     const answer = last && !board.isOwn(last) && !this.#declined.has(last.clock) ? last : undefined;
     this.#solved.onclick = () => this.sender.setOutcome(post, 'solved');
     this.#waiting.onclick = () => this.#decline(thread, last);
-    this.#draw(atEnd && promptFor(thread, answer, moderators));
+    this.#draw(gap || (atEnd && promptFor(thread, answer, moderators)));
   }
 
   /**
@@ -71,7 +73,7 @@ export class QuestionPrompt {
     find('text')?.focus();
   }
 
-  /** @param {ReturnType<typeof promptFor> | 'isAnswered' | false} prompt */
+  /** @param {ReturnType<typeof promptFor> | 'isAnswered' | 'lacksReplies' | false} prompt */
   #draw(prompt) {
     const [line, solved, waiting] = [this.#line, this.#solved, this.#waiting];
     if (!line.hidden && line.dataset.prompt === prompt) return;
@@ -86,8 +88,8 @@ export class QuestionPrompt {
     solved.textContent = say(asks ? 'yes' : 'solved');
     waiting.textContent = say(asks ? 'no' : prompt === 'isAnswered' ? 'requeue' : 'needHelp');
     solved.classList.toggle('outlined', !asks);
-    solved.hidden = prompt === 'isResolved' || prompt === 'isAnswered';
-    waiting.hidden = prompt === 'isWaiting';
+    solved.hidden = !asks && prompt !== 'isWaiting';
+    waiting.hidden = prompt === 'isWaiting' || prompt === 'lacksReplies';
     if (focused === solved && solved.hidden) waiting.focus();
     if (focused === waiting && waiting.hidden) solved.focus();
     if (this.log.following) this.log.toEnd();

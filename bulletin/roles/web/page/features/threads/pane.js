@@ -7,6 +7,7 @@ import { session } from '../../basics/storage.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { LIST } from '../../model/places.js';
 import { isUnconfirmed } from '../../model/questions.js';
+import { keyOf } from '../../state/home/live-rows.js';
 import { PendingStates } from '../../state/pending-states.js';
 import { NO_REPLIES, ThreadList } from '../../state/thread-list.js';
 import { savePositions } from '../../state/unread/requests.js';
@@ -85,6 +86,7 @@ export class ThreadPane {
     this.sender = sender;
     this.outbox = sender.outbox;
     this.changed = changed;
+    this.spaces = spaces;
     this.queue = new Queue(board, spaces, changed);
     this.pendingStates = new PendingStates(board, changed);
     find('pinned')?.after(this.#section);
@@ -150,7 +152,8 @@ export class ThreadPane {
   threadOf(root) {
     const { board, list } = this;
     if (!root || !list) return undefined;
-    const thread = this.#threadAt(root.seq);
+    // Home follows every event, whereas the offline copy of a list has the states of its last visit.
+    const thread = (!list.isLoaded && this.spaces.rows.byKey.get(keyOf(root))) || this.#threadAt(root.seq);
     if (!thread && list.isLoaded && root.seq < (list.threads.at(-1)?.post.seq ?? 0)) {
       this.#single ??= new ThreadList(board, list.channel, root.seq, this.changed);
     }

@@ -12,10 +12,13 @@ export class HomeState {
   isOpen = false;
   #membership = '';
 
-  /** @param {import('../store.js').Store} store */
-  constructor(store) {
+  /**
+   * @param {import('../store.js').Store} store
+   * @param {() => import('../writing/outbox.js').Entry[]} unsent Returns the outbox's entries.
+   */
+  constructor(store, unsent) {
     this.store = store;
-    this.spaces = new Spaces(store);
+    this.spaces = new Spaces(store, unsent);
     this.mentions = new Mentions(store);
     const refreshSoon = spread(() => this.refresh(), () => store.online);
     store.onChange(({ event }) => {
@@ -53,12 +56,17 @@ export class HomeState {
    * Returns a listed post, for opening its row without a connection.
    * @param {string} name
    * @param {number} [seq]
+   * @returns {(Post & {summary: object}) | undefined}
    */
   standIn(name, seq) {
     const key = placeKey(name, seq);
     const { post, ...summary } = this.spaces.rows.byKey.get(key) ?? this.mentions.rows.byKey.get(key) ?? {};
     const isThreaded = this.store.isThreaded(name);
-    if (!post || (isThreaded && post.responde)) return undefined; // the replies before it would count as read
+    if (!post) return undefined;
+    // If a reply stood alone, the replies before it would count as read.
+    if (isThreaded && post.responde) {
+      return post.thread === seq ? undefined : this.standIn(name, post.thread);
+    }
     if ([...post.message].length !== EXCERPT_LENGTH) return { ...post, summary };
     // A cut announcement must stay unread, and editing a cut question would lose its end.
     if (!isThreaded || this.store.isOwn(post)) return undefined;

@@ -3,6 +3,7 @@
 
 import { write } from '../../api/ask.js';
 import { moderatorsIn } from '../../model/channel-settings.js';
+import { leavesQueue } from '../../model/pending.js';
 import { writtenAt } from '../../model/posts.js';
 import { countReply, firstSummary } from '../../model/questions.js';
 import { unsavedPositions } from '../unread/requests.js';
@@ -34,8 +35,12 @@ export class Spaces {
   /** @type {Map<string | undefined, QuestionChannel>} */
   channels = new Map();
 
-  /** @param {import('../store.js').Store} store */
-  constructor(store) {
+  /**
+   * @param {import('../store.js').Store} store
+   * @param {() => import('../writing/outbox.js').Entry[]} unsent Returns the outbox's entries.
+   */
+  constructor(store, unsent) {
+    this.unsent = unsent;
     this.store = store;
     /** @type {LiveRows<Row>} */
     this.rows = new LiveRows(store, {
@@ -55,8 +60,13 @@ export class Spaces {
   hasQueue = (channel = '') => Boolean(this.channels.get(channel)?.staff)
     && Boolean(this.store.settings.fios_moderados?.includes(channel)) && !this.store.archived.has(channel);
 
-  /** The questions that wait for this user, the longest wait first. */
+  /** The questions that wait for this user, the longest wait first. Offline, unsent answers count too. */
   get waiting() {
+    const unsent = this.store.isOffline ? this.unsent() : [];
+    return this.#queued.filter(({ post }) => !leavesQueue(post, unsent));
+  }
+
+  get #queued() {
     return this.#active
       .filter(({ post, waiting_since: seq }) => seq && !post.resolved && this.hasQueue(post.channel))
       .sort((a, b) => a.since - b.since);
@@ -101,7 +111,7 @@ export class Spaces {
   }
 
   get #listedPosts() {
-    return [...this.waiting, ...this.mine, ...this.announcements].map(({ post }) => post);
+    return [...this.#queued, ...this.mine, ...this.announcements].map(({ post }) => post);
   }
 
   snapshot() {
