@@ -108,6 +108,22 @@ class HomeTests(BrowserCase):
         owner.log_in_with_password(PASSWORD, "/#@")
         wait_for_texts(owner, "#home-questions [href='#incidentes'] .count", ["1"])
 
+    def test_offline_the_staff_learn_of_a_missing_reply_and_can_keep_its_question_waiting(self):
+        self.create_class("Cálculo")
+        self.ask("bia", "Cálculo", "Quando sai a nota?")
+        self.ask("bia", "Cálculo", "A da P2.", reply=1)
+        relay = Relay(self.page)
+        self.addCleanup(relay.stop)
+        teacher = self.person("marta")
+        teacher.page = relay
+        teacher.log_in_with_password(PASSWORD)
+        teacher.find(WAITING)
+        relay.cut()
+        teacher.find(WAITING).click()
+        teacher.find("#prompt[data-prompt=lacksReplies]")
+        teacher.find("#thread-state .unanswered")
+        teacher.find("#keep-waiting")
+
     def test_a_pupil_sees_every_class_at_once_and_offline(self):
         for name in ("Química", "Física", "História", "Biologia", "Cálculo"):
             self.create_class(name)
@@ -124,6 +140,7 @@ class HomeTests(BrowserCase):
         oldest = "#home-announcements li:last-child"
         pupil.expect_text(oldest).to_contain("Aula de Química")
         self.assertTrue(pupil.run(IS_IN_VIEW, pupil.find(oldest)))
+        pupil.expect_text("#home-announcements .total").to_equal("9")
 
         self.ask("bia", "Física", "Meu segredo", "ask_anonymously")
         self.ask("marta", "Física", "Seu segredo está guardado.", reply=1)

@@ -162,7 +162,9 @@ export class Home {
     const spaces = announcements.filter(({ rank }) => !rank).length;
     rows.splice(spaces, 0, ...unlisted);
     const first = Math.max(FEW_ANNOUNCEMENTS, sections.waiting.node.hidden ? spaces + unlisted.length : 0);
-    sections.announcements.show(rows, { first });
+    const total = [...board.unread.posts.keys()].filter(this.#isAnnouncements)
+      .reduce((sum, name) => sum + board.unread.count(name), 0);
+    sections.announcements.show(rows, { first, total });
   }
 
   #drawWaiting() {
