@@ -17,7 +17,7 @@ const MARGIN = 0.295;
 /** The noise is the tenth best score, within bounds: there may be no tenth, or ten duplicates. */
 const NOISE = { rank: 10, min: 0.2, max: 0.55 };
 /** Beside a good suggestion, one with less than this share of its score only takes up room. */
-const SHARE_OF_BEST_MIN = 0.6;
+const SHARE_OF_BEST_MIN = 0.75;
 const SUGGESTIONS_MAX = 3;
 
 /** Words that introduce a question, and say nothing of its topic. */
@@ -153,6 +153,6 @@ export function suggest(ranked) {
   const measured = ranked[NOISE.rank - 1]?.score ?? 0;
   const noise = Math.min(NOISE.max, Math.max(NOISE.min, measured));
   const best = ranked.slice(0, SUGGESTIONS_MAX);
-  return best.filter(({ score }) => score >= Math.max(noise + MARGIN, SHARE_OF_BEST_MIN * best[0].score))
-    .map(({ number }) => number);
+  if (!best.length || best[0].score < noise + MARGIN) return [];
+  return best.filter(({ score }) => score >= SHARE_OF_BEST_MIN * best[0].score).map(({ number }) => number);
 }
