@@ -238,6 +238,11 @@ class StateMachine(BoardState):
 
     # Queries
 
+    @property
+    def last_position(self) -> int:
+        """The log position of the last command since startup, or 0. Only a command changes a live board."""
+        return self._position
+
     def would_execute(self, command: Command, payload: Any, auth: AuthMethod, findings: Findings) -> bool:
         """Return whether a command would now reach its handler, and be neither refused nor a retry."""
         attempt = self._retries.look_up(command, auth, findings)

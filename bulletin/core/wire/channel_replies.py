@@ -22,6 +22,13 @@ _COUNT: Final = Integer(0, CLOCK_MAX)
 _NAMES: Final = list_of(validation.name)
 
 
+def _many_counts(raw: object, field: str) -> tuple[int, ...]:
+    """Validate like ``list_of(_COUNT)``, but without a call for each of thousands of valid numbers."""
+    if type(raw) is list and set(map(type, raw)) == {int} and min(raw) >= 0 and max(raw) <= CLOCK_MAX:
+        return tuple(raw)
+    return list_of(_COUNT)(raw, field)
+
+
 def _counts_by_seq(raw: object, field: str) -> dict[int, int]:
     counts: dict[Any, Any] = of_type(dict, raw, field)
     if not all(type(seq) is str and seq.isascii() and seq.isdecimal() and len(seq) < 20 for seq in counts):
@@ -85,7 +92,7 @@ class ConversationState:
     generation: Annotated[int, Field("generation", _COUNT, 0)] = 0
     private: Annotated[bool, Field("private", FLAG, default=False)] = False
     count: Annotated[int, Field("count", _COUNT, 0)] = 0
-    ranges: Annotated[tuple[int, ...], Field("ranges", list_of(_COUNT), ())] = ()
+    ranges: Annotated[tuple[int, ...], Field("ranges", _many_counts, ())] = ()
     mentions: Annotated[tuple[int, ...], Field("mentions", list_of(_COUNT), ())] = ()
     roots: Annotated[tuple[int, ...], Field("roots", list_of(_COUNT), ())] = ()
     alert: Annotated[int | None, Field("alert", _COUNT, None)] = None

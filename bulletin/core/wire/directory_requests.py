@@ -1,5 +1,6 @@
 """The queries that find people without listing the whole board, and their results."""
 
+from operator import attrgetter
 from typing import Annotated, Final, Self
 
 import attrs
@@ -21,6 +22,7 @@ CLASS_LIST_BYTES_MAX: Final = 768 * KIB
 
 _NAMES: Final = list_of(validation.name)
 _COUNT: Final = Integer(0, CLOCK_MAX)
+_person_values: Final = attrgetter(*attrs.fields_dict(Person))
 
 
 def _text(raw: object, field: str) -> str:
@@ -47,7 +49,7 @@ class Profile(Person):
 
     @classmethod
     def of(cls, person: Person) -> Self:
-        return cls(*attrs.astuple(person, recurse=False))
+        return cls(*_person_values(person))
 
 
 @value

@@ -46,16 +46,17 @@ _NEWEST_FOR_USER: Final = f"""
     SELECT {_CANDIDATE} FROM recipients WHERE user = :user AND clock < :before ORDER BY clock DESC"""
 # Within a channel, keys and clocks have the same order. The plus keeps SQLite off the index by clock, which
 # has all channels' rows.
+# SQLite recompiles a statement on every run if its LIMIT is a bare parameter. "0 +" prevents that.
 _NEWEST_FOR_EVERYONE: Final = f"""
     SELECT clock, recipients.key FROM json_each(:arrivals) CROSS JOIN recipients
     WHERE user = '' AND recipients.key IN (
         SELECT key FROM recipients WHERE {_FOR_EVERYONE} AND +clock < :before
-            AND key > value AND key <= value | {SEQ_MAX} ORDER BY key DESC LIMIT :limit)
-    ORDER BY +clock DESC LIMIT :limit"""
+            AND key > value AND key <= value | {SEQ_MAX} ORDER BY key DESC LIMIT 0 + :limit)
+    ORDER BY +clock DESC LIMIT 0 + :limit"""
 _IN_CHANNEL: Final = f"""
     SELECT {_CANDIDATE} FROM recipients WHERE user = :user AND key > :after AND key < :before UNION ALL
     SELECT {_CANDIDATE} FROM recipients WHERE {_FOR_EVERYONE} AND key > max(:after, :arrival) AND key < :before
-    ORDER BY 1 DESC LIMIT :limit"""
+    ORDER BY 1 DESC LIMIT 0 + :limit"""
 _CHANNELS_WITH_ROWS: Final = f"""
     SELECT json_group_array(value) FROM json_each(?) WHERE EXISTS (
         SELECT 1 FROM recipients WHERE user = ?

@@ -13,7 +13,7 @@ from bulletin.core.board.handlers.threads import THREAD_LIST
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import PageQuery, UnreadPage, UnreadPosts
 from bulletin.core.board.reading.selections import ForUser, UnreadChannel, UnreadState
-from bulletin.core.board.reading.seq_ranges import gaps, range_of, union
+from bulletin.core.board.reading.seq_ranges import gaps, range_of, union, without
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, decode_post, post_key
@@ -31,6 +31,7 @@ MESSAGES_PER_SENDER_MAX: Final = 500
 MESSAGES_MAX: Final = 5000
 """Beyond this many unread private messages, each further sender has only its last one counted."""
 
+# SQLite recompiles a statement on every run if its LIMIT is a bare parameter. "0 +" prevents that.
 _SENDERS: Final = """
     WITH RECURSIVE senders(name) AS (
         VALUES ('') UNION ALL
@@ -38,11 +39,11 @@ _SENDERS: Final = """
         FROM senders WHERE name IS NOT NULL)
     SELECT sender, clock, seq FROM senders CROSS JOIN conversations WHERE inbox = ?1 AND sender = name
         AND clock = (SELECT max(clock) FROM conversations WHERE inbox = ?1 AND sender = name)
-    ORDER BY clock DESC LIMIT ?2"""
+    ORDER BY clock DESC LIMIT 0 + ?2"""
 _MESSAGES: Final = f"""
     SELECT seq, ?1 << {SEQ_BITS} | seq IN changed FROM (
         SELECT seq FROM conversations WHERE inbox = ?1 AND sender = ?2 AND clock < ?5
-        ORDER BY clock DESC LIMIT ?3)
+        ORDER BY clock DESC LIMIT 0 + ?3)
     WHERE seq > ?4"""
 _LAST_SENT: Final = "SELECT max(clock) FROM conversations WHERE inbox = ? AND sender = ?"
 
@@ -100,8 +101,9 @@ def unread_in_channels(
         for_user = {seq: root for seq, root in mentions[number].items() if not range_of(deleted, seq)}
         if not channel.is_for_announcements:
             skipped[number] += blocked.pop(number, ())
-        runs = gaps(union(deleted, skipped[number]), first[number], channel.last)
-        ranges = union([(run[0], run[-1]) for run in runs], for_user)
+        ranges = without(gaps(deleted, first[number], channel.last), skipped[number])
+        if for_user:
+            ranges = union(ranges, for_user)
         generation, silent = (channel.position or (0,))[0], frozenset(blocked.get(number, ()))
         yield UnreadPosts(channel.name, generation, read[number], ranges, for_user, silent)
 

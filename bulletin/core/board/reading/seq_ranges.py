@@ -44,3 +44,15 @@ def gaps(ranges: Ranges, first: int, last: int) -> list[range]:
         runs.append(range(first, min(start, last + 1)))
         first = max(first, end + 1)
     return [run for run in (*runs, range(first, last + 1)) if run]
+
+
+def without(runs: Iterable[range], numbers: Iterable[int]) -> list[list[int]]:
+    """Remove some numbers from ascending runs, and return the ranges that remain."""
+    removed, ranges = sorted(numbers), []
+    for run in runs:
+        first = run.start
+        for end in (*removed[bisect_left(removed, first) : bisect_left(removed, run.stop)], run.stop):
+            if first < end:
+                ranges.append([first, end - 1])
+            first = end + 1
+    return ranges

@@ -124,6 +124,7 @@ class PendingRead:
     :param is_barrier_requested: whether the log has been asked for that read index.
     :param written: the log index that must be written to the database before the query runs.
     :param table_query: the database query, or None if none is needed or it is not known yet.
+    :param resolved_at: the board's ``last_position`` when the permissions were checked.
     """
 
     request: Request
@@ -134,6 +135,7 @@ class PendingRead:
     is_barrier_requested: bool = False
     written: int = 0
     table_query: TableQuery | None = None
+    resolved_at: int = 0
 
 
 class Reads:
@@ -242,18 +244,20 @@ class Reads:
         return self._searches if isinstance(reading.table_query, SearchQuery) else self._pages
 
     def page_read(self, reading: PendingRead, page: HistoryPage) -> None:
-        """Answer a read with its page. Permissions are checked again, because they may have changed in the meantime."""
+        """Answer a read with its page. Check the permissions again if a command was applied meanwhile."""
         worker = self._worker_of(reading)
         if reading not in worker.running:
             return
         worker.finish(reading)
         table_query = reading.table_query
-        reading.table_query = self._resolve(reading)
+        has_removed_posts = self._has_removed_posts(page)
+        if has_removed_posts or reading.resolved_at != self._board.last_position:
+            reading.table_query = self._resolve(reading)
         if reading.table_query is None:
             return
         if isinstance(page, InterruptedSearch):
             self._finish(reading, Refusal(Code.INVALID_FIELD, "texto", Reason.SLOW_SEARCH))
-        elif reading.table_query != table_query or self._has_removed_posts(page):
+        elif reading.table_query != table_query or has_removed_posts:
             self._waiting.append(reading)
         else:
             self._finish(reading, self._reply(reading, page))
@@ -381,6 +385,7 @@ class Reads:
             return None
         if isinstance(resolved, PageQuery | SearchQuery):
             reading.written = self._applied if reading.is_fresh else self._board.erased_index
+            reading.resolved_at = self._board.last_position
             return resolved
         self._finish(reading, resolved)
         return None

@@ -123,8 +123,9 @@ def _uncounted_ranges(
 
 
 def _thread_values(board: StateMachine, setting: Setting[ThreadMark], user: str) -> ThreadValues:
-    split = ((split_post_key(key), seq) for key, seq in thread_values(board.settings, setting, user).items())
-    return frozenset((board.streams.by_name[channel].number, root, seq) for (channel, root), seq in split)
+    values, streams = thread_values(board.settings, setting, user), board.streams.by_name
+    split = zip(map(split_post_key, values), values.values(), strict=True)
+    return frozenset([(streams[channel].number, root, seq) for (channel, root), seq in split])
 
 
 def _unread_state(
@@ -240,7 +241,8 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         is_private = board.has_user(found.name)
         if not (is_private or found.name in readable):
             continue
-        count, bounds = count_above(found.ranges, 0), tuple(chain(*found.ranges[-max(room, 1) :]))
+        count = sum([last - first + 1 for first, last in found.ranges])
+        bounds = tuple(chain(*found.ranges[-max(room, 1) :]))
         room -= len(found.ranges)
         mentions = tuple(found.mentions), tuple(found.mentions.values())
         alert = _last_alert(board, viewer, found, request.time) if count else None

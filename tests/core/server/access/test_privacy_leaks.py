@@ -66,6 +66,20 @@ class LaggingTablesTests(PrivateChannelCase):
         self.set("papel", "membro", which="bia")
         self.assert_never_shown(token=bia)
 
+    def test_search_is_refused_if_its_channel_becomes_private_meanwhile(self):
+        self.set("privado", None)
+        held = []
+        for server in self.cluster.servers:
+            self.patch(server.store, "search", lambda *job, store=server.store: held.append((store, job)))
+        search = self.cluster.send("search", text="senha", channel=self.owner["channel"])
+        self.cluster.until(lambda: held)
+        self.set("privado", True)
+        self.cluster.run(0.2)
+        store, job = held[0]
+        type(store).search(store, *job)
+        self.cluster.until(lambda: search.reply)
+        self.assertEqual(search.data["erro"], "nao_autorizado")
+
     def test_search_omits_posts_of_a_channel_that_was_made_private_and_deleted_during_the_search(self):
         self.owner["channel"] = "breve"
         self.done("channel", **self.owner)
