@@ -1,9 +1,10 @@
-"""Measure the CPU time of a visit with Home, for a teacher of 20 classes and a pupil in five of them.
+"""Measure the CPU time of a visit with Home, for teachers of 20 and of five classes, and a pupil in five.
 
-    python -m benchmarks.home BOARD [--against CHECKOUT]
+    python -m benchmarks.home BOARD [--against CHECKOUT] [--keep FOLDER]
 
 BOARD is a folder that `python -m benchmarks.campus --only fill --level 21 --boards FOLDER` has filled. A copy
-gets 20 more classes, each with a year of posts. With --against, that checkout and this one take turns on it.
+gets 25 more classes, each with a year of posts. With --against, that checkout and this one each run a copy,
+and are visited in turn. With --keep, the copies stay in a folder, where the next run reuses them.
 """
 
 import argparse
@@ -13,7 +14,7 @@ import statistics
 import tempfile
 import time
 from collections import Counter, defaultdict
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -23,16 +24,25 @@ from benchmarks.campus.population import COURSE_SIZE, Population, channels_of, u
 from bulletin.torture.cluster import ProcessCluster
 from tests.recorded.sample_data import checkout_environment
 
-CLASSES = 20
 QUESTIONS = 200
 ANNOUNCEMENTS = 80
 WAITING = 2
 """These three are per class. The teacher answers the other questions, and half of those are resolved."""
 
-TEACHER, PUPIL = user_name(0), user_name(1)
-OPEN_CHANNEL = "ano-0"
-TURNS, ROUNDS, REPEATS = 2, 7, 12
-IDLE_SAMPLE_SECONDS = 4
+TEACHERS = [user_name(0)] * 20 + [user_name(1000)] * 5
+"""The teacher of each class."""
+
+VISITORS = {
+    "a teacher of 20": (TEACHERS[0], "ano-0"),
+    "a teacher of five": (TEACHERS[20], "ano-20"),
+    "a pupil": (user_name(1), "ano-0"),
+}
+"""Each visitor's account, and the channel that they open."""
+
+REPEATS = 6
+IDLE_SAMPLE_SECONDS = 1
+WARM_UP_ROUNDS = 6
+"""These don't count: after a start, caches are cold, and servers check their index and attachments."""
 
 POSTPONE_PURGE = "import bulletin.storage.indexes.search as search; search.PURGE_DELAY_SECONDS = 1800\n"
 """A server rewrites its index soon after each start, which would count as load."""
@@ -56,14 +66,15 @@ def running(folder, checkout):
         cluster.destroy()
 
 
-def page_of(deployment, user):
-    return CampusPage(deployment.ports[0], deployment.population, user, OPEN_CHANNEL, Counter())
+def page_of(deployment, user, channel=None):
+    return CampusPage(deployment.ports[0], deployment.population, user, channel, Counter())
 
 
 async def add_class(deployment, number):
     space, questions, _ = channels_of(f"ano-{number}")
     names = [user_name(1 + number // 5 * COURSE_SIZE + each) for each in range(COURSE_SIZE)]
-    teacher, *pupils = (partial(page_of(deployment, name).ask, write=True) for name in (TEACHER, *names))
+    pages = [page_of(deployment, name) for name in (TEACHERS[number], *names)]
+    teacher, *pupils = (partial(page.ask, write=True) for page in pages)
     text = "Como se resolve este exercício da lista? " * 4
     await teacher("create_space", space=space, members=names)
     for _ in range(ANNOUNCEMENTS):
@@ -80,7 +91,17 @@ async def add_class(deployment, number):
 
 
 async def add_classes(deployment):
-    await asyncio.gather(*(add_class(deployment, number) for number in range(CLASSES)))
+    await asyncio.gather(*(add_class(deployment, number) for number in range(len(TEACHERS))))
+
+
+async def read_question_lists(deployment):
+    """Leave the teacher of five only the waiting questions to read. The other teacher reads none."""
+    for number, teacher in enumerate(TEACHERS):
+        if teacher == TEACHERS[-1]:
+            _, questions, _ = channels_of(f"ano-{number}")
+            await page_of(deployment, teacher).ask(
+                "mark_thread", write=True, channel=questions, thread=0, seq=2 * (QUESTIONS - WAITING)
+            )
 
 
 async def wait_for_upgrade(page):
@@ -91,50 +112,65 @@ async def wait_for_upgrade(page):
             await asyncio.sleep(1)
 
 
-async def sample(deployment, samples, *, is_baseline):
-    actions = {}
-    for role, user in ("teacher", TEACHER), ("pupil", PUPIL):
-        page = page_of(deployment, user)
-        actions[role, "a channel, other version" if is_baseline else "a channel"] = page.load
-        if not is_baseline:
-            await wait_for_upgrade(page)
-            actions[role, "Home"] = page.visit
-            actions[role, "only the request home"] = partial(page.ask, "home", write=True)
-    for act in [*actions.values()] * 6:  # warms the caches of all servers
-        await act()
-    for _ in range(ROUNDS):
-        idle, idle_seconds = await cpu_and_seconds(deployment, partial(asyncio.sleep, IDLE_SAMPLE_SECONDS), 1)
-        for label, act in actions.items():
-            used, seconds = await cpu_and_seconds(deployment, act, REPEATS)
-            samples[label].append(1000 * (used - idle * seconds / idle_seconds) / REPEATS)
+async def measure(current, baseline, rounds):
+    """Return the milliseconds of CPU time of each kind of visit in each round, less an idle board's."""
+    actions, samples = {}, defaultdict(list)
+    for role, visitor in VISITORS.items():
+        page = page_of(current, *visitor)
+        await wait_for_upgrade(page)
+        actions[role, "Home"] = current, page.visit
+        if baseline:
+            actions[role, "a channel, other version"] = baseline, page_of(baseline, *visitor).load
+        actions[role, "a channel"] = current, page.load
+    await asyncio.gather(*map(read_question_lists, filter(None, (current, baseline))))
+    pause = partial(asyncio.sleep, IDLE_SAMPLE_SECONDS)
+    for number in range(-WARM_UP_ROUNDS, rounds):
+        idle = await asyncio.gather(*(cpu_and_seconds(board, pause, 1) for board, _ in actions.values()))
+        for (label, (board, act)), (idle_cpu, idle_seconds) in zip(actions.items(), idle, strict=True):
+            used, seconds = await cpu_and_seconds(board, act, REPEATS)
+            samples[label].append(1000 * (used - idle_cpu * seconds / idle_seconds) / REPEATS)
+        print(f"round {number}:", *(round(costs[-1]) for costs in samples.values()), flush=True)
+    return {label: costs[WARM_UP_ROUNDS:] for label, costs in samples.items()}
 
 
 async def cpu_and_seconds(deployment, act, repeats):
-    before, started = deployment.cpu(), time.monotonic()
+    before, started = cpu_seconds(deployment), time.monotonic()
     for _ in range(repeats):
         await act()
-    return (deployment.cpu() - before).total(), time.monotonic() - started
+    return cpu_seconds(deployment) - before, time.monotonic() - started
+
+
+def cpu_seconds(deployment):
+    """Read Linux's CPU clock of each role, since the 10 ms ticks of /proc are too coarse for a few visits."""
+    # This is the clock id that clock_getcpuclockid(3) returns.
+    return sum(time.clock_gettime(~role.running.pid << 3 | 2) for role in deployment.cluster.roles)
+
+
+def prepare(board, folder, checkout):
+    first = shutil.copytree(board, folder / "baseline")
+    with running(first, checkout) as deployment:
+        asyncio.run(add_classes(deployment))
+    shutil.copytree(first, folder / "current", ignore=shutil.ignore_patterns("control"))
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("board", type=Path)
     parser.add_argument("--against", type=Path)
-    options, samples = parser.parse_args(), defaultdict(list)
-    with tempfile.TemporaryDirectory() as scratch:
-        first = shutil.copytree(options.board, Path(scratch, "first"))
-        with running(first, options.against) as deployment:
-            asyncio.run(add_classes(deployment))
-        boards = {options.against: first}
-        if options.against:
-            boards[None] = shutil.copytree(
-                first, Path(scratch, "upgraded"), ignore=shutil.ignore_patterns("control")
-            )
-        for checkout, folder in [*boards.items()] * TURNS:
-            with running(folder, checkout) as deployment:
-                asyncio.run(sample(deployment, samples, is_baseline=checkout is not None))
-    for (role, label), costs in sorted(samples.items()):
-        print(f"{role}, {label}: {statistics.median(costs):.1f} ms of CPU in all roles")
+    parser.add_argument("--keep", type=Path)
+    parser.add_argument("--rounds", type=int, default=15)
+    options = parser.parse_args()
+    with ExitStack() as stack:
+        folder = Path(options.keep or stack.enter_context(tempfile.TemporaryDirectory())).resolve()
+        if not (folder / "current").exists():
+            prepare(options.board, folder, options.against)
+        baseline = options.against and stack.enter_context(running(folder / "baseline", options.against))
+        current = stack.enter_context(running(folder / "current", None))
+        samples = asyncio.run(measure(current, baseline, options.rounds))
+    print("CPU time in all roles: the median, and the quartiles")
+    for (role, label), costs in samples.items():
+        low, median, high = statistics.quantiles(costs)
+        print(f"{role}, {label}: {median:.1f} ms ({low:.1f} to {high:.1f})")
 
 
 if __name__ == "__main__":
