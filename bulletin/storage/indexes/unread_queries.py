@@ -62,13 +62,18 @@ def unread_state(
 def _starting_position(tables: apsw.Connection, channel: UnreadChannel, joined: int) -> int:
     """Search from the channel's end, so the cost doesn't grow with the history before the user joined."""
 
-    def is_later(seq: int) -> bool:
+    def is_later(seq: int, *, if_missing: bool = True) -> bool:
         key = post_key(channel.stream, seq)
         body = tables.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
-        return body is None or decode_post(StreamKind.CHANNEL, channel.name, key, body).position >= joined
+        if body is None:
+            return if_missing
+        return decode_post(StreamKind.CHANNEL, channel.name, key, body).position >= joined
 
     low, high, step = channel.last, channel.last + 1, 1
     while low > channel.floor and is_later(low):
+        # For an early member, all posts are later. A missing first post may have just expired.
+        if step == 1 and is_later(channel.floor + 1, if_missing=False):
+            return channel.floor - channel.backlog
         low, high, step = max(channel.floor, low - step), low, 8 * step
     return low + bisect_right(range(low + 1, high), False, key=is_later) - channel.backlog
 
