@@ -18,6 +18,7 @@ from tests.support.optional import commit, require
 RELEASE_OF_LEVEL = {18: "b3dc2e5d", 19: "2b77133f", 20: "9b068ec7", 21: "258365a5"}
 PREVIOUS_LEVEL = NEWEST_LEVEL - 1
 PREVIOUS_VERSION = "1.1.0"
+PASSWORD = "a long password"
 
 
 def install_previous_release(folder, level=PREVIOUS_LEVEL):
@@ -64,7 +65,7 @@ class Workload(SampleUsers):
         administer("user", ADMINISTRATOR, "admin")
 
     def log_in(self, user):
-        self.notes["tokens"][user] = self.call(user, "login", password="a long password")["token"]
+        self.notes["tokens"][user] = self.call(user, "login", password=PASSWORD)["token"]
 
     def write_every_kind(self):
         self.rounds += 1

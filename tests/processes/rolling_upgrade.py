@@ -6,7 +6,8 @@ Each machine is a network namespace that this program creates::
 
 It prints the longest pause of a writer in each phase. It fails if an acknowledged write is lost, if the
 servers' tables differ, or if a pause exceeds ``--limit`` seconds. With ``--pages``, Chromium keeps a page
-open on two of the machines, and in each phase both must post, and show the other's post.
+open on two of the machines, and in each phase both must post, and show the other's post. A third page
+holds the draft of an anonymous question, which must stay anonymous, and is sent at the end.
 """
 
 import argparse
@@ -20,6 +21,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from types import SimpleNamespace
+
+from selenium.webdriver.support.select import Select
 
 import bulletin
 from bulletin.client import run
@@ -36,6 +39,7 @@ from tests.processes.machines import (
     wait_for,
 )
 from tests.processes.mixed_versions import (
+    PASSWORD,
     PREVIOUS_LEVEL,
     PREVIOUS_VERSION,
     RELEASE_OF_LEVEL,
@@ -95,6 +99,42 @@ class OpenPages:
             assert len(person.post_texts()) == len(self._texts), person.post_texts()
 
 
+class AnonymousDraft:
+    """A question that is begun in the previous release, and sent after the upgrade."""
+
+    CHANNEL, TITLE, DETAILS = "duvidas", "O que é um quórum?", "Faltei na aula."
+
+    def __init__(self, machine, workload, stack):
+        self._workload = workload
+        workload.write("ana", "channel", channel=self.CHANNEL, threads=True)
+        workload.set("ana", "anonimas", True, self.CHANNEL)
+        self._person = person = Person(SimpleNamespace(address=f"http://{machine.address}:5559"), "bia")
+        stack.callback(person.quit)
+        person.log_in_with_password(PASSWORD, f"/#{self.CHANNEL}")
+        person.find("#ask-title").send_keys(self.TITLE)
+        person.find("#text").send_keys(self.DETAILS)
+        person.find("#ask-audience [value=anonymous]")
+        Select(person.find("#ask-audience")).select_by_value("anonymous")
+
+    def reload(self, phase):
+        """Load the page of the machine's current release. An older release may hide the draft."""
+        person = self._person
+        person.driver.refresh()
+        person.wait_for_channels()
+        person.find("#ask-title")
+        script = "return ['ask-title', 'text', 'ask-audience'].map((id) => document.getElementById(id).value)"
+        draft = person.run(script)
+        assert draft == [self.TITLE, self.DETAILS, "anonymous"] or draft[:2] == ["", ""], (phase, draft)
+
+    def send(self):
+        self._person.expect_value("#ask-title").to_equal(self.TITLE)
+        self._person.find("#send").click()
+        (post,) = wait_for(
+            lambda: self._workload.call("ana", "history", channel=self.CHANNEL)["messages"], "the question"
+        )
+        assert (post["user"], post["message"]) == ("(anonymous)", f"{self.TITLE}\n\n{self.DETAILS}"), post
+
+
 class Operator:
     """Runs the scenario on three machines.
 
@@ -105,7 +145,7 @@ class Operator:
     def __init__(self, site, previous, level):
         self.site, self.level = site, level
         self.old, self.new = previous, Path(bulletin.__file__).parents[1]
-        self.pauses, self.pages = {}, None
+        self.pauses, self.pages, self.draft = {}, None, None
         self.machines = one, two, three = [*map(site.new_machine, ("one", "two", "three"))]
         for machine in self.machines:
             self.install(machine, self.old)
@@ -173,6 +213,8 @@ class Operator:
         wait_for(lambda: doctor_codes(self.machines[1]) <= {"versions"}, f"a healthy board after: {name}")
         if self.pages:
             self.pages.exchange_posts(name)
+        if self.draft:
+            self.draft.reload(name)
         self.pauses[name] = longest_pause(self.site.acknowledged_at[first - 1 :])
 
     def operate(self):
@@ -204,6 +246,8 @@ class Operator:
             wait_for(lambda: upgrade_state(two)["step"] == "finish", "a held upgrade")
             follower = next(machine for machine in self.machines if machine is not self.leader())
             assert upgrade_state(follower, "--finish")["level"] == NEWEST_LEVEL
+        if self.draft:
+            self.draft.send()
         self.workload.check_nothing_is_lost()
 
 
@@ -212,6 +256,8 @@ def scenario(site, previous, level, with_pages):
     with ExitStack() as stack, ThreadPoolExecutor() as threads:
         if with_pages:
             operator.pages = OpenPages(operator.machines, stack)
+        if with_pages and level >= 21:  # the first with anonymous questions
+            operator.draft = AnonymousDraft(operator.machines[1], operator.workload, stack)
         work = threads.submit(operator.operate)
         work.add_done_callback(lambda _: site.is_over.set())
         run(site.write_and_read, "dora", broker=site.machines[0].address, timeout=str(TIMEOUT_SECONDS))
@@ -232,7 +278,7 @@ def main():
     parser.add_argument(
         "--level", type=int, choices=RELEASE_OF_LEVEL, default=PREVIOUS_LEVEL, help="the level to start from"
     )
-    parser.add_argument("--pages", action="store_true", help="keep two pages open; needs Chromium")
+    parser.add_argument("--pages", action="store_true", help="keep three pages open; needs Chromium")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
