@@ -128,7 +128,7 @@ class AnonymousDraft:
 
     def send(self):
         self._person.expect_value("#ask-title").to_equal(self.TITLE)
-        self._person.find("#send").click()
+        self._person.find("#ask-send").click()
         (post,) = wait_for(
             lambda: self._workload.call("ana", "history", channel=self.CHANNEL)["messages"], "the question"
         )
