@@ -28,6 +28,11 @@ class Sample:
     anonymous_question: str
     draft_title: str
     draft_details: str
+    other_classes: dict[str, tuple[str, str, str]]
+    """By name: an announcement and two questions."""
+    staff_room: str
+    staff_announcement: str
+    mention: str
 
 
 ENGLISH = Sample(
@@ -50,6 +55,21 @@ ENGLISH = Sample(
     anonymous_question="What is the difference between mass and weight?",
     draft_title="Which calculator for the test?",
     draft_details="Mine can draw graphs.",
+    other_classes={
+        "Maths 9B 2027": (
+            "Tomorrow's lesson is in room 12.",
+            "Why does $x^2 = 9$ have two solutions?",
+            "Is exercise 7 part of the homework?",
+        ),
+        "Robotics club": (
+            "Bring your kits on Thursday.",
+            "Why does our motor turn only one way?",
+            "May a team have four members?",
+        ),
+    },
+    staff_room="Staff room",
+    staff_announcement="Grades are due on Monday at noon.",
+    mention="@marta we have finished the poster for the science fair!",
 )
 PORTUGUESE = Sample(
     language="pt-BR",
@@ -69,6 +89,21 @@ PORTUGUESE = Sample(
     anonymous_question="Qual é a diferença entre massa e peso?",
     draft_title="Qual calculadora vale na prova?",
     draft_details="A minha faz gráficos.",
+    other_classes={
+        "Matemática 9B 2027": (
+            "A aula de amanhã é na sala 12.",
+            "Por que $x^2 = 9$ tem duas soluções?",
+            "O exercício 7 faz parte da tarefa?",
+        ),
+        "Clube de robótica": (
+            "Tragam os kits na quinta.",
+            "Por que o motor só gira para um lado?",
+            "A equipe pode ter quatro pessoas?",
+        ),
+    },
+    staff_room="Sala dos docentes",
+    staff_announcement="As notas devem ser lançadas até segunda.",
+    mention="@marta terminamos o cartaz da feira de ciências!",
 )
 
 
@@ -110,17 +145,41 @@ class School:
             self.write(user, "set", setting="lido", which=space, value=seq)
 
     def ask_questions(self):
-        """Post questions in every state. Return their channel, and the number of the resolved one."""
+        """Post questions. Return their channel, and the numbers of Bia's question and its answer."""
         sample = self._sample
-        (channel,) = self.write(TEACHER, "settings")["settings"]["fios"]
+        (channel,) = self._threaded_channels()
 
         def publish(user, message, **fields):
             return self.write(user, "publish", channel=channel, message=message, **fields)["seq"]
 
-        answered, _, resolved = (publish(user, text) for user, text in sample.questions.items())
+        answered, _, question = (publish(user, text) for user, text in sample.questions.items())
         self.write("caio", "ask_anonymously", channel=channel, message=sample.anonymous_question)
         publish(TEACHER, sample.short_answer, reply=answered)
-        answer = publish(TEACHER, sample.answer, reply=resolved)
-        publish("bia", sample.thanks, reply=resolved)
-        self.write("bia", "accept", channel=channel, seq=answer)
-        return channel, resolved
+        return channel, question, publish(TEACHER, sample.answer, reply=question)
+
+    def confirm_answer(self, channel, question, answer):
+        self.write("bia", "publish", channel=channel, message=self._sample.thanks, reply=question)
+        self.write(TEACHER, "accept", channel=channel, seq=answer)
+
+    def fill_home(self):
+        """Add other spaces with announcements and questions, a mention and a private message."""
+        sample = self._sample
+        for space, (announcement, *questions) in sample.other_classes.items():
+            channel = self._create_space(TEACHER, space, list(PUPILS))
+            self.write(TEACHER, "publish", channel=space, message=announcement)
+            for user, question in zip(("ana", "caio"), questions, strict=True):
+                self.write(user, "publish", channel=channel, message=question)
+        self._create_space("admin", sample.staff_room, [TEACHER])
+        self.write("admin", "publish", channel=sample.staff_room, message=sample.staff_announcement)
+        self.write("ana", "publish", channel=sample.public_channel, message=sample.mention)
+        self.write("davi", "message", dst=TEACHER, message=sample.draft_title)
+
+    def _create_space(self, owner, space, members):
+        """Return the new space's channel for questions."""
+        before = self._threaded_channels()
+        self.write(owner, "create_space", space=space, members=members, language=self._sample.language[:2])
+        (channel,) = self._threaded_channels() - before
+        return channel
+
+    def _threaded_channels(self):
+        return set(self.write(TEACHER, "settings")["settings"]["fios"])

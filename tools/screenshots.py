@@ -90,6 +90,12 @@ def show_readers(teacher):
     teacher.press(Keys.ESCAPE)
 
 
+def show_home(person, name):
+    person.open("/")
+    person.find("#home[aria-busy=false] #home-announcements")
+    person.save(name)
+
+
 def show_thread(person, channel, seq, name):
     person.open(f"/#{channel}")
     person.click(f"[data-key='thread {seq}']")
@@ -141,9 +147,13 @@ def take_screenshots(directory, sample):
         show_members(teacher)
         school.announce()
         show_readers(teacher)
-        channel, resolved = school.ask_questions()
-        show_thread(teacher, channel, resolved, "questions")
-        show_thread(pupil, channel, resolved, "phone")
+        channel, question, answer = school.ask_questions()
+        school.fill_home()
+        show_home(teacher, "home")
+        show_home(pupil, "home-phone")
+        show_thread(pupil, channel, question, "phone")
+        school.confirm_answer(channel, question, answer)
+        show_thread(teacher, channel, question, "questions")
         draft_question(pupil)
         if sample is ENGLISH:  # no Portuguese page shows this picture
             show_dead_leader(teacher, school, board)
