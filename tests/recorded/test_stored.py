@@ -28,6 +28,7 @@ VERSIONS = (
     "format-19",
     "format-20",
     "format-21",
+    "format-22",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
