@@ -243,6 +243,8 @@ class AccessControlTests(BoardTestCase):
         self.as_ana("upload", file=self.file, size=3, part=1, data="YWJj")
         self.as_ana("publish", channel=self.private, message=TEXT, files=[{"id": self.file, "name": "a.txt"}])
         self.call_ok("message", src=self.ana, dst=self.bia, message=TEXT, token=self.tokens[self.ana])
+        self.as_ana("set", channel=self.private, setting="fios", value=True)
+        self.assertEqual([each["name"] for each in self.as_ana("home")["channels"]], [self.private])
         attempts = self.attempts()
         self.assertEqual(set(attempts), {operation.names[1] for operation in OPERATIONS_BY_NAME.values()})
         for token in (None, self.revoked, self.tokens[self.caio], "bib_adivinhada"):
@@ -265,6 +267,8 @@ class AccessControlTests(BoardTestCase):
         self.assertNotIn(TEXT, str(reply))
         if reply["status"] == "erro":
             self.assertIn(reply["erro"], ACCESS_ERRORS)
+        elif operation == "home":  # it ignores `user`, and answers for the token's owner
+            self.assertEqual((fields["token"], reply["channels"]), (self.tokens[self.caio], []))
         else:
             self.assertIn(operation, PUBLIC_OPERATIONS)
             self.assertNotIn("ficha", reply.get("settings", {}))
