@@ -60,7 +60,7 @@ class StaticFile:
 
     def compress(self) -> bytes:
         """Return the content in gzip format. Only the first call takes time."""
-        self._compressed = self._compressed or gzip.compress(self._content, 6, mtime=0)
+        self._compressed = self._compressed or gzip.compress(self._content, 9, mtime=0)
         return self._compressed
 
     async def serve(self, request: StreamingRequest) -> HttpResponse:

@@ -11,7 +11,7 @@ from bulletin.roles.web.service import PAGE_DIRECTORY
 PAGE = b'<script type="module" src="start.js"></script>'
 
 FIRST_VISIT_BYTES_MAX = 290_000
-DATA_BYTES = 52_000
+DATA_BYTES = 56_000
 """The part of that budget for API replies, headers and icons. ``benchmarks.page_load`` measures the total."""
 
 
@@ -42,7 +42,7 @@ class BundleTests(SynchronousTestCase):
         files = page_files()
         loaded = files["/index.html"], *loaded_by(files, "/index.html")
         self.assertLess(
-            sum(len(gzip.compress(each, 6)) for each in loaded), FIRST_VISIT_BYTES_MAX - DATA_BYTES
+            sum(len(gzip.compress(each, 9)) for each in loaded), FIRST_VISIT_BYTES_MAX - DATA_BYTES
         )
 
     def test_lazy_bundle_has_only_the_modules_that_the_page_lacks(self):
