@@ -58,6 +58,7 @@ class Refused(AssertionError):
     def __init__(self, request, reply):
         super().__init__(f"{request} was refused: {reply}")
         self.awaits_upgrade = reply.get("motivo") == Reason.UPGRADE_PENDING.word
+        self.has_evidence = reply.get("motivo") == Reason.HAS_EVIDENCE.word
 
 
 class CheckedBoard:
@@ -136,7 +137,16 @@ class CheckedBoard:
             self.do(user, "login", password=PASSWORD)
 
     def erase(self, user):
-        while self.do(OPERATOR, "erase_user", which=user).get("more"):
+        """Erase a user. If that is refused because of a report, discard the evidence."""
+        try:
+            self._erase(which=user)
+        except Refused as refused:
+            if not refused.has_evidence:
+                raise
+            self._erase(which=user, discard_evidence=True)
+
+    def _erase(self, **fields):
+        while self.do(OPERATOR, "erase_user", **fields).get("more"):
             self.check()
 
     def send(self, *requests, interval=0.0):
