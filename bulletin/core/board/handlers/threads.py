@@ -1,4 +1,4 @@
-"""Who follows which thread, how far they have read it, and which threads are resolved or waiting.
+"""The state of threads: followers, read positions, and the marks "resolved" and "waiting".
 
 A thread is named by its channel and its *root*, the ``seq`` of its first post. The state machine holds no posts, so the
 proposing server finds the root (:mod:`bulletin.core.server.writing.post_inspection`).
