@@ -13,7 +13,7 @@ from bulletin.runtime.escape import escape_controls
     "block",
     N_(
         "A blocked person and their bots can't write to you privately or add you to a group. Their posts "
-        "don't notify you, except announcements. Nobody else can read your list. It needs a password."
+        "don't notify you. Nobody else can read your list. It needs a password."
     ),
     attrs.evolve(USER, optional=True),
     needs_user=True,
