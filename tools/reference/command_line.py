@@ -7,7 +7,7 @@ from twisted.application.service import ServiceMaker
 
 from bulletin import invocation
 from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.parser import CommandParser
+from bulletin.cli.parser import Command, CommandParser
 from bulletin.cli.program import Options as ClientOptions
 from bulletin.i18n import Language
 from bulletin.runtime.option_types import Option
@@ -28,6 +28,22 @@ def option_table(options: Iterable[Option]) -> str:
     return table(("option", "meaning", "default"), rows)
 
 
+def subcommand_table(command: Command) -> str:
+    """Return a table of the subcommands. It only names their options, since many share the same ones."""
+    if not command.children:
+        actions = ((code(name), escape(text)) for name, text in command.describe_subcommands(ENGLISH))
+        return table(("subcommand", "purpose"), actions)
+    rows = (
+        (
+            code(f"{child.name} {child.usage(ENGLISH)}".strip()),
+            escape(child.help(ENGLISH)),
+            code(*(f"--{option.name}" for option in child.options)),
+        )
+        for child in command.children
+    )
+    return table(("subcommand", "purpose", "options"), rows)
+
+
 def command_sections(parser: type[CommandParser], plugin: str) -> Iterator[str]:
     commands = sorted(parser.load_commands(), key=lambda command: command.short)
     summaries = (
@@ -44,14 +60,9 @@ def command_sections(parser: type[CommandParser], plugin: str) -> Iterator[str]:
         yield escape(command.help(ENGLISH))
         if command.name != command.short:
             yield f"Its `twistd` form is `twistd {plugin} {command.name}`."
-        subcommands = ((code(name), escape(text)) for name, text in command.describe_subcommands(ENGLISH))
-        yield table(("subcommand", "purpose"), subcommands)
-        yield option_table(command.options)
-        for child in command.children:
-            if child.options or child.description:
-                yield f"#### bulletin {command.short} {child.name}"
-                yield escape(child.help(ENGLISH))
-                yield option_table(child.options)
+        yield subcommand_table(command)
+        options = (option for each in (command, *command.children) for option in each.options)
+        yield option_table({(option.name, option.doc): option for option in options}.values())
 
 
 def service_sections() -> Iterator[str]:
