@@ -163,9 +163,7 @@ class Command:
             language.translate(self.description) if self.description else f"{phrase[:1].upper()}{phrase[1:]}."
         )
         if self.takes_text:
-            about += " " + language.translate(
-                N_("If TEXT is -, it is read from standard input. Put options before arguments.")
-            )
+            about += " " + language.translate(N_("If TEXT is -, it is read from standard input."))
         return about
 
     def parse_arguments(self, words: Sequence[str], language: Language, line: str) -> dict[str, Any]:
@@ -281,6 +279,8 @@ class CommandParser(ProgramOptions):
         self.command_name = self.name_of(entry)
         # An option may precede its subcommand, so the words are split with the options of all of them.
         table, self.words = (*self.table, *command.all_options), rest[1:]
+        if command.takes_text:
+            self.words = self._with_options_first(command, table)
         after, self.arguments = self.split(self.words, table, anywhere=not command.takes_text)
         if command.children:
             self._read_subcommand(command, {**before, **after})
@@ -289,6 +289,19 @@ class CommandParser(ProgramOptions):
         arguments = [*self.arguments, ""] if "file" in after and len(self.arguments) == 1 else self.arguments
         self.parameters = command.parse_arguments(arguments, self.language, self.runnable_command)
         self.store_values({**before, **after}, table)
+
+    def _with_options_first(self, command: Command, table: Sequence[Option]) -> Sequence[str]:
+        """Return the command's words, with the options that follow its text moved before the arguments.
+
+        The text itself is never parsed as an option, because a script may pass on what somebody else wrote.
+        """
+        _, rest = self.split(self.words, table)
+        arguments, trailing = rest[: len(command.arguments)], rest[len(command.arguments) :]
+        # In "post geral --json --receipt", the text was probably forgotten.
+        if not trailing or arguments[-1].startswith("--"):
+            return self.words
+        _, surplus = self.split(trailing, table)
+        return self.words if surplus else [*self.words[: -len(rest)], *trailing, *arguments]
 
     def _find_child(self, command: Command, name: str) -> Command:
         children = {each.name: each for each in command.children}

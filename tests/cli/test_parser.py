@@ -99,10 +99,33 @@ class ParserTests(SynchronousTestCase):
         self.assertEqual(options["broker"], ("tcp://a:1", "tcp://b:2"))
 
     def test_post_text_may_look_like_an_option(self):
-        """In a command that posts, everything after the first argument is an argument."""
         options = self.parse("publish", "--user", "ana", "geral", "--json")
         self.assertEqual((options.parameters["channel"], options.parameters["text"]), ("geral", "--json"))
         self.assertFalse(options["json"])
+
+    def test_options_may_follow_the_text(self):
+        for words in ("publish", "geral"), ("send", "bia"), ("edit", "geral", "3"):
+            for text in "Oi", "- item":
+                options = self.parse(*words, text, "--user", "ana", "--json")
+                self.assertEqual((options.parameters["text"], options["user"]), (text, "ana"))
+
+    def test_files_before_and_after_the_text_are_all_attached(self):
+        first, second = ("--user=ana", "publish", "--file", __file__), ("--file", io.__file__)
+        self.assertEqual(
+            self.parse(*first, "geral", "Oi", *second)["file"],
+            self.parse(*first, *second, "geral", "Oi")["file"],
+        )
+
+    def test_command_line_whose_text_is_unclear_is_refused(self):
+        for words in "geral Oi --json gente", "geral --json --receipt", "-- geral Oi --json":
+            self.assertIn("TEXT", self.usage_error("--user=ana", "publish", *words.split()))
+        self.assertIn("--id", self.usage_error("--user=ana", "publish", "geral", "Oi", "--id"))
+
+    def test_command_for_a_retry_keeps_the_options_that_followed_the_text(self):
+        words = ["publish", "geral", "Oi", "--reply", "3", "--user", "ana"]
+        self.patch(sys, "argv", ["bulletin", *words])
+        retry = command_with_id(self.parse(*words), "abc")
+        self.assertIn("publish --id abc --reply 3 --user ana geral Oi", retry)
 
     def test_history_receives_its_paging_options(self):
         values = self.parse("history", "--since", "0", "--limit", "3", "--local", "geral").parameters
