@@ -226,7 +226,14 @@ class ConversationTests(BrowserCase):
             ana.wait_until(lambda: ana.find("#title").text == f"#{channel}", "the other channel")
             return ana.find("#text").get_property("value")
 
-        ana.find("#text").send_keys(Keys.ARROW_UP, " da aula")
+        def asks_before_closing():
+            return ana.run("return !dispatchEvent(new Event('beforeunload', { cancelable: true }))")
+
+        ana.find("#text").send_keys(Keys.ARROW_UP)
+        ana.expect(asks_before_closing).to_remain(False)
+        ana.find("#text").send_keys(" da aula")
+        text_in("turma")
+        ana.wait_until(asks_before_closing, "a warning about the unfinished edit")
         self.assertEqual([text_in("turma"), text_in("geral")], ["", "Fim da aula"])
         self.block(ana, "edit")
         ana.send_posts("!")
@@ -237,6 +244,7 @@ class ConversationTests(BrowserCase):
         ana.find("#notice.problem")
         self.assertEqual([text_in("turma"), text_in("geral")], ["", "Fim da aula!"])
         ana.find("#editing-cancel").click()
+        ana.expect(asks_before_closing).to_remain(False)
 
     def check_a_reaction_leaves_the_text_alone(self, ana):
         """A long post stays unfolded and selected. One with many short blocks is folded too."""

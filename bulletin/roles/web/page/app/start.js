@@ -176,6 +176,7 @@ async function start() {
   addEventListener('beforeunload', (event) => {
     const { outbox, composer } = chat;
     if (outbox.isVolatile || local.risks('unsent/') || composer.drafts.own.isVolatile) event.preventDefault();
+    if (composer.edits.all().some(({ text, original }) => text && text !== original)) event.preventDefault();
   });
   if (!isChecked) await check(); // the board may be a new one
 }
