@@ -34,12 +34,13 @@ COUNT: Final = Argument(N_("NUMBER"), "number", OptionType(int), optional=True)
 COMPLETIONS_MAX: Final = 50
 """The maximum number of names that tab completion offers at once."""
 
-_PASTED_CODE: Final = re.compile(
-    r"//\s|(?=.*\n)(?://|/\*.*\*/"
-    r"|/(?:app|s?bin|boot|data|dev|etc|home|lib|lib64|mnt|opt|proc|root|run|srv|sys|tmp|usr|var|Library|Users)/)",
-    re.DOTALL,
+_PATH: Final = re.compile(
+    r"/(?:app|s?bin|boot|data|dev|etc|home|lib|lib64|mnt|opt|proc|root|run|srv|sys|tmp|usr|var|Library|Users)/"
 )
-"""Matches a comment or a path at the start of a text. Any other directory could be a mistyped command: ``/mgs/bia``."""
+"""Matches the start of a path. Any other directory could be a mistyped command: ``/mgs/bia``."""
+
+_PASTED_CODE: Final = re.compile(rf"//\s|(?=.*\n)(?://|/\*.*\*/|{_PATH.pattern})", re.DOTALL)
+"""Matches a comment or a path at the start of a text."""
 
 COMMANDS: Final[list[Command]] = [
     load_command(ENTRIES[name]) for name in ("search", "mentions", "reports", "devices", "logout")
@@ -128,6 +129,10 @@ def parse_line(line: str, language: Language) -> ParsedCommand | str | None:
         return line
     if stripped.startswith("//"):
         return stripped[1:]
+    if _PATH.match(stripped):  # It may be a file that was dropped on the terminal.
+        raise UserError(
+            N_("Nothing was sent. Type /say before the path to post it as text, or /file to send the file.")
+        )
     word, rest = _split_first_word(stripped[1:])
     command = find_command(word, language)
     return ParsedCommand(command, _parse_arguments(command, rest, language))

@@ -48,6 +48,12 @@ class ParsingTests(SynchronousTestCase):
             self.assertEqual(split_pasted(text), [text])
             self.assert_parses_to(text, text)
 
+    def test_path_is_not_posted_and_the_error_names_the_commands_for_it(self):
+        for line in ("/etc/hosts", " /home/ana/notas.pdf ", "/usr/bin/ld: not found\n"):
+            self.assertRegex(self.error_for(line), "/say .*/file ")
+            self.assertRegex(self.error_for(line, PORTUGUESE), "/dizer .*/arquivo ")
+        self.assertNotIn("/say", self.error_for("/mgs/bia segredo"))
+
     def test_mistyped_private_message_of_several_lines_is_refused(self):
         for start in ("/mgs bia", "/msg/bia", "/mgs/bia", "/*msg bia", "/msg: bia", "/msgbia", "/m/sg bia"):
             self.error_for(f"{start} a\nb")
