@@ -86,6 +86,9 @@ class ProgramTests(SynchronousTestCase):
         self.environment["BULLETIN_TOKEN"] = self.web.write("login", user="bia", password="segredo")["token"]
         self.assertEqual(connect()["user"], "ana")
         del self.environment["BULLETIN_TOKEN"]
+        cell = (self.folder / "bot.py").read_text().replace("serve(handle,", "serve(handle, wait=False,")
+        self.python("-c", cell)  # As in a notebook, there is no __file__.
+        self.assertTrue((self.folder / "robo.cursor").exists())
         without_token = re.sub(', token=".*"', "", (self.folder / "bot.py").read_text())
         self.assertIn("ValueError", self.python("-c", without_token, status=1).stderr)
         script = "from bulletin.client import run; run(lambda board: board.users(), {})"

@@ -15,7 +15,8 @@ export const snippet = (address, token) => [
   '        async def handle(post):',
   '            if post.text == "!ping":',
   '                await board.reply(post, "pong")',
-  '        await board.serve(handle, cursor_file=__file__ + ".cursor")',
+  '        name = globals().get("__file__", board.user)',
+  '        await board.serve(handle, cursor_file=name + ".cursor")',
   '',
   'asyncio.run(main())',
 ].join('\n');
