@@ -168,8 +168,8 @@ services:
         # A backup locks the directory of a stopped server, which must not happen while the servers start.
         until bulletin-health servidor:8080 > /dev/null; do sleep 5; done
         while :; do
-          bulletin --data /var/lib/bulletin --timeout 300 backup --to /var/backups/bulletin --keep 30 --scheduled \
-            || echo "The backup ended with status $$?." >&2
+          bulletin --data /var/lib/bulletin --timeout 300 backup --to /var/backups/bulletin \
+            --keep 7 --keep-daily 30 --scheduled || echo "The backup ended with status $$?." >&2
           seconds=$$(($$(date --date "$$BULLETIN_BACKUP_TIME" +%s) - $$(date +%s)))
           sleep $$(((seconds + 2 * 86400 - 1) % 86400 + 1))
         done

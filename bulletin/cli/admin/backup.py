@@ -57,14 +57,29 @@ from bulletin.storage.sql.migrations import read_member_of_any_version
         Option("to", DIRECTORY, N_("the directory for incremental backups")),
         Option("keep", integer(1, 10**6), N_("with --to: delete all but this many of the newest backups")),
         Option(
+            "keep-daily",
+            integer(1, 10**6),
+            N_("with --keep: also keep the last backup of each of this many days"),
+        ),
+        Option(
             "scheduled", FLAG, N_("for a timer that runs daily: 'doctor' warns if the next backup is overdue")
         ),
         Option("unschedule", FLAG, N_("make no backup, but tell 'doctor' that the timer was switched off")),
     ),
 )
 async def backup(
-    admin: Admin, file: str | None, to: Path | None, keep: int | None, *, scheduled: bool, unschedule: bool
+    admin: Admin,
+    file: str | None,
+    to: Path | None,
+    keep: int | None,
+    keep_daily: int | None,
+    *,
+    scheduled: bool,
+    unschedule: bool,
 ) -> int:
+    if keep_daily and not keep:
+        admin.show.notice(N_("--keep-daily needs --keep."))
+        return EXIT_USAGE
     if unschedule:
         return _unschedule(admin, has_other_arguments=bool(file or to or keep or scheduled))
     if file is not None and "BULLETIN_TO" in admin.options.environment:
@@ -78,7 +93,9 @@ async def backup(
     status = EXIT_REFUSED
     try:
         path = parse_path(str(to) if file is None else file)
-        path, status = await _back_up_best_server(admin, path, keep, is_incremental=to is not None)
+        path, status = await _back_up_best_server(
+            admin, path, keep, keep_daily or 0, is_incremental=to is not None
+        )
         remember_backup(admin, admin.options["data"], path)
     finally:
         if status == EXIT_OK:
@@ -101,7 +118,7 @@ def _unschedule(admin: Admin, *, has_other_arguments: bool) -> int:
 
 
 async def _back_up_best_server(
-    admin: Admin, path: Path, keep: int | None, *, is_incremental: bool
+    admin: Admin, path: Path, keep: int | None, keep_daily: int, *, is_incremental: bool
 ) -> tuple[Path, int]:
     """Back up the best server whose data is intact, and return the backup's file and the exit status."""
     servers, unreadable = rank_servers(admin.options["data"])
@@ -116,7 +133,7 @@ async def _back_up_best_server(
             ):
                 freshness = Freshness.UNCONFIRMED
             if is_incremental:
-                return await _back_up_incrementally(admin, server, servers, freshness, path, keep)
+                return await _back_up_incrementally(admin, server, servers, freshness, path, keep, keep_daily)
             work = partial(back_up, server, path, others=servers, freshness=freshness)
             return path, _report_backup(admin, server, path, await admin.run_in_thread(work))
         except DataDamaged as error:  # only the copy verifies every post
@@ -127,11 +144,19 @@ async def _back_up_best_server(
 
 
 async def _back_up_incrementally(
-    admin: Admin, server: Path, others: Sequence[Path], freshness: Freshness, path: Path, keep: int | None
+    admin: Admin,
+    server: Path,
+    others: Sequence[Path],
+    freshness: Freshness,
+    path: Path,
+    keep: int | None,
+    keep_daily: int,
 ) -> tuple[Path, int]:
     """Add a backup to the directory ``path``, and return its file and the exit status."""
     result = await admin.run_in_thread(
-        partial(back_up_to, server, path, others=others, keep=keep, freshness=freshness)
+        partial(
+            back_up_to, server, path, others=others, keep=keep, keep_daily=keep_daily, freshness=freshness
+        )
     )
     status = _report_backup(
         admin, server, result.file, result.contents, result.behind, dropped=[*map(str, result.dropped)]

@@ -91,6 +91,7 @@ def back_up_to(
     others: Sequence[Path] = (),
     keep: int | None = None,
     freshness: Freshness = Freshness.STOPPED,
+    keep_daily: int = 0,
 ) -> IncrementalBackup:
     """Add a backup to a directory. Blobs that it already has are verified, and copied again only if damaged.
 
@@ -98,6 +99,7 @@ def back_up_to(
 
     :param target: the directory of the backups, created if necessary.
     :param keep: how many complete backups of this board to keep. With None, or if this one may be incomplete, all stay.
+    :param keep_daily: also keep the last complete backup of each of this many days that have one.
     :raises UserError: the backup failed. The earlier ones are intact.
     """
     with report_io_errors(target), _claimed(target):
@@ -123,7 +125,7 @@ def back_up_to(
         contents = attrs.evolve(contents, may_be_incomplete=is_incomplete)
         if keep is None or contents.missing_files or cleanup_error is not None:
             return IncrementalBackup(file, contents, (), cleanup_error, behind)
-        dropped = _expired(target, _board_of(file), keep)
+        dropped = _expired(target, _board_of(file), keep, keep_daily)
         for old in dropped:
             old.unlink()
         return IncrementalBackup(file, contents, dropped, _remove_unused(target, blobs) if dropped else None)
@@ -179,13 +181,30 @@ def _board_of(file: Path) -> bytes:
         return backup.document.cluster
 
 
-def _expired(target: Path, board: bytes, keep: int) -> list[Path]:
-    """Return a board's backups from before its newest ``keep`` complete ones. Incomplete ones displace none."""
+def _day_of(file: Path) -> str:
+    """Return the date in a backup's name, which is in UTC."""
+    return file.name.partition("-")[2].partition("T")[0]
+
+
+def _is_complete(file: Path) -> bool:
+    with open_backup(file) as backup:
+        return not may_be_incomplete(backup.connection)
+
+
+def _expired(target: Path, board: bytes, keep: int, keep_daily: int) -> list[Path]:
+    """Return a board's backups from before its newest ``keep`` complete ones, except the daily ones.
+
+    Incomplete backups displace none.
+    """
     backups = [file for file in list_backups(target) if _board_of(file) == board]
-    while backups and keep:
-        with open_backup(backups.pop()) as backup:
-            keep -= not may_be_incomplete(backup.connection)
-    return backups
+    complete = list(filter(_is_complete, backups))
+    if len(complete) < keep:
+        return []
+    daily: dict[str, Path] = {}
+    for file in reversed(complete):
+        if len(daily) < keep_daily:
+            daily.setdefault(_day_of(file), file)
+    return [file for file in backups[: backups.index(complete[-keep])] if file not in daily.values()]
 
 
 def _is_behind(own: apsw.Connection, other: apsw.Connection) -> bool:

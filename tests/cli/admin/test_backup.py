@@ -481,11 +481,22 @@ class BackupCommandTests(TestCase):
             status, _ = await self.run_command("--data", self.data / "new", "restore", self.file)
             self.assertEqual(status, expected)
 
+    async def test_keep_daily_spares_the_last_backup_of_each_day_however_many_follow(self):
+        backups = self.data / "backups"
+        words, files = ("--data", self.data, "backup", "--to", backups), []
+        for number, day in enumerate(("01", "02", "09", "09", "10", "10", "10"), 1):
+            _, (made,) = await self.run_command(*words)
+            file = backups / made["file"]
+            files.append(str(file.rename(file.with_name(f"{number:04}-2020-03-{day}T030000Z.backup"))))
+        status, (made,) = await self.run_command(*words, "--keep", "3", "--keep-daily", "4")
+        self.assertEqual((status, made["dropped"]), (0, [files[0], files[2], files[4]]))
+
     async def test_backup_needs_either_a_file_or_a_directory(self):
         for words in (
             (),
             ("--to", self.data / "backups", self.file),
             ("--keep", "1", self.file),
+            ("--keep-daily", "1", "--to", self.data / "backups"),
             ("--unschedule", self.file),
         ):
             self.assertEqual(await self.run_command("--data", self.data, "backup", *words), (2, []))
