@@ -71,6 +71,8 @@ _REWRITES: Final[tuple[tuple[str, str | Callable[[re.Match[str]], str]], ...]] =
         rf"(?<![\d,_^])(?<!tag\{{)(\d+),(?=\d+(?![\d,]){_OUTSIDE_BRACKETS})",
         r"\1{,}",
     ),  # a decimal comma; not in 1,2,3
+    # In brackets, a leading zero tells the decimals of (1,05) from a second value.
+    (r"(?<![\d,_^])(?<!tag\{)(0|[1-9]\d*),(?=0\d+(?![\d,]))", r"\1{,}"),
     (r"(\\begin\{(?:\w?matrix\*|aligned|alignedat|gathered)\})\[[lcrtb]\]", r"\1"),  # only alignment
     (r"(\\begin\{align(?:ed)?at\*?\})\s*\{\d+\}", r"\1"),  # the number of columns
     (r"\\begin\{eqnarray\*?\}", r"\g<0>{rcl}"),
