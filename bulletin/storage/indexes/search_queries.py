@@ -254,6 +254,10 @@ def _close_matches(
         candidates |= newest
         for clock in newest:  # A rare word weighs more.
             weights[clock] = weights.get(clock, 0.0) + 1 / len(newest)
+    if not candidates and not query.only_respelled and (corrections := search.corrections()):
+        matches = _matching_posts(index, tables, lookup, readable, required, corrections)
+        page = build_search_page(islice(matches, lookup.limit), query)
+        return HistoryPage(page.posts, query.omits_channels)
     likeliest = heapq.nlargest(close_matches.RANKED_MAX, weights, key=weights.__getitem__)
     posts = [candidates[clock] for clock in sorted(likeliest, reverse=True)]
     texts = [read_searchable_text(tables, post) for post in posts]

@@ -21,7 +21,13 @@ from bulletin.core.board.reading.search import (
     split_words,
     text_matches,
 )
-from bulletin.core.board.reading.spellings import other_spellings, respell, singular_and_plural, tokens
+from bulletin.core.board.reading.spellings import (
+    corrections,
+    other_spellings,
+    respell,
+    singular_and_plural,
+    tokens,
+)
 
 WORDS_MAX: Final = 8
 CANDIDATES_PER_WORD: Final = 50
@@ -75,6 +81,10 @@ class CloseSearch:
         unique = dict.fromkeys([*words, *tokens(" ".join(words))])
         longest = sorted(unique, key=lambda word: len(word) * (1 + (word in self._question)), reverse=True)
         return [singular_and_plural(word) for word in longest[:WORDS_MAX]]
+
+    def corrections(self) -> set[str]:
+        """Return the words that a query of one word may have meant. A longer query has its other words."""
+        return corrections(self._words[0]) if len(self._words) == 1 else set()
 
     def is_easily_missed(self, text: str, file_names: str) -> bool:
         """Return whether a post's file names have all the words, or its text has them in another spelling."""

@@ -244,8 +244,9 @@ def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
 
 def has_any(spellings: Collection[str], text: str) -> bool:
     """Return whether a text has any of these normalised words, or sequences of words."""
-    words = f" {' '.join(split_words(text))} "
-    return any(f" {spelling} " in words for spelling in spellings)
+    words = split_words(text)
+    unique, joined = set(words), f" {' '.join(words)} "
+    return any(f" {each} " in joined if " " in each else each in unique for each in spellings)
 
 
 def is_in_search_scope(query: SearchQuery, post: Post) -> bool:

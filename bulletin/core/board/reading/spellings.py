@@ -7,6 +7,7 @@ A spelling is a string of normalised words, separated by single spaces.
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise, product
+from string import ascii_lowercase
 from typing import Final
 
 _JOINED_WORDS_MAX: Final = 4
@@ -14,6 +15,9 @@ _SPLIT_WORD_LENGTHS: Final = range(4, 21)
 _ACRONYM_LENGTHS: Final = range(3, 6)
 _DIGIT_GROUP: Final = 3
 """``1.000`` is ``1000``, but ``3.4`` is not ``34``."""
+
+_CORRECTED_WORD: Final = re.compile("[a-z]{5,20}")
+"""A shorter word is one typo away from many unrelated words. Each letter costs about 50 lookups."""
 
 _LETTERS_OR_DIGITS: Final = re.compile(r"0*(\d+|[^\d ]+)")
 _PLURAL_ENDINGS: Final = (
@@ -40,6 +44,18 @@ def singular_and_plural(word: str) -> set[str]:
         for singular, plural in _PLURAL_ENDINGS
     ]
     return {word, *(word.removesuffix(old) + new for old, new in changes if word.endswith(old))} - {""}
+
+
+def corrections(word: str) -> set[str]:
+    """Return what a word may have meant, if a letter is missing, surplus, wrong or swapped with the next."""
+    if not _CORRECTED_WORD.fullmatch(word):
+        return set()
+    found = set()
+    for cut in range(len(word) + 1):
+        head, tail = word[:cut], word[cut:]
+        found |= {head + tail[1:], head + tail[1:2] + tail[:1] + tail[2:]}
+        found |= {head + letter + rest for letter in ascii_lowercase for rest in (tail, tail[1:])}
+    return found - {word}
 
 
 def other_spellings(words: Sequence[str]) -> dict[str, str]:

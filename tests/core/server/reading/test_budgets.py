@@ -58,6 +58,7 @@ REQUESTS = (
     *(("threads", PAGE | extra) for extra in ({}, {"open": True}, {"by_last_reply": True}, {"before": 2})),
     ("unanswered", HERE),
     ("close_matches", {"text": "perguntas alheias", "limit": 10}),
+    ("close_matches", {"text": "pregunta", "limit": 10}),
     ("reply_counts", HERE),
     ("mentions", {"limit": 10}),
     *(("unread", extra) for extra in ({}, {"uncounted": True}, {"private": True}, {"final": True})),

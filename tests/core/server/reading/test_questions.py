@@ -192,6 +192,18 @@ class CloseMatchTests(QuestionsTestCase):
             self.assertEqual(self.listed("close_matches", self.eva, text=text), expected, text)
         self.assertEqual(self.listed("search", self.eva, text="lista 3"), [])
 
+    def test_single_word_is_found_despite_one_typo(self):
+        texts = exam, exercise, _ = "Quando é a prova?", "Exercício da lista3", "Texto em prosa"
+        for text in texts:
+            self.write(self.bia, text)
+        for text in "ezercicio", "exercico", "exerciccio", "exerciico":
+            self.assertEqual(self.listed("close_matches", self.eva, text=text), [exercise], text)
+        for text in "porva", "prova":  # A word that is found is not corrected.
+            self.assertEqual(self.listed("close_matches", self.eva, text=text), [exam], text)
+        for text in '"porva"', "porva from:eva", "lista4", "rosa":
+            self.assertEqual(self.listed("close_matches", self.eva, text=text), [], text)
+        self.assertEqual(self.respelled("porva"), [])
+
     def test_words_are_found_however_they_are_split(self):
         for pair in (
             ("e-mail", "email"),
