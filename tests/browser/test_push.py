@@ -29,6 +29,12 @@ QUOTA_CHECKS = """
 """
 """Counts the pushes for which Firefox has yet to check that a notification is visible."""
 
+DROP_SUBSCRIPTIONS = """
+    const { PushService } = ChromeUtils.importESModule('resource://gre/modules/PushService.sys.mjs');
+    PushService.dropUnexpiredRegistrations();
+"""
+"""Does what Firefox does when its push service has forgotten the browser."""
+
 FIREFOX_QUOTA = 16
 LATE_SECONDS = 21
 OUTDATED = ["BulletInBoard", "A late message has already been read, or is no longer available."]
@@ -140,6 +146,14 @@ class FirefoxPushTests(SynchronousTestCase):
         ana.wait_for_notifications(["bia", "psiu"], OUTDATED)
         self.page.write("message", user="bia", dst="ana", message="ei")
         ana.wait_for_notifications(["bia", "ei"])
+        self.check_dropped_subscription_is_replaced_while_the_page_is_closed()
+
+    def check_dropped_subscription_is_replaced_while_the_page_is_closed(self):
+        self.service.devices.clear()
+        self.ana.run_privileged(DROP_SUBSCRIPTIONS)
+        until(lambda: self.service.devices, "a new subscription")
+        self.page.write("message", user="bia", dst="ana", message="de novo")
+        self.ana.wait_for_notifications(["bia", "de novo"])
 
     def test_closed_page_is_notified_once_and_a_click_opens_the_post(self):
         ana = self.ana
@@ -181,6 +195,7 @@ class FirefoxPushTests(SynchronousTestCase):
         ana.menu_entry("#leave").click()
         ana.find("#login-name")
         until(lambda: not self.service.devices, "logging out ends the subscription")
+        self.assertNotIn(f"subscriber {self.page.address}/", ana.run("return caches.keys()"))
 
 
 class ChromiumWorkerTests(BrowserCase):

@@ -209,6 +209,23 @@ worker.addEventListener('push', (event) => {
   event.waitUntil(previousPush);
 });
 
+/** Replaces a subscription that the browser has ended. If this fails, the page does so when it next opens. */
+async function resubscribe() {
+  const subscriber = await cached('subscriber', PAGE);
+  if (!subscriber) return; // push is switched off
+  const { user, language, key } = await subscriber.json();
+  const options = { userVisibleOnly: true, applicationServerKey: Uint8Array.from(key) };
+  const subscription = await worker.registration.pushManager.subscribe(options);
+  const response = await fetch(`${PAGE}api/push`, {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json' },
+    body: JSON.stringify({ user, subscription, page: PAGE, language }),
+  });
+  if (!response.ok) throw new Error(`HTTP ${response.status}`);
+}
+
+worker.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(resubscribe()));
+
 worker.addEventListener('notificationclick', (event) => {
   event.notification.close();
   event.waitUntil(openPost(event.notification.data?.hash ?? ''));

@@ -7,6 +7,7 @@ import { local } from '../../basics/storage.js';
 
 const OWNER = 'push';
 const PAGE = new URL('.', location.href).href;
+const SUBSCRIBER_CACHE = `subscriber ${PAGE}`; // for worker.js, which can't read localStorage
 
 export const hasPushApi = 'serviceWorker' in navigator && 'PushManager' in window && 'Notification' in window;
 
@@ -45,6 +46,8 @@ export async function subscribe(user) {
   const subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
   await write('push', { user, subscription, page: PAGE, language });
   local.set(OWNER, user);
+  const subscriber = new Response(JSON.stringify({ user, language, key: [...key] }));
+  await caches.open(SUBSCRIBER_CACHE).then((cache) => cache.put(PAGE, subscriber)).catch(console.warn);
 }
 
 /**
@@ -54,6 +57,7 @@ export async function subscribe(user) {
 export async function unsubscribe(user) {
   if (local.get(OWNER) !== user) return;
   local.remove(OWNER);
+  await caches.delete(SUBSCRIBER_CACHE).catch(console.warn);
   const registration = await findRegistration();
   for (const notification of (await registration?.getNotifications()) ?? []) notification.close();
   await (await registration?.pushManager.getSubscription())?.unsubscribe();
