@@ -21,12 +21,14 @@ import tarfile
 import tempfile
 from argparse import ArgumentParser
 from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
 
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
+from tests.recorded.handover_data import add_handover_data, add_subscriber
 from tests.recorded.question_data import add_question_data
 from tests.recorded.recorded_board import NOTES, RecordedBoard
 from tests.recorded.safety_data import add_mail_data, add_safety_data, restricted_contact
@@ -94,6 +96,9 @@ class Recorder:
                 add_safety_data(people, ADMINISTRATOR)
                 self.use_mail(board, people, smtp)
                 people.notes["settings"] = REQUIRED_SETTINGS
+            if people.supports("warnings"):
+                add_handover_data(people, ADMINISTRATOR)
+                self.interrupt_mail(board, people, smtp)
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()
@@ -132,12 +137,17 @@ class Recorder:
     def use_mail(self, board, people, smtp):
         people.set(ADMINISTRATOR, "pagina", "https://board.invalid")
         self.admin(board, "mail", "on", "--times", "07:00", "--zone", "America/Sao_Paulo")
-        add_mail_data(
-            people,
-            READER,
-            ACCOUNTS[READER],
-            lambda: [parse_mail(each.content).get_content() for each in smtp.envelopes],
-        )
+        add_mail_data(people, READER, ACCOUNTS[READER], partial(mail_texts, smtp))
+
+    def interrupt_mail(self, board, people, smtp):
+        """Pause one user's summaries with a reset, and have the mail server refuse another's."""
+        for user in "lia", "rui":
+            add_subscriber(people, user, partial(mail_texts, smtp))
+        self.admin(board, "users", "lia", "password")
+        people.write_unnoted("eva", "message", dst="rui", message="Viu o aviso?")
+        smtp.replies["RCPT"] = "550 No such mailbox"
+        self.admin(board, "mail", "send")
+        until(lambda: not json.loads(self.admin(board, "--json", "mail"))["sending"], "the round ends", 60)
 
     def replace(self, board):
         """Replace the first server with a new one."""
@@ -150,7 +160,8 @@ class Recorder:
         shutil.rmtree(board.data(old))
 
     def admin(self, board, *words):
-        command("bulletin-admin", "--data", board.data(board.servers[-1]), *words, checkout=self.checkout)
+        data = board.data(board.servers[-1])
+        return command("bulletin-admin", "--data", data, *words, checkout=self.checkout)
 
     def record_sessions(self, board, people):
         """Join a channel in a chat session, kill the board after more posts, then queue unsent messages."""
@@ -219,6 +230,10 @@ class Recorder:
         missing = [setting for setting, rows in seen.get("settings", {}).items() if not rows]
         assert not missing, f"add sample data for these settings: {missing}"
         (self.target / f"{name}.json").write_text(f"{format_json(seen)}\n")
+
+
+def mail_texts(smtp):
+    return [parse_mail(each.content).get_content() for each in smtp.envelopes]
 
 
 def format_json(value, indent=""):

@@ -16,6 +16,7 @@ import zmq
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.raw_client import RawClient
 from bulletin.torture.waiting import until
+from tests.recorded.handover_data import observe_handover_data
 from tests.recorded.question_data import observe_question_data
 from tests.recorded.safety_data import observe_safety_data
 from tests.recorded.school_data import observe_school_data
@@ -317,6 +318,8 @@ class SampleUsers:
             seen["school"] = observe_school_data(self, ADMINISTRATOR)
         if "questions" in self.notes:
             seen["questions"] = observe_question_data(self)
+        if "handover" in self.notes:
+            seen["handover"] = observe_handover_data(self)
         if "safety" in self.notes:
             seen["safety"] = observe_safety_data(self, ADMINISTRATOR)
         # A repeated request must get its original reply, with the same receipt and sequence number.

@@ -42,8 +42,10 @@ class StoredTests(SynchronousTestCase):
         self.addCleanup(folder.cleanup)
         opened = RecordedBoard(RECORDINGS / version / f"{name}.tar.xz", Path(folder.name) / name)
         self.addCleanup(opened.close)
-        # This default rises when the upgrade finishes, which may happen while the board is being read.
-        text = json.dumps(opened.observe()).replace('"limite_grupos": 50000,', '"limite_grupos": 5000,')
+        text = json.dumps(opened.observe())
+        if VERSIONS.index(version) <= VERSIONS.index("format-22"):
+            # This default rises when the upgrade finishes, which may happen while the board is being read.
+            text = text.replace('"limite_grupos": 50000,', '"limite_grupos": 5000,')
         seen = json.loads(text)
         recorded = json.loads((RECORDINGS / version / f"{name}.json").read_text())
         self.assertEqual(seen.keys(), recorded.keys())
