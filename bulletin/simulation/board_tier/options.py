@@ -64,6 +64,7 @@ REQUIRED_EVENTS: Final = (
     "voted",
     "asked_anonymously",
     "space_joined",
+    "contact_refused",
     "trashed_restored",
     "trashed_deleted",
     "reported",

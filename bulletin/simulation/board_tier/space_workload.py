@@ -27,6 +27,7 @@ from bulletin.core.board.settings import (
     SPACE,
     TITLE,
 )
+from bulletin.core.errors import Reason, Refusal
 from bulletin.core.wire.feed import Changes, ListChanges
 from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.people_requests import CreateLink, RevokeLink
@@ -42,6 +43,7 @@ from bulletin.simulation.board_tier.clients import GROUP_USERS, Call, SimulatedC
 SPACES: Final = ("turma", "curso")
 TEACHER: Final = GROUP_USERS[-1]
 
+_CONTACT_REFUSALS: Final = (Reason.NEEDS_TEACHER, Reason.TEACHERS_ONLY)
 _MARK: Final = "sigilo"
 _MARKED_TEXT: Final = re.compile(f"{_MARK}[0-9a-f]{{8}}")
 
@@ -130,6 +132,8 @@ class SpaceClient(SimulatedClient):
         return rng.choice(requests)
 
     def _note_conversation(self, call: Call) -> None:
+        if isinstance(call.outcome, Refusal) and call.outcome.reason in _CONTACT_REFUSALS:
+            self._cluster.count_event("contact_refused")
         if isinstance(call.outcome, Changes):
             self._cursor = call.outcome.cursor
         elif isinstance(call.request, MoveToTrash) and isinstance(call.outcome, Noted):
