@@ -9,7 +9,7 @@ from typing import Final
 from bulletin.core.board.identity_provider import Provider, split_join_rule
 from bulletin.core.board.mail_values import VERIFIED_BY_PROVIDER, MailConfig
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import DISPLAY_NAME
+from bulletin.core.board.settings import DISPLAY_NAME, IDENTITY_OWNER
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text import validation
 from bulletin.core.board.text.chosen_text import check_name, is_board_voice
@@ -125,10 +125,14 @@ def _accounts_named(board: StateMachine, name: str) -> list[str]:
 def colliding_account(board: StateMachine, claimed: str) -> str:
     """Return an existing account that may belong to the holder of a claimed name, or an empty string."""
     claims, settings = board.names.claimed, board.settings
-    if holders := claims.holders(claimed):
-        return holders[0]
     named = _accounts_named(board, claimed)
-    return next((user for user in named if not (claims.name_of(user) or settings.bots.owner_of(user))), "")
+    unclaimed = [user for user in named if not (claims.name_of(user) or settings.bots.owner_of(user))]
+    return next((user for user in claims.holders(claimed) + unclaimed if not _is_locked_out(board, user)), "")
+
+
+def _is_locked_out(board: StateMachine, user: str) -> bool:
+    """Return whether a removed user's identity is refused. Whoever then claims their name is a namesake."""
+    return board.settings.users.is_banned(user) and user in board.settings.get_all(IDENTITY_OWNER).values()
 
 
 def fixed_user_name(board: StateMachine, claimed: str) -> str:
