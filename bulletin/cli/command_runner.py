@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import attrs
-from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import CancelledError
 
 from bulletin import invocation
 from bulletin.cli.client_options import Options
@@ -27,7 +27,7 @@ from bulletin.client.connection import (
     Refused,
     connection_settings,
 )
-from bulletin.client.renewal import renew_saved_login
+from bulletin.client.renewal import LoginRenewal
 from bulletin.client.space_names import fetch_space_names, unavailable_names
 from bulletin.core.errors import N_, Code, Reason
 from bulletin.core.wire.replies import Posted
@@ -56,8 +56,6 @@ A placeholder such as ``{users}`` is replaced by the full command line of that c
 
 _PATH_HINT: Final = N_("To list a space's channels, run: {space} show SPACE")
 """Creating a channel of that name would make it public, and the real channel's path ambiguous."""
-
-_RENEWAL_CHECK_SECONDS: Final = 3600.0
 
 _CHANNEL_PARAMETERS: Final = ("channel", "channels", "names")
 
@@ -117,18 +115,16 @@ class CommandRunner(Job):
         covers_channel = command.covers_channel and not (self.show.json or parameters.get("seq"))
         covered = self._typed_channels() if covers_channel else []
         await self._resolve_paths(needs_spaces=command.lists_channels or bool(covered))
+        renewal = LoginRenewal(self, self.link, Config(self.options.environment))
         if command.needs_proxy:  # It runs until it is interrupted.
             self._say_coverage(covered)
-            self.every(_RENEWAL_CHECK_SECONDS, lambda: Deferred.fromCoroutine(self._renew_login()))
+            renewal.start()
         status = await self.options.run(self)
         if status == EXIT_OK and not command.needs_proxy:
             self._say_coverage(covered)
         if status == EXIT_OK and self.link.has_sent:
-            await self._renew_login()
+            await renewal.renew_if_due()
         return status
-
-    async def _renew_login(self) -> None:
-        await renew_saved_login(self.link, Config(self.options.environment), self.board.user)
 
     def _say_coverage(self, typed: Sequence[str]) -> None:
         """Say that a space's name has meant only its first channel."""

@@ -16,6 +16,7 @@ from twisted.internet.defer import CancelledError
 from bulletin.client.arguments import wrong_type
 from bulletin.client.attachments import cancel_uploads, format_size, upload
 from bulletin.client.connection import BoardConnection, Refused
+from bulletin.client.mistakes import log
 from bulletin.client.outages import retry_in_handler
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
@@ -83,6 +84,7 @@ class PostUploader:
         self._size_max: Final = size_max
         self._progress: Final = progress
         self._started: Final[dict[int, Attachment]] = {}
+        self._quota_warning: PieceStored | None = None
 
     async def upload_all(self, sources: Sequence[Source]) -> tuple[Attachment, ...]:
         """Upload the files. A cancellation or a permanent failure frees their data; an outage keeps it."""
@@ -98,6 +100,8 @@ class PostUploader:
             if not isinstance(error, Refused) or is_final(error):
                 await cancel_uploads(self._link, self._user, (file.id for file in self._started.values()))
             raise
+        if self._quota_warning is not None:
+            _warn_of_quota(self._link.on_warning or _log_warning, self._quota_warning)
         return tuple(self._started.values())
 
     def with_legacy_ids(self) -> tuple[Attachment, ...]:
@@ -144,14 +148,18 @@ class PostUploader:
 
         async def ask(request: Upload) -> None:
             stored = await retry_in_handler(self._link, partial(self._link.ask, request, PieceStored))
-            if stored.quota and self._link.on_warning is not None:
-                _warn_of_quota(self._link.on_warning, stored)
+            if stored.quota:
+                self._quota_warning = stored
 
         if file.seekable():
             file.seek(0)
         progress = partial(self._progress, name, size)
         await upload(ask, self._user, id_, read, size, progress, board_seconds=self._link.chunk_seconds)
         return digest.hexdigest()
+
+
+def _log_warning(template: str, **values: str) -> None:
+    log.warning(template.format(**values))
 
 
 def _warn_of_quota(warn: Callable[..., object], stored: PieceStored) -> None:

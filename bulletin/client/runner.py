@@ -16,7 +16,7 @@ from bulletin.client.mistakes import log
 from bulletin.client.options import LibraryOptions
 from bulletin.client.program import START_LOCK, Program, running_loop
 from bulletin.client.reactor import install_asyncio_reactor
-from bulletin.client.renewal import renew_saved_login
+from bulletin.client.renewal import LoginRenewal
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.wire.setting_requests import SetSetting
@@ -141,14 +141,17 @@ def _parse(keywords: Mapping[str, object]) -> LibraryOptions:
 
 @asynccontextmanager
 async def _open_board(options: LibraryOptions, password: str | None) -> AsyncIterator[Board]:
-    async with Program(options) as board:
+    program = Program(options)
+    async with program as board:
         token = ""
         if options.acts_as_token_holder and password is None:
             await board.identify()
         elif board.user:
             # With a device name of their own, the logins of killed programs evict each other.
             token = (await board.login(password, device=default_device_name(" (script)"))).token
-            await renew_saved_login(board.link, Config(options.environment), board.user)
+        renewal = LoginRenewal(program, board.link, Config(options.environment))
+        await renewal.renew_if_due()
+        renewal.start()
         logout = SetSetting(board.user, TOKEN, "", token_id(token), None)
         try:
             yield board

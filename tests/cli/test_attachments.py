@@ -42,6 +42,14 @@ class AttachmentTests(CommandTestCase):
         self.run_command(*self.post)
         self.assertEqual("".join(self.screen.stderr_lines).count("90%"), 1)
 
+    def test_several_files_give_only_the_last_warning(self):
+        self.board.configure("espaco_conta", 1000)
+        self.file.write_bytes(b"x" * 850)
+        (small := self.file.with_name("small")).write_bytes(b"x" * 50)
+        self.run_command("publish", "--file", str(self.file), "--file", str(small), "geral", "oi")
+        warnings = "".join(self.screen.stderr_lines)
+        self.assertEqual((warnings.count("85%"), warnings.count("90%")), (0, 1))
+
     def test_attachment_is_still_shown_after_an_edit_by_any_client(self):
         self.run_command(*self.post)
         self.run_command("edit", "geral", "1", "new text")

@@ -37,3 +37,13 @@ class RenewalTests(CoreCommandTestCase):
         self.clock.advance(3600)
         self.sockets.turn()
         self.assertEqual(self.renewals(), 1)
+
+    def test_a_token_that_is_not_saved_is_renewed_after_each_week_of_running(self):
+        self.environment["BULLETIN_TOKEN"] = self.log_in()["token"]
+        Config(self.environment).save_token("ana", ["tcp://127.0.0.1:1"], "")
+        self.board.write("geral", "oi")
+        self.begin("tail", "geral")
+        for expected in 0, 1, 1, 2:
+            self.clock.advance(4 * 86_400)
+            self.sockets.turn()
+            self.assertEqual(self.renewals(), expected)

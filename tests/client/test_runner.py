@@ -9,6 +9,7 @@ from twisted.internet.task import LoopingCall
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.requests import History
 from tests.support.command_process import CommandProcessTestCase
+from tests.support.core_backed_board import CoreBoard
 
 DOCUMENT = Path(__file__).parents[2] / "docs/using/python-api.md"
 (BOT,) = re.findall(r"^```python\n(.*?)^```", DOCUMENT.read_text(), re.MULTILINE | re.DOTALL)
@@ -106,3 +107,26 @@ os.environ["BULLETIN_EXACT"] = "yes"
 print(run(main, "i" + ACUTE, exact=None), run(main, "o" + ACUTE, exact=False))
 """
         self.assertEqual(await self.end(self.begin()), (0, ["2 1", "2 1"], []))
+
+
+class RunningOutTests(CommandProcessTestCase):
+    words = ()
+    program = """
+from bulletin.client import renewal, run
+renewal.CHECK_INTERVAL_SECONDS = renewal.TOKEN_RENEWAL_INTERVAL_SECONDS = 0.2
+async def main(board):
+    async def logins():
+        return (await board.settings(mine=True))["ficha"]
+    before = await logins()
+    while await logins() == before:
+        await board.link.sleep(0.05)
+    await board.publish("geral", "", files=[("notes.txt", "x" * 900)])
+run(main, user="ana", password="a password")
+"""
+
+    async def test_a_running_program_renews_its_login_and_is_warned_of_its_quota(self):
+        self.board = CoreBoard()
+        self.board.write("geral", "Oi")
+        self.board.configure("espaco_conta", 1000)
+        status, _, errors = await self.end(self.begin())
+        self.assertEqual((status, "".join(errors).count("90%")), (0, 1), errors)
