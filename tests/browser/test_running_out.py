@@ -18,6 +18,21 @@ LOG_IN_FOR_A_MONTH = """
         .then(({ ok }) => ok);
 """
 
+CUT_THE_QUEUES_SHORT = """
+    const original = fetch;
+    window.fetch = async (url, options) => {
+        const response = await original(url, options);
+        if (!/api.(home|unanswered)/.test(url)) return response;
+        return new Response((await response.text()).replaceAll('"more":false', '"more":true'), response);
+    };
+"""
+
+COUNT_LINES = """
+    const range = new Range();
+    range.selectNodeContents(arguments[0]);
+    return range.getClientRects().length;
+"""
+
 
 class RunningOutTests(ScreenCase):
     def setUp(self):
@@ -47,6 +62,10 @@ class RunningOutTests(ScreenCase):
         self.check_a_post_waits_for_its_refused_attachment()
         self.check_the_login_is_renewed_weekly()
         self.check_a_final_expiry_is_announced()
+        self.check_a_queue_that_was_cut_short_says_so()
+
+    def lines_of(self, selector):
+        return self.marta.run(COUNT_LINES, self.marta.find(selector))
 
     def set_quota(self, role, gib):
         self.marta.menu_entry("#open-board").click()
@@ -102,6 +121,8 @@ class RunningOutTests(ScreenCase):
         marta.tick(29 * DAY_MINUTES)
         marta.find("#login-expiry")
         self.check_screen(marta, "login-expiry")
+        marta.set_viewport(360, 680)
+        marta.expect(lambda: self.lines_of("#login-expiry p") <= 3).to_be_true()
         click(marta, "#login-expiry button")
         fill(marta, "#question [type=password]", PASSWORD, Keys.ENTER)
         marta.wait_until_gone("#question")
@@ -109,3 +130,16 @@ class RunningOutTests(ScreenCase):
         self.assertNotIn("month", [login["aparelho"] for login in self.setting("ficha").values()])
         marta.send_posts("still here")
         marta.wait_for_posts(["still here"])
+
+    def check_a_queue_that_was_cut_short_says_so(self):
+        marta = self.marta
+        self.write("create_space", space="7A", language="en")
+        marta.inject(CUT_THE_QUEUES_SHORT)
+        marta.open("/")
+        marta.expect(lambda: self.lines_of("#home-notice button") == 1).to_be_true()
+        self.check_screen(marta, "home-cut-short")
+        marta.set_viewport(*marta.size)
+        marta.open("/#7A-questions")
+        click(marta, "#threads-unanswered")
+        marta.expect(lambda: "Questions may be waiting" in marta.page_text()).to_be_true()
+        self.check_screen(marta, "queue-cut-short")

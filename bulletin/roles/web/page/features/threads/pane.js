@@ -217,8 +217,8 @@ export class ThreadPane {
     this.#older.hidden = !list.hasOlder || list.view === 'unanswered';
     this.#empty.hidden = !list.isLoaded || !this.#older.hidden || cards.length > 0;
     const [, heading, help] = this.#empty.children;
-    [heading.textContent, help.textContent] = FILTERS[this.#view].slice(1).map((sentence) => say(sentence));
-    if (list.hasOlder) help.textContent = say('olderUnchecked');
+    [heading.textContent, help.textContent] = list.hasOlder ? [say('unchecked'), say('uncheckedHelp')]
+      : FILTERS[this.#view].slice(1).map((sentence) => say(sentence));
     this.#showMarked(list.channel);
     const hasNews = cards.some(({ news }) => news) || board.unread.count(`#${list.channel}`) > 0;
     this.#allRead.hidden = !hasNews;
