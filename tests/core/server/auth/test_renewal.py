@@ -5,6 +5,7 @@ from bulletin.core.board.handlers import accounts
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.board.settings_store import SettingsStore
 from tests.core.server.auth.test_sso import TERMINAL, SsoTestCase
+from tests.core.server.push.test_push import KEYS, SERVICE
 
 DAY = 86_400
 
@@ -35,6 +36,18 @@ class RenewalTests(SsoTestCase):
         self.refused("nao_autorizado", "extend_login", token=unused)
         self.wait(81)
         self.refused("nao_autorizado", "extend_login", token=self.ana)
+
+    def test_only_a_renewed_login_gets_a_push_on_day_120(self):
+        for device, token in ("phone", self.ana), ("drawer", self.token("ana")):
+            subscription = {"endpoint": f"{SERVICE}/{device}", "keys": KEYS}
+            self.done("subscribe_push", token=token, subscription=subscription)
+        self.wait(60)
+        self.renew(self.ana)
+        self.wait(60)
+        self.done("message", token=self.token("bia"), dst="ana", message="still there?")
+        self.cluster.run(15)
+        sent = self.cluster.push_gateway.sent
+        self.assertEqual([device for device in sent if "still there?" in str(sent[device])], ["phone"])
 
     def test_other_lifetimes_are_not_renewed(self):
         self.assertFalse(self.renew(self.token("ana", shared=True)))
