@@ -204,7 +204,7 @@ the entry has a value. ``tests/support/audit_cases.json`` keeps this table and t
 @command(
     "log",
     N_(
-        "Shows the last 1,000 actions of administrators and moderators, oldest first: changes to "
+        "Shows the recent actions of administrators and moderators, oldest first: changes to "
         "settings, passwords and roles, and edits or deletions of other users' messages. Changes made "
         "with this program appear as bulletin-admin."
     ),

@@ -73,7 +73,7 @@ class Home(Reply):
 @operation("inicio", "home", result=Home, budget=budgets.CANDIDATES, first_level=22)
 @value
 class ShowHome(Query):
-    """A request for unread announcements, and for the waiting and own questions in the user's spaces.
+    """A request for unread announcements, and the waiting and own questions in the user's spaces.
 
     Only the token names the user, because the reply includes their anonymous questions.
 
