@@ -112,3 +112,13 @@ test('the badge counts announcements anywhere and reports, but no posts of an ar
   for (const channel of ['7A', '7A-c']) store.archived.add(channel);
   assert.deepEqual(store.unread.badge('#escola'), { count: 1, hasUnread: false, hasProminent: false });
 });
+
+test('the badge counts only the mentions of an announcement channel that is set to mentions', () => {
+  const store = school();
+  describe(store, 'builds', { anuncios: true });
+  store.levels.set('builds', 'mencoes');
+  for (const [seq, attention] of [[1, 0], [2, 0], [3, 3]]) {
+    store.apply({ event: 'post', post: { channel: 'builds', seq, clock: seq, user: 'bia' }, attention });
+  }
+  assert.equal(store.unread.badge().count, 1);
+});

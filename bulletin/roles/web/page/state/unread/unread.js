@@ -408,8 +408,9 @@ export class Unread {
     return isPersonal ? this.count(name) : this.mentions(name).size;
   }
 
-  /** @type {(name: string) => number} Counts announcements and `calls`, each post once. */
-  important = (name) => (this.store.announcements.has(name.slice(1)) ? this.count(name) : this.calls(name));
+  /** @type {(name: string) => number} Counts announcements that notify and `calls`, each post once. */
+  important = (name) =>
+    (this.store.announcements.has(name.slice(1)) && this.isProminent(name) ? this.count(name) : this.calls(name));
 
   /**
    * Returns what Home's badge, the menu button, the title and the icons show. Open reports count too.
