@@ -20,6 +20,11 @@ HIDE = """
     document.dispatchEvent(new Event('visibilitychange'));
 """
 
+SEND_COPIES_AND_UNTICK = """
+    document.getElementById('copies-send').click();
+    document.querySelector(`#copies [value=${arguments[0]}]`).click();
+"""
+
 
 class HomeTests(BrowserCase):
     def setUp(self):
@@ -229,7 +234,17 @@ class HomeTests(BrowserCase):
         for name, state in ("b", "sent"), ("c", "refused"), ("d", "sent"):
             teacher.find(f"#copies [value={name}] + * .{state}")
         self.check_screen(teacher, "copies")
-        for name in "bd":
+        self.act("marta", "set", channel="c", setting="arquivado", value=None, whole_space=True)
+        self.act("marta", "delete", channel="d", seq=1)
+        teacher.driver.refresh()
+        teacher.press_action(teacher.find(".post"), "toSpaces")
+        wait_for_texts(teacher, "#copies label:has(.sent) bdi", ["b"])
+        teacher.expect_all("#unsent li").to_equal([])
+        teacher.find("#copies footer .plain").click()
+        teacher.run(SEND_COPIES_AND_UNTICK, "d")
+        teacher.find("#copies [value=c] + * .sent")
+        teacher.expect_text("#copies label:has([value=d])").to_equal("d")
+        for name in "bc":
             (post,) = self.act("bia", "history", channel=name)["messages"]
             (file,), (text, link) = post["arquivos"], post["message"].splitlines()
             self.assertEqual((text, file["nome"], file["tamanho"]), ("Para sexta", "lista.txt", 5))

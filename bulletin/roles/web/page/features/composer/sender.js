@@ -36,7 +36,11 @@ const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usua
 const conversationOf = (entry) => ('to' in entry ? entry.to : entry.name);
 
 export class Sender {
-  /** @type {((id: string, refusal: string) => void)[]} Called when this tab has sent an entry, or can't. */
+  /**
+   * Called when this tab has sent a post, or can't. One that offers a retry returns true, and the refused
+   * post then becomes no draft.
+   * @type {((entry: PostEntry, refusal: string) => boolean)[]}
+   */
   listeners = [];
 
   /**
@@ -55,14 +59,14 @@ export class Sender {
           (board.settings.minhas_anonimas ??= []).push(`${entry.to.slice(1)} ${answer.seq}`);
         }
         hooks.confirmed(entry, answer);
-        for (const listener of this.listeners) listener(entry.id, '');
+        if ('to' in entry) for (const listener of this.listeners) listener(entry, '');
       },
       refused: (entry, error) => this.#refused(entry, error),
     });
     this.outbox.uploads.sweep(() => this.outbox.posts().flatMap(({ uploads = [] }) => uploads));
   }
 
-  /** @param {Parameters<Outbox['add']>[0]} content Returns the id of its entry. */
+  /** @param {Parameters<Outbox['add']>[0]} content */
   add(content) {
     const id = this.outbox.add({ ...content, board: this.hooks.boardId() || undefined });
     if ('to' in content && content.outcome && content.chain) {
@@ -70,7 +74,6 @@ export class Sender {
     }
     if ('to' in content && content.to[0] === '@') this.board.unread.see(content.to, 0);
     this.hooks.changed('');
-    return id;
   }
 
   /**
@@ -165,7 +168,10 @@ export class Sender {
   /** @type {(entry: Entry, error: Refused) => void} */
   #refused = (entry, error) => {
     const why = this.#explain(entry, error);
-    for (const listener of this.listeners) listener(entry.id, why);
+    if ('to' in entry && this.listeners.map((listener) => listener(entry, why)).includes(true)) {
+      for (const key of entry.uploads ?? []) this.outbox.uploads.cancel(key);
+      return this.hooks.changed('');
+    }
     if (error.isOtherBoard || error instanceof DOMException || this.#mayLackComposer(entry, error)) {
       this.#keepUnsent(entry, why);
       return this.hooks.changed('');

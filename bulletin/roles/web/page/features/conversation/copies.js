@@ -1,19 +1,18 @@
 // @ts-check
-// Sends an announcement to the user's other classes. Each copy is an ordinary post in the outbox.
+// The dialog that sends an announcement to the user's other classes.
 
-import { Refused, random } from '../../api/ask.js';
+import { Refused } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { say as sayCommon, wanted } from '../../basics/sentences.js';
 import { onChange } from '../../basics/storage.js';
-import { captionOf } from '../../model/caption.js';
 import { path } from '../../model/files.js';
 import { hasClasses } from '../../model/names/teachers.js';
-import { withChanges } from '../../model/pending.js';
 import { fetchSpaces, titleOf } from '../../state/space-requests.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
+import { Delivery } from './delivery.js';
 
 const say = sentenceTable({
   help: 'Each copy is a post of its own, which you edit or delete separately.',
@@ -39,31 +38,9 @@ const say = sentenceTable({
 
 /** @typedef {import('../composer/sender.js').Sender} Sender */
 
-/** @type {Map<string, string>} Each copy's id in the outbox, by `copyKey`. It outlasts the dialog. */
-const copies = new Map();
-/** @type {Map<string, string>} By that id: why the board has refused a copy, or '' if it has arrived. */
-const outcomes = new Map();
 /** @type {(() => void) | undefined} Updates the latest dialog. */
 let redraw;
-
-/** @type {(post: Post, channel: string) => string} */
-const copyKey = (post, channel) => `${post.clock} ${channel}`;
-
-/** @type {(sender: Sender, id: string) => 'waiting' | 'sent' | 'refused' | 'unknown'} */
-const stateOf = ({ outbox }, id) => {
-  if (outcomes.has(id)) return outcomes.get(id) ? 'refused' : 'sent';
-  return outbox.posts().some((entry) => entry.id === id) ? 'waiting' : 'unknown';
-};
-
-/** @param {Sender} sender */
-function followOutbox(sender) {
-  sender.listeners.push((id, refusal) => {
-    if (![...copies.values()].includes(id)) return;
-    outcomes.set(id, refusal);
-    redraw?.();
-  });
-  onChange(() => redraw?.());
-}
+onChange(() => redraw?.());
 
 /**
  * Returns the other announcement channels of the active spaces where the user is staff.
@@ -91,54 +68,31 @@ const fetchContent = async (file, user) => {
 };
 
 /**
- * Queues the copies, or none if an attachment can't be loaded.
- * @param {Post} post
- * @param {Sender} sender
- * @param {string[]} channels
- */
-async function sendCopies(post, sender, channels) {
-  const { board: { user }, outbox } = sender;
-  const text = captionOf(withChanges(post, outbox.changes(), user));
-  const originals = post.arquivos ?? [];
-  const contents = await Promise.all(originals.map((file) => fetchContent(file, user)));
-  const files = originals.map((file) => ({ ...file, id: '' }));
-  for (const channel of channels) {
-    // A file belongs to one post, so each copy has its own uploads.
-    const uploads = contents.map(() => random(16));
-    uploads.forEach((key, index) => outbox.uploads.start(key, contents[index]));
-    const id = sender.add({ to: `#${channel}`, text, ...(files.length && { files, uploads }) });
-    copies.set(copyKey(post, channel), id);
-  }
-}
-
-/**
- * @param {Post} post
- * @param {Sender} sender
+ * @param {Delivery} delivery
  * @param {{channel: string, title: string}} target
  */
-function targetRow(post, sender, { channel, title }) {
+function targetRow(delivery, { channel, title }) {
   const box = element('input', { type: 'checkbox', value: channel });
   const note = element('small');
   const node = element('label', { className: 'tick' }, box,
     element('span', { 'aria-live': 'polite', 'aria-atomic': 'true' }, element('bdi', {}, title), note));
-  const update = () => {
-    const id = copies.get(copyKey(post, channel));
-    const state = id && stateOf(sender, id);
+  const update = (/** @type {ReturnType<Delivery['states']>} */ states) => {
+    const state = states.get(channel) ?? (note.className ? 'unknown' : undefined);
     if (!state || state === note.className) return;
     note.className = state;
-    note.textContent = say(state, { refusal: outcomes.get(id) ?? '' });
+    note.textContent = say(state, { refusal: delivery.outcomes.get(channel) ?? '' });
     box.checked = box.disabled = state === 'waiting' || state === 'sent';
   };
   return { node, box, update };
 }
 
 /**
- * @param {Post} post
- * @param {Sender} sender
+ * @param {Delivery} delivery
  * @param {{channel: string, title: string}[]} targets
  */
-function targetsForm(post, sender, targets) {
-  const rows = targets.map((target) => targetRow(post, sender, target));
+function targetsForm(delivery, targets) {
+  const { sender, files } = delivery;
+  const rows = targets.map((target) => targetRow(delivery, target));
   const available = () => rows.map(({ box }) => box).filter((box) => !box.disabled);
   const chosen = () => available().filter((box) => box.checked).map((box) => box.value);
   const problem = element('p', { className: 'error', role: 'alert' });
@@ -148,7 +102,8 @@ function targetsForm(post, sender, targets) {
     element('form', {}, ...rows.map(({ node }) => node), problem, element('footer', {}, all, send));
   let isLoading = false;
   const draw = () => {
-    for (const row of rows) row.update();
+    const states = delivery.states();
+    for (const row of rows) row.update(states);
     all.disabled = !available().length;
     send.disabled = isLoading || !chosen().length;
     send.textContent = isLoading ? say('loading') : sayCommon('send');
@@ -162,11 +117,16 @@ function targetsForm(post, sender, targets) {
     problem.textContent = '';
     isLoading = true;
     draw();
-    await sendCopies(post, sender, chosen()).catch((error) => (problem.textContent = reason(error)));
+    try {
+      const contents = await Promise.all(files.map((file) => fetchContent(file, sender.board.user)));
+      delivery.send(chosen(), contents); // a wrong class can be unticked until now
+    } catch (error) {
+      if (form.isConnected) problem.textContent = reason(error);
+      else sender.hooks.changed(reason(error));
+    }
     isLoading = false;
     redraw?.();
   };
-  if (!redraw) followOutbox(sender);
   form.onchange = redraw = draw;
   draw();
   return form;
@@ -183,8 +143,19 @@ export async function offerCopies(post, sender) {
   showOnce(dialog);
   try {
     const targets = await fetchTargets(post, sender);
+    const channels = targets.map(({ channel }) => channel);
+    const delivery = new Delivery(post, sender);
+    // It outlasts the dialog, which may be closed while the attachments are still loading.
+    sender.listeners.push((entry, refusal) => {
+      const channel = entry.to.slice(1);
+      if (!channels.includes(channel) || !delivery.isCopy(entry)) return false;
+      delivery.outcomes.set(channel, refusal);
+      redraw?.();
+      return dialog.open && Boolean(dialog.querySelector('form'));
+    });
+    await delivery.findArrived(channels);
     status.textContent = say(targets.length ? 'help' : 'none');
-    if (targets.length && dialog.open) dialog.append(targetsForm(post, sender, targets));
+    if (targets.length && dialog.open) dialog.append(targetsForm(delivery, targets));
   } catch (error) {
     status.textContent = reason(error);
   }

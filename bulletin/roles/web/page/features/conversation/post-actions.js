@@ -107,8 +107,8 @@ export class PostActions {
 
   /** @param {Post} post Whether it is a plain announcement, and another space has a channel for those. */
   #mayCopy({ channel = '', enquete: poll, responde: parent }) {
-    const { announcements, spaces, archived, isOffline } = this.board;
-    return !poll && !parent && !isOffline && announcements.has(channel)
+    const { announcements, spaces, archived } = this.board;
+    return !poll && !parent && announcements.has(channel)
       && [...announcements].some((name) => name !== channel && spaces.has(name) && !archived.has(name));
   }
 
