@@ -49,7 +49,7 @@ async def warn_before_revocation(
     warn_of_no_teacher(show, [each.name for each in classes if set(each.teachers).issubset(teachers)])
     if older := [each.name for each in classes if each.approval == "creator" and each.creator in teachers]:
         warning = N_(
-            "These older classes are approved only while their creator is a teacher: {spaces}. "
+            "These older classes can lose their approval with their creator's role: {spaces}. "
             "If they become read-only, a teacher in each must approve it in the web UI."
         )
         show.notice(warning, spaces=name_list(older, len(older)))

@@ -155,13 +155,18 @@ class Contact:
 
     @contextmanager
     def recording_approvals(self, command: Command) -> Iterator[None]:
-        """Wrap a command's execution, and update the channels that it creates, makes private or moves."""
+        """Wrap a command's execution, and record the approvals that it stores or ends."""
         if command.kind not in (CommandKind.CREATE_CHANNEL, CommandKind.CREATE_SPACE, CommandKind.SET):
             yield
             return
         before = self._private_channels()
+        creators = {name: self.accounts.get("criador_espaco", name) for name in before}
+        by_teachers = [name for name, user in creators.items() if user and self.accounts.is_teacher(user)]
         yield
         values = self.accounts.values
+        for name in by_teachers if command.revision >= Gate.APPROVALS_OUTLAST_REMOVAL else ():
+            if self.accounts.get("banido", "", creators[name]):
+                values["aprovado", name, ""] = True
         for channel, space in self._private_channels().items() - before.items():
             values.pop(("criador_espaco", channel, ""), None)
             if space == channel:

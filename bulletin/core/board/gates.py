@@ -135,3 +135,6 @@ class Gate:
     """At schools and universities, teachers have a larger attachment quota by default."""
     MORE_GROUPS: Final = 12
     """The default limit of group conversations is ten times as high, since dormant ones stay."""
+
+    APPROVALS_OUTLAST_REMOVAL: Final = 12
+    """Removing or erasing a teacher marks the spaces that the teacher created as `APPROVED`."""

@@ -77,6 +77,18 @@ def approve_if_teacher(settings: BoardSettings, actor: Actor, channel: str) -> N
         settings.set(APPROVED, channel, "", True)
 
 
+def keep_approvals(settings: BoardSettings, actor: Actor, leaver: str) -> None:
+    """Before a teacher's removal, store the approval of the spaces that have it only through their creator.
+
+    Revoking the role stores nothing, because that is how an administrator undoes a pupil's appointment.
+    """
+    if actor.revision < Gate.APPROVALS_OUTLAST_REMOVAL or not settings.users.is_teacher(leaver):
+        return
+    for space in sorted(settings.by_subject(SPACE_CREATOR).keys() - settings.by_subject(APPROVED).keys()):
+        if settings.bots.account_of(settings.get(SPACE_CREATOR, space) or "") == leaver:
+            settings.set(APPROVED, space, "", True)
+
+
 def is_class(settings: BoardSettings, space: str) -> bool:
     return (
         settings.spaces.is_space(space)

@@ -1,7 +1,7 @@
 """The rules of ``set`` for accounts: their access to the board, permissions, display names and blocks."""
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.contact import check_policy_fits
+from bulletin.core.board.access.contact import check_policy_fits, keep_approvals
 from bulletin.core.board.access.identities import check_access_policy
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
@@ -123,6 +123,7 @@ on_change(PASSWORD, ChangeRule(check=_check_account, handler=_change_password))
 
 def end_membership(board: BoardState, actor: Actor, user: str) -> None:
     """Apply the consequences of a user's removal from the board."""
+    keep_approvals(board.settings, actor, user)
     _revoke_access(board, actor, Ends.WITH_REMOVAL, user)
     for group in board.settings.groups.created_by(user):
         # Pages don't list a group without posts, so its other members can't leave it.

@@ -1,6 +1,10 @@
 """Tests what ``spaces`` says about the teachers of classes, and its predictions for a departure."""
 
+from twisted.trial.unittest import SynchronousTestCase
+
 from tests.core.server.access.test_contact_rule import SchoolCase, write
+from tests.generated.board import OPERATOR, CheckedBoard
+from tests.generated.script import founding
 
 
 class StaffingTests(SchoolCase):
@@ -50,3 +54,44 @@ class StaffingTests(SchoolCase):
         self.assertEqual(self.depending_on("prof", "root"), ["7a"])
         self.restrict("todos")
         self.assertEqual(self.depending_on("prof"), [])
+
+
+class OlderClassTests(SynchronousTestCase):
+    """Ana became a teacher after she had created her class. Bia is a pupil with a space of her own."""
+
+    def start(self, **options):
+        self.board = board = CheckedBoard(**options)
+        founding(board)
+        board.do("ana", "create_space", space="7a", members=["bia", "caio"])
+        board.do("bia", "create_space", space="clube", members=["ana", "caio"])
+        board.set("root", "convida", which="ana")
+        board.do("root", "set", setting="finalidade", value="escola")
+
+    def expect_needing_teacher(self, *names):
+        spaces = self.board.do("root", "spaces", all=True, needing_teacher=True)["spaces"]
+        self.assertEqual(tuple(each["name"] for each in spaces), names)
+        self.board.check()
+
+    def test_removal_keeps_only_the_teachers_approval(self):
+        self.start()
+        for user in "ana", "bia":
+            self.board.set("root", "banido", which=user)
+        self.expect_needing_teacher("7a")
+
+    def test_erasure_keeps_it_even_in_the_trash(self):
+        self.start()
+        self.board.do("ana", "trash", channel="7a", whole_space=True)
+        self.board.do(OPERATOR, "erase_user", which="ana")
+        self.board.do("root", "restore", channel="7a")
+        self.expect_needing_teacher("7a")
+
+    def test_undoing_an_appointment_approves_nothing(self):
+        self.start()
+        for value in True, None:
+            self.board.do("root", "set", setting="convida", which="bia", value=value)
+        self.expect_needing_teacher()
+
+    def test_held_upgrade_stores_no_approval(self):
+        self.start(level=22)
+        self.board.set("root", "banido", which="ana")
+        self.expect_needing_teacher()

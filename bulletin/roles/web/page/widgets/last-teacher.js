@@ -8,13 +8,13 @@ import { fetchSpaces, titleOf } from '../state/space-requests.js';
 
 const say = sentenceTable({
   lost: 'This leaves no teacher in: {titles}.',
-  unapproved: 'These older classes count as classes only while their creator is a teacher: {titles}.',
+  unapproved: 'These older classes move to “Pupils’ spaces” and need a new approval: {titles}.',
   effect: 'If private messages are restricted, such a class becomes read-only.',
   onBoard: 'Use “Assign a teacher” under “Administration › Classes”, preferably first.',
   inClass: 'Make another teacher an owner first, or ask an administrator to assign one.',
 }, {
   lost: 'Não restará docente em: {titles}.',
-  unapproved: 'Estas turmas antigas só contam como turmas enquanto quem as criou for docente: {titles}.',
+  unapproved: 'Estas turmas antigas vão para “Espaços de alunos” e precisam de nova aprovação: {titles}.',
   effect: 'Com as mensagens privadas restritas, uma turma assim fica só para leitura.',
   onBoard: 'Use “Atribuir docente”, em “Administração › Turmas”, de preferência antes.',
   inClass: 'Antes, dê o papel de dono a outro docente, ou peça que um administrador atribua um.',
@@ -26,21 +26,25 @@ const say = sentenceTable({
  * @param {string} user
  * @param {string[]} leaving The people who stop being teachers.
  * @param {string} [space] If given, they only leave this space's staff.
+ * @param {boolean} [keepsApprovals] Whether the classes that they created stay approved.
  * @returns {Promise<HTMLElement[]>}
  */
-export async function lastTeacherWarning(user, leaving, space) {
+export async function lastTeacherWarning(user, leaving, space, keepsApprovals = Boolean(space)) {
   if (!leaving.length) return [];
   const selection = { depending_on: leaving, ...(space ? { names: [space] } : { all: true }) };
   const listed = (await fetchSpaces(user, selection).catch(ignoreFailure)) ?? [];
   const classes = listed.filter((each) => each.approval); // an older server ignores `depending_on`
-  if (!classes.length) return [];
   const lost = classes.filter(({ teachers = [] }) => teachers.every((name) => leaving.includes(name)));
+  // A class that keeps a teacher is listed for its approval, also if a leaver's bot created it.
+  const unapproved = keepsApprovals ? [] : classes.filter((each) =>
+    !lost.includes(each) || (each.approval === 'creator' && leaving.includes(each.creator ?? '')));
+  if (!lost.length && !unapproved.length) return [];
   /** @type {(key: 'lost' | 'unapproved', spaces: Replies.Space[]) => string[]} */
   const naming = (key, spaces) =>
     (spaces.length ? [say(key, { titles: spaces.map(titleOf).join(', ') })] : []);
   const lines = [
     ...naming('lost', lost),
-    ...naming('unapproved', classes.filter((each) => !lost.includes(each))),
+    ...naming('unapproved', unapproved),
     `${say('effect')} ${say(space ? 'inClass' : 'onBoard')}`,
   ];
   return [element('p', { id: 'last-teacher', className: 'caution' }, lines.join('\n\n'))];

@@ -17,7 +17,7 @@ import { say } from './sentences.js';
 export async function askForRemoval(admin, person, deletePosts) {
   const [{ webhooks }, warning] = await Promise.all([
     read('webhooks', { user: admin.user }),
-    lastTeacherWarning(admin.user, [person.name]),
+    lastTeacherWarning(admin.user, [person.name], undefined, admin.account.board.hasLevel23),
   ]);
   const created = webhooks.filter(({ creator }) => creator === person.name);
   const values = { name: shownName(person) };
