@@ -142,6 +142,22 @@ class ClassesTests(SchoolCase):
         click(head, "#admin > header button")
         head.wait_until_gone("#home-classes:not([hidden])")
 
+    def test_substitute_gets_each_role_and_loses_none(self):
+        self.write("root", "create_space", space="Docentes", members=["marta"])
+        self.write("root", "create_space", space="Feira", moderators=["marta"], members=["rui"])
+        self.write("rui", "set_roles", space="Física 7B", members=["marta"])
+        self.head.log_in_with_password(PASSWORD)
+        self.head.menu_entry("#open-people").click()
+        self.open_person("marta")
+        click(self.head, "#person-classes", "#tick-all", "#hand-over", "#substitute [value=rui]")
+        self.confirm()
+        self.head.expect_text("#class-status").to_contain("rui")
+        roles = self.spaces("role", member="rui")
+        self.assertEqual(
+            [roles[name] for name in ("Docentes", "Feira", "Física 7A", "Física 7B")],
+            ["member", "moderator", "owner", "owner"],
+        )
+
     def test_frozen_conversation_leads_to_another(self):
         group = self.write("ana", "group", members=["marta", "moni", "bia"])["channel"]
         self.write("ana", "publish", channel=group, message="Posso entregar depois?")

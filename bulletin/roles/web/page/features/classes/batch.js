@@ -76,7 +76,7 @@ export function askToRun(list, texts, run) {
 /**
  * Asks, and then changes the ticked spaces. Those that fail stay ticked.
  * @param {import('./list.js').ClassList} list
- * @param {Texts} texts
+ * @param {Texts & {done: (count: number) => string}} texts `done` reports the result.
  * @param {(space: Replies.Space) => Promise<unknown>} change
  */
 export function askToChangeTicked(list, texts, change) {
@@ -85,6 +85,6 @@ export function askToChangeTicked(list, texts, change) {
     await list.load(); // somebody may have reopened a class, or withdrawn its approval
     const spaces = list.chosen.filter(({ name }) => confirmed.has(name));
     await changeEach(spaces, (space) => change(space).then(() => list.untick(space.name)), progress);
-    list.status.textContent = say('done', { count: spaces.length });
+    list.status.textContent = texts.done(spaces.length);
   });
 }

@@ -1,7 +1,7 @@
 // @ts-check
-// Makes a teacher an owner of the ticked classes, perhaps in place of another person.
+// Makes a teacher an owner of the ticked classes, or gives a substitute another person's roles there.
 
-import { write } from '../../api/ask.js';
+import { read, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
@@ -24,24 +24,42 @@ async function teacherMenu(user, omitted) {
     element('option', { value: '' }, say('choose')), ...options);
 }
 
+/**
+ * Returns the field of `set_roles` that gives a substitute a role, or keeps a higher one.
+ * @param {string} space
+ * @param {string} substitute
+ * @param {Replies.Space['role']} role
+ */
+async function enrolment(space, substitute, role) {
+  const users = [substitute];
+  if (role === 'owner') return { owners: users };
+  const { owners, moderators } = await read('space_members', { space });
+  if (owners.includes(substitute)) return { owners: users };
+  return role === 'moderator' || moderators.includes(substitute) ? { moderators: users } : { members: users };
+}
+
 /** @param {import('./list.js').ClassList} list If it lists one person's classes, that person may leave. */
 export async function askForTeacher(list) {
-  const { admin: { user }, options: { member } } = list;
+  const { admin: { user, account }, options: { member } } = list;
   const menu = await teacherMenu(user, member);
   const leaves = element('input', { type: 'checkbox', id: 'predecessor-leaves' });
   const details = [preview(list.chosen), element('label', {}, say('teacher'), menu)];
   if (member) {
     const label = say('alsoRemove', { name: displayName(member) });
     details.push(element('label', { className: 'tick' }, leaves, label));
+    if (!account.board.hasLevel23) details.push(element('p', { className: 'caution' }, say('upgradeHeld')));
   }
   const title = say(member ? 'handOver' : 'assign');
-  const texts = { title, help: say('assignHelp'), details, button: say('confirm') };
-  askToChangeTicked(list, texts, async ({ name: space, approval }) => {
-    // This approval would end when the creator stops being a teacher. A space without one gets none here.
+  const effect = member ? say('takesRoles', { name: displayName(member) }) : say('becomesOwner');
+  const done = (/** @type {number} */ count) => say('assignDone', { count, name: displayName(menu.value) });
+  const texts = { title, help: `${effect} ${say('assignHelp')}`, details, button: say('confirm'), done };
+  askToChangeTicked(list, texts, async ({ name: space, approval, role }) => {
+    // This approval would end if the creator's role were revoked. A space without one gets none here.
     if (approval === 'creator') {
       await write('set', { user, channel: space, setting: 'aprovado', value: true });
     }
     const remove = member && leaves.checked ? [member] : [];
-    await write('set_roles', { user, space, owners: [menu.value], remove });
+    const added = await enrolment(space, menu.value, member ? role : 'owner');
+    await write('set_roles', { user, space, ...added, remove });
   });
 }

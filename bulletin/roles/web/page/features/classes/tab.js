@@ -47,6 +47,7 @@ function askToChange(list, change) {
     help: say(`${change}Help`),
     details: [...(count ? [element('p', { className: 'caution' }, caution)] : []), rows],
     button: say(change),
+    done: (/** @type {number} */ changed) => say(`${change}Done`, { count: changed }),
     isDestructive: change === 'trash',
   };
   askToChangeTicked(list, texts, ({ name: channel }) => {
