@@ -131,6 +131,8 @@ class ClassesTests(SchoolCase):
 
     def remove_last_teacher(self):
         head = self.head
+        self.write("root", "set", setting="convida", which="moni", value=True)
+        self.write("moni", "create_space", space="Música")
         self.open_person("rui")
         click(head, "#remove-person")
         self.confirm()
@@ -138,6 +140,7 @@ class ClassesTests(SchoolCase):
         head.run("document.querySelector('#home-open').click()")
         head.expect_text("#home-classes bdi").to_equal("Artes 7B, Física 7B")
         click(head, "#home-classes button", "#tick-all", "#archive-classes")
+        wait_for_texts(head, ".class-preview bdi", ["Física 7B", "Artes 7B"])
         self.confirm()
         click(head, "#admin > header button")
         head.wait_until_gone("#home-classes:not([hidden])")

@@ -20,6 +20,7 @@ import { say } from './sentences.js';
 
 const TABS = { people: peopleTab, classes: classesTab, invite: inviteTab, board: boardTab, audit: auditTab };
 /** @typedef {keyof typeof TABS} Tab */
+/** @typedef {Tab | 'withoutTeacher'} Page A tab, or the classes that need a teacher. */
 const TAB_NAMES = /** @type {Tab[]} */ (Object.keys(TABS));
 
 /** @param {Tab} tab */
@@ -72,13 +73,14 @@ export class AdminDialog extends TabbedDialog {
   }
 
   /**
-   * @param {Tab} tab
+   * @param {Page} tab
    * @param {Replies.Profile} [person] Shown in place of the list of people.
    */
   open(tab, person) {
     // A roster may be above this dialog.
     if (this.dialog.open) /** @type {HTMLDialogElement | null} */ (find('space'))?.close();
-    this.select(tab, person && personView(this, person, () => this.open(tab)));
+    if (tab === 'withoutTeacher') this.select('classes', classesTab(this, 'needy'));
+    else this.select(tab, person && personView(this, person, () => this.open(tab)));
   }
 
   /**

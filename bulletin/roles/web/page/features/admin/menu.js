@@ -15,13 +15,13 @@ const say = sentenceTable({
   classes: 'Turmas', spaces: 'Espaços',
 });
 
-/** @type {(tab: import('./dialog.js').Tab, person?: Replies.Profile) => Promise<void>} */
+/** @type {(tab: import('./dialog.js').Page, person?: Replies.Profile) => Promise<void>} */
 let open;
 
 /** @param {Replies.Profile} person */
 export const managePerson = (person) => open('people', person);
 
-export const manageClasses = () => open('classes');
+export const showClassesWithoutTeacher = () => open('withoutTeacher');
 
 /**
  * Adds the administrators' entries to the menu and the sidebar. They are hidden from everybody else.

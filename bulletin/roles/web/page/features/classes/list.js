@@ -56,6 +56,7 @@ export class ClassList {
    * @param {Admin} admin
    * @param {Action[]} actions
    * @param {object} options
+   * @param {Group} [options.firstGroup] The group that is shown at first.
    * @param {string} [options.member] Lists only this person's spaces, with their role.
    * @param {(space: Replies.Space) => boolean} [options.only] Lists only such classes, and no other group.
    */
@@ -65,6 +66,7 @@ export class ClassList {
     this.buttons = new Map(actions.map((action) => [action, element('button', {
       type: 'button', id: action.id, className: action.isDestructive ? 'danger' : '', onclick: action.run,
     }, action.label)]));
+    this.#group.value = options.firstGroup ?? 'active';
     this.#group.hidden = Boolean(options.only);
     this.element = element('div', { className: 'class-list', hidden: true },
       element('div', { className: 'controls' }, this.#search, this.#group), this.#help,

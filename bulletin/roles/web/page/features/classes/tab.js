@@ -59,9 +59,10 @@ function askToChange(list, change) {
 
 /**
  * @param {import('./list.js').Admin} admin
+ * @param {import('./list.js').Group} [firstGroup]
  * @returns {import('../admin/dialog.js').View}
  */
-export function classesTab(admin) {
+export function classesTab(admin, firstGroup) {
   /** @type {(change: Change) => import('./list.js').Action} */
   const action = (change) => ({
     id: `${change}-classes`,
@@ -79,6 +80,6 @@ export function classesTab(admin) {
       isOffered: (group) => hasClasses() && group !== 'archived',
     },
     action('archive'), action('reopen'), action('trash'),
-  ]);
+  ], { firstGroup });
   return { content: element('div', {}, list.element), load: () => list.load() };
 }

@@ -7,7 +7,7 @@ import { sentenceTable } from '../../../basics/sentence-table.js';
 import { hasClasses } from '../../../model/names/teachers.js';
 import { ignoreFailure } from '../../../state/people-requests.js';
 import { titleOf } from '../../../state/space-requests.js';
-import { manageClasses } from '../../admin/menu.js';
+import { showClassesWithoutTeacher } from '../../admin/menu.js';
 
 const TITLES_MAX = 4;
 
@@ -21,7 +21,7 @@ export class ClassesWithoutTeacher {
   #titles = element('bdi');
   node = element('section', { id: 'home-classes', hidden: true }, this.#heading,
     element('p', {}, this.#titles,
-      element('button', { type: 'button', onclick: manageClasses }, say('open'))));
+      element('button', { type: 'button', onclick: showClassesWithoutTeacher }, say('open'))));
 
   /** @param {() => unknown} refresh */
   constructor(refresh) {
