@@ -198,7 +198,9 @@ export class Sidebar {
       const calls = this.board.unread.calls(key);
       const [unreadBadge, callsBadge] = link.querySelectorAll('.count');
       showCount(unreadBadge, unread > calls ? unread : 0, 'unread');
-      showCount(callsBadge, calls, 'unreadForYou');
+      // A tab has room for one count. One announcement with @all must not hide the number of the others.
+      const showsTotal = this.board.spaceOf(key) && this.board.unread.important(key) > calls;
+      showCount(callsBadge, showsTotal ? 0 : calls, 'unreadForYou');
     });
   }
 }
