@@ -403,6 +403,8 @@ export class Store {
   /** Returns a conversation's space, or ''. */
   spaceOf = (name = '') => (name[0] === '#' && this.spaces.get(name.slice(1))) || '';
 
+  isArchivedInSpace = (name = '') => this.isArchived(name) && Boolean(this.spaceOf(name));
+
   spaceTitle = (/** @type {string} */ space) => readable(this.spaceTitles.get(space) ?? space);
 
   /** A conversation's title, followed by its space's if it is in one. */

@@ -175,7 +175,7 @@ export class Home {
   #conversations(countIn) {
     const { board } = this;
     const clock = (/** @type {string} */ name) => board.latest.get(name)?.clock ?? 0;
-    return [...board.unread.posts.keys()].filter((name) => countIn(name) > 0)
+    return [...board.unread.posts.keys()].filter((name) => !board.isArchivedInSpace(name) && countIn(name) > 0)
       .sort((a, b) => clock(b) - clock(a)).map((name) => conversationRow(board, name, countIn(name)));
   }
 
@@ -251,7 +251,7 @@ export class Home {
     const name = `#${post.channel}`;
     if (count) return this.#isPrivate(name);
     // An announcement with @all must not return as a mention once it is read.
-    return this.#isAnnouncements(name) && !post.mencoes?.includes(this.board.user);
+    return this.board.announcements.has(name.slice(1)) && !post.mencoes?.includes(this.board.user);
   }
 
   /** @param {Post[]} questions These have a row already, which counts their unread replies. */

@@ -39,20 +39,24 @@ export class Mentions {
       .sort((a, b) => b.clock - a.clock);
   }
 
-  /** Each thread's first unread post, or else its newest. Unread threads come first, then the newest. */
+  /**
+   * Each thread's first unread post, or else its newest. Unread threads come first, then the newest.
+   * An archived space's threads are listed as read, because the badges don't count them.
+   */
   get threads() {
-    const { unread } = this.store;
+    const { unread, isArchivedInSpace } = this.store;
     /** @type {Map<string, Post>} */
     const posts = new Map();
     for (const post of this.#posts) {
-      if (!posts.has(threadKey(post)) || unread.has(post)) posts.set(threadKey(post), post);
+      const isNews = unread.has(post) && !isArchivedInSpace(`#${post.channel}`);
+      if (!posts.has(threadKey(post)) || isNews) posts.set(threadKey(post), post);
     }
     const visible = new Map(this.rows.all.map(({ post }) => [keyOf(post), post]));
     return [...posts].map(([key, post]) => ({
       key,
       post,
       root: post.responde ? visible.get(key) : undefined,
-      count: this.unreadInThread(post),
+      count: isArchivedInSpace(`#${post.channel}`) ? 0 : this.unreadInThread(post),
     })).sort((a, b) => Math.sign(b.count) - Math.sign(a.count));
   }
 

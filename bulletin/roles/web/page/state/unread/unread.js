@@ -417,9 +417,9 @@ export class Unread {
    * @param {string} [omitted] A conversation that is on the screen.
    */
   badge(omitted) {
-    const { isArchived, spaceOf, settings: { denuncias: reports = 0 } } = this.store;
+    const { isArchived, isArchivedInSpace, settings: { denuncias: reports = 0 } } = this.store;
     const names = [...this.posts.keys()]
-      .filter((name) => name !== omitted && !(isArchived(name) && spaceOf(name)) && this.count(name));
+      .filter((name) => name !== omitted && !isArchivedInSpace(name) && this.count(name));
     const counts = names.map((name) => (isArchived(name) ? this.calls(name) : this.important(name)));
     return {
       count: counts.reduce((sum, count) => sum + count, reports),
