@@ -161,6 +161,27 @@ class ClassesTests(SchoolCase):
             ["member", "moderator", "owner", "owner"],
         )
 
+    def test_class_without_a_teacher_returns_with_a_warning(self):
+        head = self.head
+        self.write("rui", "set_roles", space="Artes 7B", members=["root"])
+        self.write("rui", "set", channel="Artes 7B", setting="arquivado", value=True, whole_space=True)
+        self.write("rui", "trash", channel="Física 7B", whole_space=True)
+        self.write("root", "set", setting="banido", which="rui", value=True)
+        head.log_in_with_password(PASSWORD)
+        head.menu_entry("#open-trash").click()
+        click(head, "#trash .restore")
+        head.find("#last-teacher")
+        self.check_screen(head, "restore-without-teacher")
+        self.confirm()
+        click(head, "#trash > header button")
+        head.menu_entry("#open-classes").click()
+        click(head, "#class-group [value=archived]", "#class-rows button")
+        click(head, "#space [role=tab]:last-child", "#archive-space")
+        head.find("#last-teacher")
+        self.check_screen(head, "reopen-without-teacher")
+        self.confirm()
+        self.assertEqual(list(self.spaces("name", needing_teacher=True)), ["Artes 7B", "Física 7B"])
+
     def test_frozen_conversation_leads_to_another(self):
         group = self.write("ana", "group", members=["marta", "moni", "bia"])["channel"]
         self.write("ana", "publish", channel=group, message="Posso entregar depois?")

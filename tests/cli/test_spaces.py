@@ -350,7 +350,7 @@ class SyncTests(SpaceCase):
             self.assertEqual(warnings(), [])
             self.run_as("ana", command)
             self.assertEqual(len(warnings()), 1, command)
-        for command, expected in ("archive", 0), ("unarchive", 1):
+        for command, expected in ("archive", 0), ("unarchive", 1), ("trash --yes", 0), ("restore --yes", 1):
             self.run_as("ana", f"space {command} 7A")
             self.assertEqual(len(warnings()), expected)
 

@@ -7,6 +7,7 @@ import attrs
 
 from bulletin import invocation
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.last_teacher import warn_of_no_teacher
 from bulletin.cli.output import describe_refusal
 from bulletin.cli.parser import DRY_RUN, EXIT_OK, EXIT_REFUSED, YES, Argument, command, subcommand
 from bulletin.cli.progress import with_progress
@@ -130,6 +131,7 @@ async def restore(
 ) -> int:
     items = await select_trashed(client, words, exact=yes, only_spaces=only_spaces)
     show_spaces(client, items, warns=False)
+    warn_of_no_teacher(client.show, [each.name for each in items if each.needs_teacher])
     message = N_("{name} has a limit of {number} days. Older posts are deleted once it is restored.")
     for each in items:
         if each.keep_days:

@@ -83,6 +83,7 @@ class TrashedItem:
     :param keep_days: the lowest age limit of its channels. Older posts expire once it is restored.
     :param postponed_days: the days that the board must still run after a gap in its date, if they end
         after ``expires_at``. Another gap restarts them.
+    :param needs_teacher: whether it would return as an active class without a teacher.
     """
 
     name: Annotated[str, Field("name", validation.name)]
@@ -101,6 +102,7 @@ class TrashedItem:
     last_post_at: Annotated[float | None, Field("last_post_at", TIMESTAMP.check, None)] = None
     keep_days: Annotated[int | None, Field("keep_days", _COUNT, None)] = None
     postponed_days: Annotated[int | None, Field("postponed_days", _COUNT, None)] = None
+    needs_teacher: Annotated[bool, Field("needs_teacher", FLAG, False)] = False
 
 
 @value

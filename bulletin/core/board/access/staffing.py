@@ -7,7 +7,7 @@ from collections.abc import Set as AbstractSet
 
 from bulletin.core.board.access.contact import is_approved, is_class, teachers_on_staff
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.settings import APPROVED, PURPOSE, PURPOSES_WITH_TEACHERS, SPACE_CREATOR
+from bulletin.core.board.settings import APPROVED, MEMBER, PURPOSE, PURPOSES_WITH_TEACHERS, SPACE_CREATOR
 
 
 def expects_teachers(settings: BoardSettings) -> bool:
@@ -24,6 +24,12 @@ def lacks_teacher(settings: BoardSettings, space: str) -> bool:
 
 def needs_teacher(settings: BoardSettings, space: str) -> bool:
     return not settings.spaces.is_archived(space) and lacks_teacher(settings, space)
+
+
+def lacks_teacher_once_restored(settings: BoardSettings, space: str) -> bool:
+    """Like `lacks_teacher`, for a space in the trash, whose roles are stored but not in effect."""
+    staff = (user for user, role in settings.roles.stored_roles_in(space).items() if role != MEMBER)
+    return lacks_teacher(settings, space) and not any(map(settings.users.is_teacher, staff))
 
 
 def classes_without_teacher(settings: BoardSettings) -> list[str]:

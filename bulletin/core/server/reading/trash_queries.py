@@ -5,6 +5,7 @@ from itertools import compress
 from math import ceil
 
 from bulletin.core.board.access.permissions import has_admin_rights
+from bulletin.core.board.access.staffing import lacks_teacher_once_restored
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.dates import DAY, remaining_grace
 from bulletin.core.board.handlers.trash import TRASH_SECONDS, owns_trashed
@@ -62,4 +63,5 @@ def _describe(board: StateMachine, request: Request, name: str) -> TrashedItem:
         deleting=settings.trash.is_deleting(name),
         last_post_at=max((head.received for head in compress(heads, counts)), default=None),
         keep_days=min(filter(None, (settings.get(KEEP_DAYS, each) for each in channels)), default=None),
+        needs_teacher=is_space and not trashed.was_archived and lacks_teacher_once_restored(settings, name),
     )

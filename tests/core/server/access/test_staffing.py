@@ -35,6 +35,18 @@ class StaffingTests(SchoolCase):
         self.board.set("root", "arquivado", channel="7a")
         self.assertEqual(self.listed(needing_teacher=True), {})
 
+    def test_trash_says_which_class_would_return_without_a_teacher(self):
+        self.board.do("prof", "create_space", space="6a")
+        self.board.set("root", "arquivado", channel="6a", whole_space=True)
+        for space in "6a", "7a", "7b", "clube":
+            self.board.do("root", "trash", channel=space, whole_space=True)
+        self.board.set("root", "banido", which="prof")
+        items = self.board.do("root", "list_trash")["items"]
+        self.assertEqual([each["name"] for each in items if each.get("needs_teacher")], ["7a"])
+        for each in items:
+            self.board.do("root", "restore", channel=each["name"])
+        self.assertEqual(list(self.listed(needing_teacher=True)), ["7a"])
+
     def test_batch_is_judged_as_a_whole(self):
         self.board.set("root", "convida", which="moni")
         self.assertEqual(self.depending_on("prof"), [])

@@ -1543,6 +1543,7 @@ declare namespace Replies {
     last_post_at?: number;
     keep_days?: number;
     postponed_days?: number;
+    needs_teacher?: boolean;
   }
   interface TypedFilter {
     filtro: string;

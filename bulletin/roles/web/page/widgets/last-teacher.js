@@ -8,17 +8,24 @@ import { fetchSpaces, titleOf } from '../state/space-requests.js';
 
 const say = sentenceTable({
   lost: 'This leaves no teacher in: {titles}.',
+  returns: 'This class has no teacher.',
   unapproved: 'These older classes move to “Pupils’ spaces” and need a new approval: {titles}.',
   effect: 'If private messages are restricted, such a class becomes read-only.',
   onBoard: 'Use “Assign a teacher” under “Administration › Classes”, preferably first.',
+  afterwards: 'An administrator can assign a teacher under “Administration › Classes”.',
   inClass: 'Make another teacher an owner first, or ask an administrator to assign one.',
 }, {
   lost: 'Não restará docente em: {titles}.',
+  returns: 'Esta turma está sem docente.',
   unapproved: 'Estas turmas antigas vão para “Espaços de alunos” e precisam de nova aprovação: {titles}.',
   effect: 'Com as mensagens privadas restritas, uma turma assim fica só para leitura.',
   onBoard: 'Use “Atribuir docente”, em “Administração › Turmas”, de preferência antes.',
+  afterwards: 'Um administrador pode atribuir docente em “Administração › Turmas”.',
   inClass: 'Antes, dê o papel de dono a outro docente, ou peça que um administrador atribua um.',
 });
+
+/** @param {string} text */
+const caution = (text) => [element('p', { id: 'last-teacher', className: 'caution' }, text)];
 
 /**
  * Returns the warning for a question's details, or an empty list.
@@ -47,5 +54,8 @@ export async function lastTeacherWarning(user, leaving, space, keepsApprovals = 
     ...naming('unapproved', unapproved),
     `${say('effect')} ${say(space ? 'inClass' : 'onBoard')}`,
   ];
-  return [element('p', { id: 'last-teacher', className: 'caution' }, lines.join('\n\n'))];
+  return caution(lines.join('\n\n'));
 }
+
+/** Returns the warning before a class without a teacher is reopened or restored. */
+export const noTeacherWarning = () => caution(`${say('returns')} ${say('effect')} ${say('afterwards')}`);

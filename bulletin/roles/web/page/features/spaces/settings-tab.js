@@ -4,7 +4,9 @@
 import { write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
+import { fetchSpaces } from '../../state/space-requests.js';
 import { actionRow } from '../../widgets/action-row.js';
+import { noTeacherWarning } from '../../widgets/last-teacher.js';
 import { question } from '../../widgets/question.js';
 import { inSpaceOrder } from '../sidebar/channel-groups.js';
 import { askToTrash } from '../trash/open.js';
@@ -33,8 +35,14 @@ export function settingsTab(view) {
       view.dialog.close();
       host.go(`#${channel}`);
     }));
+  const reopen = async () => {
+    const send = () => set('arquivado', null);
+    const [listed] = await fetchSpaces(user, { names: [space] });
+    if (!listed?.lacks_teacher) return send();
+    question({ title: view.title(), details: noTeacherWarning(), button: say('reopen'), send });
+  };
   const term = actionRow('archive-space', say('endOfTerm'), () => {
-    if (view.settings.arquivado) return view.attempt(() => set('arquivado', null));
+    if (view.settings.arquivado) return view.attempt(reopen);
     const title = say('archiveQuestion', { name: view.title() });
     question({ title, help: say('archiveHelp'), button: say('archive'), send: () => set('arquivado', true) });
   });

@@ -7,6 +7,7 @@ import { element } from '../../basics/dom.js';
 import { language, say as sayCommon } from '../../basics/sentences.js';
 import { size } from '../../model/files.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
+import { noTeacherWarning } from '../../widgets/last-teacher.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
@@ -155,7 +156,8 @@ class TrashDialog {
     };
     // Without a question, a double click could also restore the row that moves up.
     const help = item.keep_days ? say('expiryHelp', { days: item.keep_days }) : say('restoreHelp');
-    question({ title: say('restoreQuestion', { name }), help, button: say('restore'), send });
+    const details = item.needs_teacher ? noTeacherWarning() : [];
+    question({ title: say('restoreQuestion', { name }), help, details, button: say('restore'), send });
   }
 
   /** @param {Replies.TrashedItem} item */
