@@ -155,7 +155,8 @@ export class ClassList {
     for (const option of this.#group.options) {
       const count = this.#inGroup(option.value).length;
       option.textContent = say(option.value, { count });
-      option.hidden = !count && !option.selected && ['needy', 'unapproved'].includes(option.value);
+      const isNeedless = !count && !option.selected && ['needy', 'unapproved'].includes(option.value);
+      option.hidden = option.disabled = isNeedless; // Safari shows hidden options
     }
     this.#help.hidden = group !== 'unapproved';
     const ticked = matching.filter(({ name }) => this.#ticked.has(name)).length;
