@@ -4,6 +4,7 @@ from selenium.webdriver.common.keys import Keys
 
 from tests.browser.test_channel import DROP_FILE, post
 from tests.browser.test_questions import QUESTIONS, ClassCase
+from tests.browser.test_rendering import OVERFLOW
 from tests.browser.test_threads import COMPUTER, card, wait_for_threads
 
 PHONE = (360, 700)
@@ -100,3 +101,10 @@ class QuestionStateTests(ClassCase):
         assistant.find(f"{post(8)} .by-staff")
         assistant.find("#thread-resolve").click()
         self.expect_state(assistant, 2, "unanswered")
+        assistant.set_viewport(320, 700)
+        assistant.find("#chain-back").click()
+        assistant.find("#threads-all").click()
+        root = self.act("tiago", "publish", message="Lista 2")["seq"]  # its card also has a badge
+        self.act("marta", "publish", message="Até sexta.", reply=root)
+        facts = assistant.find(f"{card(root)} .facts:has(.answered)")
+        assistant.expect(lambda: assistant.run(OVERFLOW, facts)).to_equal(0)

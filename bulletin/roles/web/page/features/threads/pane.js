@@ -216,6 +216,8 @@ export class ThreadPane {
     if (current !== this.#current && current !== 0) this.#moveTo(current);
     this.#older.hidden = !list.hasOlder || list.view === 'unanswered';
     this.#empty.hidden = !list.isLoaded || !this.#older.hidden || cards.length > 0;
+    // Without a link in it, the keyboard could not scroll the list on a short screen.
+    this.#scroller.tabIndex = this.#empty.hidden ? -1 : 0;
     const [, heading, help] = this.#empty.children;
     [heading.textContent, help.textContent] = list.hasOlder ? [say('unchecked'), say('uncheckedHelp')]
       : FILTERS[this.#view].slice(1).map((sentence) => say(sentence));
