@@ -77,6 +77,10 @@ class SchoolTests(SchoolCase):
         click(teacher, "#step-space")
         teacher.find("#space-name")
         head.wait_until_gone("#teacher-invitations li")
+        head.find("#step-space")
+        [announcements] = self.write("root", "settings")["settings"]["anuncios"]
+        self.write("root", "publish", channel=announcements, message="Welcome")
+        head.wait_until_gone("#first-steps")  # although the administrator is in no class
 
     def test_badges_follow_the_purpose_and_the_administrators_ticks(self):
         head = self.head

@@ -30,6 +30,7 @@ const say = sentenceTable({
 });
 
 export const STEPS_DISMISSED = 'steps-dismissed';
+const CLASS_SIZE = 20;
 
 /**
  * @param {'space' | 'invite' | 'channel' | 'post'} name
@@ -111,9 +112,11 @@ export function startWelcome(board) {
     if (!board.isLoaded) return;
     const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), !board.isAlone];
     const hasSpace = board.spaces.size > 0;
-    const isNewAdministrator = board.settings.administrador && !(hasPosts && hasPeople);
+    // A school's posts may all be in classes that its administrator can't read.
+    const isInUse = (hasPosts && hasPeople) || !board.directory.isComplete || board.people.size >= CLASS_SIZE;
+    const isNewAdministrator = board.settings.administrador && !isInUse;
     const hasClasses = board.settings.finalidade !== 'equipe';
-    const isNewTeacher = hasClasses && board.settings.convida && !hasSpace;
+    const isNewTeacher = hasClasses && board.settings.convida && !board.settings.administrador && !hasSpace;
     [hasSpace, board.channels.size > 1, hasPosts, hasPeople].forEach((isDone, index) => {
       steps[index].firstChild.hidden = !isDone;
       steps[index].hidden = !(index === 0 ? hasClasses : isNewAdministrator);
