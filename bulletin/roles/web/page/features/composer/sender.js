@@ -11,7 +11,7 @@ import { splitMention, withMention } from '../../model/formatting/mention.js';
 import { isSamePost, targetOf } from '../../model/pending.js';
 import { placeOf } from '../../model/places.js';
 import { durationInName } from '../../model/recordings.js';
-import { Outbox } from '../../state/writing/outbox.js';
+import { Outbox, isUploading } from '../../state/writing/outbox.js';
 
 const NEED_SECRET = ['edit', 'delete']; // without a password, it proves who wrote the post
 const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usuario_inexistente', 'usuario_removido'];
@@ -183,7 +183,8 @@ export class Sender {
     ) {
       this.hooks.composer().giveBackEdit(entry.edit);
     }
-    this.hooks.changed(this.#refusal(entry, why));
+    // A refused file is back in the draft, where its row gives the reason.
+    this.hooks.changed(this.#refusal(entry, 'to' in entry && isUploading(entry) ? say('fileRefused') : why));
   };
 
   /** @type {(entry: Entry, error: Refused) => string} */
