@@ -12,6 +12,7 @@ from bulletin.client.options import TEXT
 from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.wire.channel_replies import UnreadChannels
 from bulletin.core.wire.replies import PublishedPage
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
@@ -81,6 +82,7 @@ async def thread(host: CommandContext, channel: str, seq: int) -> None:
         for post in page.posts:
             await show_post(host, post)
         if not (page.more and page.posts):
+            warn_if_incomplete(host.show, page)
             return
         since = page.posts[-1].seq
 
@@ -147,8 +149,17 @@ def warn_about_filters(show: Printer, page: PublishedPage) -> None:
             show.notice(_FILTER_PROBLEMS[typed.problem], filter=escape_controls(typed.text))
 
 
+def warn_if_incomplete(show: Printer, reply: PublishedPage | UnreadChannels) -> None:
+    if reply.is_incomplete:
+        message = N_(
+            "The board is still indexing posts, so lists may be incomplete and counts wrong. Try again later."
+        )
+        show.notice(message)
+
+
 def _end_results(host: CommandContext, page: PublishedPage, if_empty: str) -> None:
     if not page.posts:
         host.show.notice(if_empty)
     elif page.more:
         host.show.next_page_hint("--before", page.posts[-1].clock)
+    warn_if_incomplete(host.show, page)

@@ -73,6 +73,7 @@ async def list_threads(host: CommandContext, channel: str, *, only_open: bool, *
         show.notice(message, channel=host.board.spelled(channel))
     elif listed.more:
         show.next_page_hint("--before", listed.posts[-1].seq)
+    finding.warn_if_incomplete(show, listed)
 
 
 def _describe_replies(show: Printer, summary: ThreadSummary, *, is_resolved: bool) -> str:

@@ -3,6 +3,7 @@
 import attrs
 
 from bulletin.cli.arguments import CHANNEL, NUMBER
+from bulletin.cli.finding import warn_if_incomplete
 from bulletin.cli.members import channel_label
 from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import CommandContext, name_list
@@ -87,7 +88,8 @@ async def _print_counts(host: CommandContext, channel: str | None) -> None:
     rows = [
         each for each in await board.unread() if channel is None or each.channel == board.spelled(channel)
     ]
-    states = {each.name: each for each in (await board.unread_state()).conversations or () if each.count}
+    counted = await board.unread_state()
+    states = {each.name: each for each in counted.conversations or () if each.count}
     groups = await board.groups()
     for row in rows:
         state = states.get(row.channel, ConversationState(row.channel, 0))
@@ -102,3 +104,4 @@ async def _print_counts(host: CommandContext, channel: str | None) -> None:
         show.result(lines, **to_fields(row, aliases=True), count=state.count)
     if not any(row.channel in states for row in rows):
         show.notice(N_("There are no unread posts in the channels."))
+    warn_if_incomplete(show, counted)

@@ -27,6 +27,23 @@ CUT_THE_QUEUES_SHORT = """
     };
 """
 
+HOLD_UPLOADS = """
+    const original = fetch;
+    const held = new Promise((resolve) => (window.releaseUploads = resolve));
+    window.fetch = async (url, options) => {
+        if (/api.upload/.test(url)) await held;
+        return original(url, options);
+    };
+"""
+
+EMPTY_THE_INDEX = """
+    const original = fetch;
+    window.finishIndex = () => (window.fetch = original);
+    window.fetch = async (url, options) => /api.(search|files|mentions)/.test(url)
+        ? Response.json({ status: 'sucesso', messages: [], more: false, incomplete: true })
+        : original(url, options);
+"""
+
 COUNT_LINES = """
     const range = new Range();
     range.selectNodeContents(arguments[0]);
@@ -63,6 +80,8 @@ class RunningOutTests(ScreenCase):
         self.check_the_login_is_renewed_weekly()
         self.check_a_final_expiry_is_announced()
         self.check_a_queue_that_was_cut_short_says_so()
+        self.check_a_late_refusal_is_explained_once()
+        self.check_a_search_is_repeated_once_the_index_is_complete()
 
     def lines_of(self, selector):
         return self.marta.run(COUNT_LINES, self.marta.find(selector))
@@ -138,8 +157,39 @@ class RunningOutTests(ScreenCase):
         marta.open("/")
         marta.expect(lambda: self.lines_of("#home-notice button") == 1).to_be_true()
         self.check_screen(marta, "home-cut-short")
-        marta.set_viewport(*marta.size)
+        marta.expect(lambda: marta.find("#first-steps").size["height"] < 680 / 3).to_be_true()
         marta.open("/#7A-questions")
         click(marta, "#threads-unanswered")
         marta.expect(lambda: "Questions may be waiting" in marta.page_text()).to_be_true()
         self.check_screen(marta, "queue-cut-short")
+
+    def check_a_late_refusal_is_explained_once(self):
+        marta = self.marta
+        self.write("set", setting="espaco_professor", value=1_000_000)
+        marta.open("/#geral")
+        marta.find("#text").send_keys("third")
+        marta.run(HOLD_UPLOADS)
+        marta.run("return document.getElementById('files')").send_keys(str(self.folder / "handout.txt"))
+        marta.run("document.getElementById('composer').requestSubmit()")
+        marta.find(".upload")
+        marta.run("releaseUploads()")
+        reason = marta.find("#attached .failed small").text
+        self.assertNotIn(reason, marta.find("#notice.problem").text)
+        self.check_screen(marta, "late-refusal")
+        click(marta, "#attached .icon")
+
+    def check_a_search_is_repeated_once_the_index_is_complete(self):
+        marta = self.marta
+        marta.open("/#7A")
+        marta.run(EMPTY_THE_INDEX)
+        click(marta, "#space-files")
+        marta.expect_text("#file-list [role=status]").to_contain("indexing")
+        marta.press(Keys.ESCAPE)
+        click(marta, "#search-open")
+        fill(marta, "#search-text", "second", Keys.ENTER)
+        marta.expect_text("#search-state").to_contain("indexing")
+        marta.find("#index-notice")
+        marta.run("finishIndex()")
+        marta.tick(1)
+        marta.find("#found li")
+        marta.wait_until_gone("#index-notice")

@@ -2,6 +2,8 @@
 
 import json
 
+import attrs
+
 from bulletin.cli import finding
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.core.errors import Code, Refusal
@@ -44,6 +46,26 @@ class CommandTests(CommandTestCase):
         self.assertEqual(self.values("seq", "bia", "search", "bolo", "from:", "ana"), [1])
         self.run_as("bia", "search", "bolo", "from:ana", "in:praia")
         self.assertRegex(self.screen.stderr_lines[-1], "^in:praia ")
+
+    def test_results_from_an_index_that_is_behind_come_with_a_notice(self):
+        def count_notices():
+            for words in (
+                "search bolo",
+                "mentions",
+                "left-posts",
+                "unread",
+                "thread geral",
+                "thread geral 1",
+            ):
+                self.run_as("bia", *words.split())
+                yield len(self.screen.stderr_lines)
+
+        self.run_as("ana", "publish", "geral", "bolo @bia")
+        usual, search = list(count_notices()), self.board.leader.store.search
+        self.board.leader.store.search = lambda query, done: search(
+            query, lambda page: done(attrs.evolve(page, is_incomplete=True))
+        )
+        self.assertEqual(list(count_notices()), [count + 1 for count in usual])
 
     def test_refusal_of_a_long_value_tells_which_it_is_and_how_many_characters_fit(self):
         for words, expected in (

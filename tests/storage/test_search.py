@@ -267,11 +267,13 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
         for number in range(20):
             self.write(self.core.post("geral", f"cafezinho {number}"))
         self.assertEqual(self.search_texts("cafezinho"), [])
+        self.assertTrue(self.disk.search("cafezinho").is_incomplete)
         gc.collect()
         kept = [one for one in gc.get_objects() if type(one) is Post and one.message.startswith("cafezinho")]
         self.assertLess(len(kept), 5)
         no_room.restore()
         self.assertEqual(len(self.search_texts("cafezinho")), 20)
+        self.assertFalse(self.disk.search("cafezinho").is_incomplete)
 
     def test_missing_damaged_or_outdated_index_is_rebuilt(self):
         self.write(*(self.core.post("geral", f"café {number}") for number in range(500)))
@@ -297,6 +299,7 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
         self.disk.start()
         found = [len(self.search_texts("café")) for _ in range(5)]
         self.assertLessEqual(max(found), 20)
+        self.assertTrue(self.disk.search("café").is_incomplete)
         threads = ThreadRoots(self.core.board.streams.by_name["geral"].number, 0, None, ())
         queue = self.disk.search("", channel="geral", selection=Unanswered(threads, StaffHistory({})))
         self.assertTrue(queue.more, "a queue from a partial index must not look complete")

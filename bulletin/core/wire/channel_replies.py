@@ -110,6 +110,7 @@ class UnreadChannels(Reply):
     :param has_questions: whether that level has the operations ``unanswered``, ``accept`` and ``mark_thread_unread``.
     :param has_home: whether that level has the operations ``home`` and ``keep_waiting``.
     :param level: that level. Servers before version 1.3 omit it.
+    :param is_incomplete: whether the server's search index was behind, so that counts may be wrong.
     """
 
     channels: Annotated[tuple[Unread, ...], objects_field("canais channels", Unread)]
@@ -122,6 +123,7 @@ class UnreadChannels(Reply):
     has_questions: Annotated[bool, Field("questions", FLAG, default=False)] = False
     has_home: Annotated[bool, Field("home", FLAG, default=False)] = False
     level: Annotated[int, Field("level", _COUNT, 0)] = 0
+    is_incomplete: Annotated[bool, Field("incomplete", FLAG, default=False)] = False
 
 
 @value

@@ -259,6 +259,7 @@ class PublishedPage(Reply):
     :param gone: in a history, the ``seq`` of the last post that a retention limit has deleted, or 0.
     :param filters: the filters in the text of a search.
     :param quoted: on request, excerpts of the posts that these reply to.
+    :param is_incomplete: whether the server's search index was behind, so that posts may be missing.
     """
 
     posts: Annotated[tuple[Published, ...], POSTS]
@@ -268,6 +269,7 @@ class PublishedPage(Reply):
         tuple[TypedFilter, ...], Field("filtros", list_of(_read_filter), (), pack=_pack_filters)
     ] = ()
     quoted: Annotated[tuple[Published, ...], Field("quoted", _read_posts, (), pack=_pack_posts)] = ()
+    is_incomplete: Annotated[bool, Field("incomplete", FLAG, default=False)] = False
 
     @property
     def head(self) -> int:

@@ -15,6 +15,7 @@ from itertools import islice
 from typing import Any, Final
 
 import apsw
+import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, InterruptedSearch
@@ -345,9 +346,12 @@ class Searcher:
     ) -> HistoryPage:
         try:
             page = self._legacy_mentions.resolve_page(self._run(query, readable))
-            return with_parent_authors(self._tables, page, numbers)
+            page = with_parent_authors(self._tables, page, numbers)
         except QueryInterrupted:
             return InterruptedSearch((), more=False)
+        if needs_index(query) and (self._index is None or self._index.is_behind):
+            return attrs.evolve(page, is_incomplete=True)
+        return page
 
     def _catch_up(self) -> None:
         """Index new posts before a query."""

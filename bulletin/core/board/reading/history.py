@@ -87,6 +87,7 @@ class HistoryPage:
     :param gone: the sequence number up to which the channel's old posts were purged, or 0 if none were.
     :param filters: the filters in the text of a search.
     :param quoted: on request, excerpts of the posts outside this page that its posts reply to.
+    :param is_incomplete: whether the server's search index was behind, so that posts may be missing.
     """
 
     posts: tuple[Post, ...]
@@ -94,6 +95,7 @@ class HistoryPage:
     gone: int = 0
     filters: tuple[TypedFilter, ...] = ()
     quoted: tuple[Post, ...] = ()
+    is_incomplete: bool = False
 
 
 @value

@@ -69,6 +69,7 @@ from bulletin.core.server.reading.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.reading.thread_queries import thread_list
 from bulletin.core.server.reading.unread_queries import count_reply, unread_reply
 from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.wire.channel_replies import UnreadChannels
 from bulletin.core.wire.channel_requests import ListFiles, ListLeftPosts, ListMentions, ListPins, ShowThread
 from bulletin.core.wire.directory_requests import ReadClassList
 from bulletin.core.wire.erasure_requests import ListUserPosts
@@ -78,6 +79,7 @@ from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.people_requests import ListPeople
 from bulletin.core.wire.replies import (
     FileRead,
+    PublishedPage,
     Result,
 )
 from bulletin.core.wire.requests import History, Search
@@ -260,7 +262,10 @@ class Reads:
         elif reading.table_query != table_query or has_removed_posts:
             self._waiting.append(reading)
         else:
-            self._finish(reading, self._reply(reading, page))
+            reply = self._reply(reading, page)
+            if page.is_incomplete and isinstance(reply, HistoryPage | PublishedPage | UnreadChannels):
+                reply = attrs.evolve(reply, is_incomplete=True)
+            self._finish(reading, reply)
 
     def _reply(self, reading: PendingRead, page: HistoryPage) -> Result | Refusal:
         if isinstance(reading.query, Download):

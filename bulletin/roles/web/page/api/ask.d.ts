@@ -68,7 +68,7 @@ export function pause(seconds: number): Promise<void>;
 export function timeout(milliseconds: number): AbortSignal;
 export function askAs(user: string, doubt: () => void): void;
 export function expectBoard(id: string): void;
-export function beforeReply(hook: (reply: object) => unknown): void;
+export function beforeReply(hook: (reply: { incomplete?: boolean }) => unknown): void;
 export function onEtcdFull(hook: () => void): void;
 export function holdReads(): () => void;
 export function holdPosts(): () => void;

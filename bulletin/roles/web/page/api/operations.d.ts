@@ -1336,6 +1336,7 @@ declare namespace Replies {
     apagado_ate?: number;
     filtros?: TypedFilter[];
     quoted?: Post[];
+    incomplete?: boolean;
   }
   interface PushKey {
     chave: string;
@@ -1504,6 +1505,7 @@ declare namespace Replies {
     apagado_ate?: number;
     filtros?: TypedFilter[];
     quoted?: Post[];
+    incomplete?: boolean;
     fios: ThreadSummary[];
     threads: ThreadSummary[];
     moderadores?: string[];
@@ -1579,6 +1581,7 @@ declare namespace Replies {
     questions?: boolean;
     home?: boolean;
     level?: number;
+    incomplete?: boolean;
   }
   interface Unsupervised {
     name: string;
@@ -1615,6 +1618,7 @@ declare namespace Replies {
     apagado_ate?: number;
     filtros?: TypedFilter[];
     quoted?: Post[];
+    incomplete?: boolean;
     cursor?: number;
   }
   interface WarningList {

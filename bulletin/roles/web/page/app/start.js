@@ -152,6 +152,8 @@ async function start() {
   offerSound();
   offerPrivacy(chat.board);
   startWelcome(chat.board);
+  chat.loader.onIncomplete = () =>
+    import('../features/inbox/indexing.js').then((module) => module.waitForIndex(chat.loader), console.warn);
   closeOutdatedNotifications(chat.board);
   if (isShared()) {
     disableFormHistory();

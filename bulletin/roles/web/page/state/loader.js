@@ -44,6 +44,8 @@ export class Loader {
   #releasePosts;
   #settingsReads = 0;
   #hasTriedLocalLoad = false;
+  /** Called for each reply from a server whose search index is behind. */
+  onIncomplete = () => {};
 
   /**
    * @param {import('./store.js').Store} store
@@ -65,7 +67,10 @@ export class Loader {
     this.reloadSettings = coalesced(() => this.follower.inTurn(() => this.#loadSettings()).catch(ignoreRefusal));
     const lookup = new NameLookup(store);
     lookUpNamesWith(lookup);
-    beforeReply((reply) => lookup.loadNamedIn(reply));
+    beforeReply((reply) => {
+      if (reply.incomplete) this.onIncomplete();
+      return lookup.loadNamedIn(reply);
+    });
     store.onChange((change) => this.#follow(change));
     onEtcdFull(() => this.#loadLocally());
   }

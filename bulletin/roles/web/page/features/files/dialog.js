@@ -25,6 +25,7 @@ const say = sentenceTable({
   loading: 'Loading…',
   none: 'No files yet.',
   noMatch: 'No file has this name.',
+  indexing: 'The board is still indexing posts, so files may be missing. Open this list again later.',
   open: 'Open {name}',
   save: 'Save {name}',
 }, {
@@ -37,6 +38,7 @@ const say = sentenceTable({
   loading: 'Carregando…',
   none: 'Ainda não há arquivos.',
   noMatch: 'Nenhum arquivo tem esse nome.',
+  indexing: 'O mural ainda está indexando as mensagens, e podem faltar arquivos. Abra a lista mais tarde.',
   open: 'Abrir {name}',
   save: 'Salvar {name}',
 });
@@ -137,7 +139,8 @@ export class FilesDialog {
     this.#others.show(rows.filter((row) => !row.isByStaff));
     this.#others.heading.hidden = this.#staff.section.hidden;
     if (this.#isLoading) return;
-    this.#status.textContent = rows.length ? '' : say(this.#filter.value ? 'noMatch' : 'none');
+    if (this.listing.mayLackFiles) this.#status.textContent = say('indexing');
+    else this.#status.textContent = rows.length ? '' : say(this.#filter.value ? 'noMatch' : 'none');
   }
 
   /** @param {Row} row */

@@ -27,6 +27,8 @@ export class Listing {
    * @type {Query[]}
    */
   #next = [{ limit: PAGE_POSTS, by_staff: true, staff_only: true }, { limit: PAGE_POSTS }];
+  /** Whether a page came from a server whose search index was behind. */
+  mayLackFiles = false;
 
   /** @param {(query: Query) => Promise<Replies.PublishedPage>} readPage */
   constructor(readPage) {
@@ -41,7 +43,8 @@ export class Listing {
   async loadOlder() {
     const pages = await Promise.all(this.#next.map(this.readPage));
     this.#next = this.#next.flatMap((query, index) => {
-      const { messages, more } = pages[index];
+      const { messages, more, incomplete = false } = pages[index];
+      this.mayLackFiles ||= incomplete;
       for (const post of messages) this.#add(post, Boolean(query.staff_only));
       return more && messages.length ? { ...query, before: messages.at(-1)?.clock } : [];
     });

@@ -130,11 +130,12 @@ export class Search {
     this.#refreshSoon(); // it may no longer have the words
   }
 
-  async #found(results, { more, filtros: filters = [] }, problem) {
+  async #found(results, { more, incomplete, filtros: filters = [] }, problem) {
     Object.assign(this, { results, filters });
     find('search-more').hidden = !more;
     const notes = filters.filter(({ problema }) => problema in PROBLEMS).map(({ filtro, problema }) => say(PROBLEMS[problema], { filter: `\u2068${filtro}\u2069` }));
-    const isWorthIt = this.query && !problem && searchTerms(this.query.text, filters).length;
+    if (incomplete) notes.unshift(sayOfInbox('indexing'));
+    const isWorthIt = this.query && !problem && !incomplete && searchTerms(this.query.text, filters).length;
     if (isWorthIt && this.board.hasLevel21) {
       const wanted = results.length < FEW ? { limit: CLOSE_MATCHES } : OTHER_SPELLINGS;
       const [number, fields] = [this.asked, { ...this.query, ...wanted }];
@@ -146,7 +147,8 @@ export class Search {
       const isNew = ({ clock }) => !inSight.some((post) => post.clock === clock);
       this.closeMatches = page?.messages.filter(isNew) ?? [];
     } else this.closeMatches = [];
-    if (this.query && !results.length && !this.closeMatches.length) notes.unshift(say('nothingFound'));
+    const isEmpty = !results.length && !this.closeMatches.length;
+    if (this.query && isEmpty && !incomplete) notes.unshift(say('nothingFound'));
     find('search-state').textContent = problem || notes.join(' ');
     this.show();
   }
