@@ -42,7 +42,7 @@ export const say = spaceSentenceTable({
   noMatch: 'Nada na lixeira tem este nome.',
   channelQuestion: 'Mover {name} para a lixeira?',
   spaceQuestion: 'Mover o espaço {name}, com todos os canais, para a lixeira?',
-  trashHelp: 'Todos perdem o acesso agora. Por 30 dias, você pode restaurá-lo em Lixeira, no menu do '
+  trashHelp: 'Todos perdem o acesso agora. Por 30 dias, você pode desfazer isso em Lixeira, no menu do '
     + 'seu nome. Depois, as mensagens e os arquivos são apagados definitivamente.',
   move: 'Mover para a lixeira',
   moved: 'Movido para a lixeira',
@@ -56,17 +56,17 @@ export const say = spaceSentenceTable({
   postponed: 'Apagado por {name} em {date}. A exclusão definitiva foi adiada, pois o mural ficou um '
     + 'tempo desligado. Dias que o mural ainda precisa funcionar sem uma pausa longa: {days}.',
   operator: 'quem opera o mural',
-  held: 'Só um administrador pode restaurá-lo.',
+  held: 'Só um administrador pode restaurar este item.',
   deleting: 'Sendo apagado definitivamente…',
   restore: 'Restaurar',
-  restored: '{name} foi restaurado',
+  restored: '{name} saiu da lixeira',
   restoreQuestion: 'Restaurar {name}?',
-  restoreHelp: 'Ele volta com as mensagens, os arquivos e os membros.',
+  restoreHelp: 'As mensagens, os arquivos e os membros também voltam.',
   expiryHelp:
-    'Ele limita por quantos dias guarda as mensagens: {days}. As mais antigas são apagadas ao restaurar.',
+    'Há um limite de dias para guardar as mensagens: {days}. As mais antigas são apagadas ao restaurar.',
   delete: 'Apagar definitivamente',
   deleteQuestion: 'Apagar {name} definitivamente?',
-  deleteHelp: 'Todas as mensagens e arquivos dele são apagados, para todos. Não é possível desfazer.',
+  deleteHelp: 'Todas as mensagens e arquivos são apagados, para todos. Não é possível desfazer.',
   noTrashYet: 'Este mural só terá lixeira quando a atualização terminar. Apagar mesmo assim.',
 }, {
   help: 'Deleted classes and channels stay here for 30 days. Nobody can read them until they are restored.',
