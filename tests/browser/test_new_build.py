@@ -1,5 +1,7 @@
 """An open page reloads once when the board's version changes."""
 
+from selenium.webdriver.common.keys import Keys
+
 from tests.browser.base import BrowserCase
 from tests.browser.test_loading import COUNT_LOADS
 
@@ -43,7 +45,9 @@ class NewBuildTests(BrowserCase):
         ana.wait_until(lambda: ana.run(ASKED), "a request for advice")
         self.assertEqual(loads(), 2)
 
+        ana.expect_value("#text").to_equal("um rascunho")
+        ana.find("#text").send_keys(Keys.BACKSPACE * len("um rascunho"), Keys.ARROW_UP, "!")
         self.start_as(server, None)
         ana.wait_until(lambda: loads() == 3, "a reload for the rollback")
         ana.wait_for_posts(["na caixa de saída"])
-        ana.expect_value("#text").to_equal("um rascunho")
+        ana.expect_value("#text").to_equal("na caixa de saída!")  # an unfinished edit

@@ -19,6 +19,12 @@ for (const kind of ['input', 'keydown', 'pointerdown']) {
   addEventListener(kind, () => (lastInputAt = performance.now()), true);
 }
 
+class ReloadProbe extends Event {}
+let isReloading = false;
+
+/** @param {Event} event Whether this `beforeunload` is about the reload, which keeps the tab's storage. */
+export const isForNewBuild = (event) => isReloading || event instanceof ReloadProbe;
+
 /** Whether a reload would interrupt the user, or lose something that the browser has not stored. */
 function isBusy() {
   return (
@@ -27,7 +33,7 @@ function isBusy() {
     [...document.querySelectorAll('video'), ...document.querySelectorAll('audio')].some(
       ({ paused }) => !paused,
     ) ||
-    !dispatchEvent(new Event('beforeunload', { cancelable: true })) // whatever would warn of leaving the page
+    !dispatchEvent(new ReloadProbe('beforeunload', { cancelable: true })) // whatever would warn of leaving
   );
 }
 
@@ -54,7 +60,9 @@ const reloadIfDue = spread(async () => {
     LAST_RELOAD,
     JSON.stringify({ from: OWN_BUILD, to: advice.build, at: Date.now() }),
   );
-  if (isStored) location.reload(); // without storage, nothing could stop a loop
+  if (!isStored) return; // without storage, nothing could stop a loop
+  isReloading = true;
+  location.reload();
 });
 
 /**

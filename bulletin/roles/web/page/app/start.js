@@ -38,6 +38,7 @@ import { startMenu } from '../widgets/menu.js';
 import { startOverlays } from '../widgets/overlays.js';
 import { question } from '../widgets/question.js';
 import { Chat } from './chat.js';
+import { isForNewBuild } from './new-build.js';
 import { watchProxyLogin } from './proxy-login.js';
 
 const NAME = 'name';
@@ -178,6 +179,7 @@ async function start() {
   addEventListener('beforeunload', (event) => {
     const { outbox, composer } = chat;
     if (outbox.isVolatile || local.risks('unsent/') || composer.drafts.own.isVolatile) event.preventDefault();
+    if (isForNewBuild(event) && !session.risks(composer.edits.prefix)) return;
     if (composer.edits.all().some(({ text, original }) => text && text !== original)) event.preventDefault();
   });
   if (!isChecked) await check(); // the board may be a new one
