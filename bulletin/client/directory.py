@@ -5,6 +5,7 @@ A board below level 20 lacks these queries, so each method falls back on the ful
 
 from abc import abstractmethod
 from collections.abc import Awaitable, Callable
+from datetime import UTC, datetime
 from functools import partial
 from typing import Final, TypeVar
 
@@ -155,8 +156,9 @@ class DirectoryOperations(CommunityOperations):
             self.ask(ReadClassList(_LEVEL, self.user, text, adding), ClassListRead)
         ):
             return read
+        names, today = _index(await self._everybody()), datetime.now(UTC).date().isoformat()
         try:
-            found, columns, left_out = read_class_list(text, _index(await self._everybody()), adding=adding)
+            found, columns, left_out = read_class_list(text, names, adding=adding, today=today)
         except ListTooLong:
             raise too_long from None
         return ClassListRead(_to_wire(found), (), *columns, _to_wire(left_out))

@@ -14,6 +14,7 @@ from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.directory_requests import ReadClassList
 from bulletin.core.wire.trash_requests import ListTrash
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
@@ -107,6 +108,12 @@ class SpaceTests(SpaceCase):
         for end in "1969-06-30", "soon":
             self.run_as("ana", "space member 7A", f"user,end_date\nbia,2999-01-01\ncaio,{end}")
             self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
+
+    def test_end_dates_also_count_if_the_board_is_too_old_to_read_the_list(self):
+        unknown = Refusal(Code.UNKNOWN_OPERATION)
+        self.board.refuses = lambda request: isinstance(request, ReadClassList) and unknown
+        self.run_as("ana", "space member 7A", "user,end_date\nbia,2999-01-01\ncaio,1969-06-30")
+        self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
 
     def test_class_list_adds_no_guardian_but_removes_one(self):
         table = "user,role\nbia,student\ncaio,guardian"
