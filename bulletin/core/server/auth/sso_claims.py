@@ -6,10 +6,11 @@ from collections.abc import Callable, Iterator
 from itertools import chain, count, filterfalse
 from typing import Final
 
+from bulletin.core.board.access.identities import linked_identity
 from bulletin.core.board.identity_provider import Provider, split_join_rule
 from bulletin.core.board.mail_values import VERIFIED_BY_PROVIDER, MailConfig
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import DISPLAY_NAME, IDENTITY_OWNER
+from bulletin.core.board.settings import DISPLAY_NAME, IDENTITY_OWNER, LINKED_IDENTITY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text import validation
 from bulletin.core.board.text.chosen_text import check_name, is_board_voice
@@ -132,7 +133,10 @@ def colliding_account(board: StateMachine, claimed: str) -> str:
 
 def _is_locked_out(board: StateMachine, user: str) -> bool:
     """Return whether a removed user's identity is refused. Whoever then claims their name is a namesake."""
-    return board.settings.users.is_banned(user) and user in board.settings.get_all(IDENTITY_OWNER).values()
+    settings = board.settings
+    if settings.get(LINKED_IDENTITY, user) and not linked_identity(settings, user):
+        return False  # The link is from an earlier provider, so the same person has another identity now.
+    return settings.users.is_banned(user) and user in settings.get_all(IDENTITY_OWNER).values()
 
 
 def fixed_user_name(board: StateMachine, claimed: str) -> str:

@@ -55,3 +55,11 @@ class SsoNamesakeTests(SsoTestCase):
         self.configure(name_claim="uid")
         self.remove("ana")
         self.assertEqual(self.sso("1", {"uid": "ana"}, create=True)["erro"], "nome_em_uso")
+
+    def test_a_removed_user_cannot_pass_for_a_namesake_at_a_new_provider(self):
+        self.configure(name_claim="uid")
+        self.join("old subject", "bia", {"uid": "bia"})
+        self.remove("bia")
+        self.configure(name_claim="uid", namespace="second")
+        reply = self.sso("new subject", {"uid": "bia"}, create=True)
+        self.assertEqual(reply.get("erro"), "nome_em_uso", reply.get("user"))
