@@ -137,7 +137,7 @@ class ClassesTests(SchoolCase):
         click(head, "#remove-person")
         self.confirm()
         click(head, "#admin > header button")
-        head.run("document.querySelector('#home-open').click()")
+        head.open()  # Her next visit begins at Home, although she is in no class.
         head.expect_text("#home-classes bdi").to_equal("Artes 7B, Física 7B")
         click(head, "#home-classes button", "#tick-all", "#archive-classes")
         wait_for_texts(head, ".class-preview bdi", ["Física 7B", "Artes 7B"])

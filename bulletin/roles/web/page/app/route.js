@@ -3,6 +3,7 @@
 
 import { HOME, address } from '../basics/address.js';
 import { local } from '../basics/storage.js';
+import { hasClasses } from '../model/names/teachers.js';
 import { resolveAddress } from '../state/address.js';
 
 /** @typedef {import('../state/store.js').Store} Store */
@@ -12,8 +13,11 @@ const startKey = (/** @type {Store} */ board) => `last/${board.user}`;
 /** @type {(board: Store, name?: string | null) => boolean} Before the load, any name may exist. */
 const mayExist = (board, name) => Boolean(name && name !== HOME && (!board.ready || board.mayExist(name)));
 
+/** @param {Store} board A school's head may be in no class, but only Home shows her what needs attention. */
+const needsHome = (board) => board.isInSpace || (hasClasses() && Boolean(board.settings.administrador));
+
 /** @param {Store} board Before the board has answered, the last visit tells. */
-const startsAtHome = (board) => (board.ready ? board.isInSpace : local.get(startKey(board)) === HOME);
+const startsAtHome = (board) => (board.ready ? needsHome(board) : local.get(startKey(board)) === HOME);
 
 /**
  * Stores where the next visit begins, so that it need not wait for the board.
@@ -26,8 +30,8 @@ export function rememberStart(board, name) {
 }
 
 /**
- * Members of a space begin at Home. Others return to their last conversation. On their first visit, they get
- * unread announcements, or else the first channel with posts.
+ * Members of a space and a school's administrators begin at Home. Others return to their last conversation.
+ * On their first visit, they get unread announcements, or else the first channel with posts.
  * @param {Store} board
  */
 function startScreen(board) {
