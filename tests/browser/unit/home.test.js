@@ -66,6 +66,19 @@ for (const [name, event, expected, atNavigation = []] of CASES) {
   });
 }
 
+test("a classmate's arrival causes no request from a pupil's page", async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { store, asked } = await openHome(t);
+  delete store.settings.fios_moderados; // the board omits an empty list
+  store.signal({ event: 'loaded' });
+  await settled();
+  asked.length = 0;
+  store.apply({ event: 'channel', channel: 'geral', settings: { ...SETTINGS, papel: { caio: 'membro' } } });
+  t.mock.timers.tick(60_000);
+  await settled();
+  assert.deepEqual(asked, []);
+});
+
 test('questions beyond the listed ones are counted', async (t) => {
   const { store, home } = await openHome(t, { waiting: 250 });
   store.apply(posted(reply(4, 3, { user: 'ana' })));

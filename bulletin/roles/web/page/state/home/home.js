@@ -42,7 +42,7 @@ export class HomeState {
   #currentMembership() {
     const { settings, hasLevel22 } = this.store;
     const roles = this.spaces.sources.sort()
-      .map((name) => [name, hasLevel22, settings.fios_moderados?.includes(name)]);
+      .map((name) => [name, hasLevel22, Boolean(settings.fios_moderados?.includes(name))]);
     return JSON.stringify(roles);
   }
 
