@@ -132,7 +132,7 @@ def colliding_account(board: StateMachine, claimed: str) -> str:
 
 
 def _is_locked_out(board: StateMachine, user: str) -> bool:
-    """Return whether a removed user's identity is refused. Whoever then claims their name is a namesake."""
+    """Return whether a removed user's identity is refused. Any other claim to the name is a namesake's."""
     settings = board.settings
     if settings.get(LINKED_IDENTITY, user) and not linked_identity(settings, user):
         return False  # The link is from an earlier provider, so the same person has another identity now.
