@@ -29,6 +29,7 @@ VERSIONS = (
     "format-20",
     "format-21",
     "format-22",
+    "format-23",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
