@@ -2,9 +2,10 @@
 
     python -m benchmarks.home BOARD [--against CHECKOUT] [--keep FOLDER]
 
-BOARD is a folder that `python -m benchmarks.campus --only fill --level 21 --boards FOLDER` has filled. A copy
-gets 25 more classes, each with a year of posts. With --against, that checkout and this one each run a copy,
-and are visited in turn. With --keep, the copies stay in a folder, where the next run reuses them.
+BOARD is a folder that `python -m benchmarks.campus --only fill --boards FOLDER` has filled. A copy gets 25
+more classes, each with a year of posts. With --against, that checkout and this one each run a copy, and are
+visited in turn. For that, fill the board at a --level that both can open. With --keep, the copies stay in a
+folder, where the next run reuses them.
 """
 
 import argparse
