@@ -4,7 +4,7 @@
 import { Refused } from '../../api/ask.js';
 import { arrange, element } from '../../basics/dom.js';
 import { language, say as sayCommon } from '../../basics/sentences.js';
-import { fold } from '../../basics/text.js';
+import { filterClasses, searchText } from '../../model/class-filter.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { hasClasses } from '../../model/names/teachers.js';
 import { fetchSpaces, titleOf } from '../../state/space-requests.js';
@@ -35,7 +35,10 @@ export class ClassList {
   spaces = [];
   /** @type {Set<string>} A tick outlasts a change of the search, but not of the group. */
   #ticked = new Set();
-  /** @type {Map<string, string>} By space. Folding thousands of titles would slow each keystroke. */
+  /**
+   * By space. Folding thousands of titles would slow each keystroke.
+   * @type {Map<string, ReturnType<typeof searchText>>}
+   */
   #searchTexts = new Map();
   #limit = ROWS_AT_ONCE;
   #search = element('input', {
@@ -107,7 +110,7 @@ export class ClassList {
     this.spaces = spaces.filter(only)
       .sort((a, b) => urgency(b) - urgency(a) || collator.compare(a.title || a.name, b.title || b.name));
     this.#searchTexts = new Map(spaces.map(({ name, title, teachers = [] }) =>
-      [name, fold([name, title, ...teachers.map(displayName)].join('\n'))]));
+      [name, searchText([name, title ?? '', ...teachers.map(displayName)])]));
     this.element.hidden = false;
     this.#show();
   }
@@ -125,16 +128,8 @@ export class ClassList {
   }
 
   #matching() {
-    /** @type {string[]} */
-    const words = fold(this.#search.value).split(/\s+/).filter(Boolean);
     const spaces = this.#inGroup(this.#group.value);
-    if (!words.length) return spaces;
-    /** @param {string[]} parts */
-    const containing = (parts) =>
-      spaces.filter(({ name }) => parts.every((part) => this.#searchTexts.get(name)?.includes(part)));
-    // Word by word, "7 A" would find "Art 7 B" too.
-    const withPhrase = containing([words.join(' ')]);
-    return withPhrase.length ? withPhrase : containing(words);
+    return filterClasses(spaces, this.#search.value, ({ name }) => this.#searchTexts.get(name));
   }
 
   /** @type {(names: string[], isTicked: boolean) => void} */
