@@ -40,6 +40,7 @@ from bulletin.core.wire.requests import EditPost, History, PasswordLogin, React
 from bulletin.core.wire.space_replies import RolesChanged, SpaceChannelAdded, SpaceEntered
 from bulletin.core.wire.sso_requests import SsoLogin, SsoResult
 from bulletin.core.wire.thread_requests import FollowThread, ResolveThread
+from bulletin.core.wire.webhook_requests import CreateWebhook, PublishByWebhook
 from bulletin.linearizability import anomaly
 from bulletin.linearizability.account_model import auth_method_of
 from bulletin.linearizability.anomaly import Anomaly, worst_first
@@ -151,7 +152,7 @@ def check_log_order(
     for read_call in reads_left[at:]:
         replay.check_read(read_call)
     for write in writes:
-        replay.check_write(write)
+        replay.check_write(write, writes)
     return worst_first(replay.finish())
 
 
@@ -279,7 +280,7 @@ class _Replay:
         before = None if call.query.level is ReadLevel.LOCAL else after + 1
         self._effects.append(Effect(what, call.invoked, call.returned, after, before))
 
-    def check_write(self, call: WriteCall) -> None:
+    def check_write(self, call: WriteCall, writes: Sequence[WriteCall]) -> None:
         """Compare a write's reply with the outcome of its operation in the model."""
         what = f"{type(call.request).__name__} {call.operation.id}"
         if isinstance(call.request, PasswordLogin | LinkLogin | SsoLogin):
@@ -315,6 +316,10 @@ class _Replay:
             early = isinstance(call.request, _ABOUT_A_POST) and missing
             # The same holds for the appointment of an administrator, without which the server looks for no posts.
             early |= isinstance(call.request, DeleteRecent) and answer.code is Code.FORBIDDEN
+            # Refusals of unknown keys are not remembered, or strangers could fill the deduplication window.
+            early |= _precedes_its_webhook(call, writes) and any(
+                method is AuthMethod.INVALID_TOKEN and each.refused is code for _, each, method in attempts
+            )
             wrong = answer.code is not outcome.refused and not early
             if answer.definite and wrong and (is_from_log or not outcome.refused):
                 kind = anomaly.Kind.WRONG_ANSWER if outcome.refused else anomaly.Kind.REFUSED_WRITE
@@ -380,6 +385,17 @@ def _is_server_issued(command: RequestContent) -> bool:
     if command[0] == CommandKind.DELETE_BATCH:
         return True
     return isinstance(command[-1], SettingChange) and command[-1].setting in ("apagado_ate", "data_confiavel")
+
+
+def _precedes_its_webhook(call: WriteCall, writes: Sequence[WriteCall]) -> bool:
+    """Return whether a call is a webhook's post that was sent before the reply to the webhook's creation."""
+    return isinstance(call.request, PublishByWebhook) and any(
+        isinstance(other.request, CreateWebhook)
+        and (other.request.channel, other.request.name) == (call.request.channel, call.request.user)
+        and not isinstance(other.answer, Refusal)
+        and other.returned > call.invoked
+        for other in writes
+    )
 
 
 def _is_empty_page(answer: Result | Refusal) -> bool:
