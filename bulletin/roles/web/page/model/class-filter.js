@@ -5,17 +5,17 @@ import { fold, wordsOf } from '../basics/text.js';
 
 /** @typedef {{folded: string, terms: string}} SearchText */
 
-/** @type {(text: string) => string[]} "7B", "7-B" and "7º B" all have the terms "7" and "b". */
-const termsOf = (text) => wordsOf(text.replace(/[ºª]/g, ' ').replace(/\d+/g, ' $& '));
+/** @type {(text: string) => string} People type a degree sign or an "o" for the ordinal sign. */
+const foldOrdinals = (text) => fold(text.replace(/[º°]/g, 'o'));
 
-/** @type {(...terms: string[]) => string} */
-const padded = (...terms) => ` ${terms.join(' ')} `;
+/** @type {(text: string) => string} Puts blanks around each word and number: "7b" becomes " 7 b ". */
+const termsOf = (text) => ` ${wordsOf(text.replace(/\d+/g, ' $& ')).join(' ')} `;
 
 /** @type {(names: string[]) => SearchText} Prepares the names of a class and its teachers. */
-export const searchText = (names) => ({
-  folded: fold(names.join('\n')),
-  terms: names.map((name) => padded(...termsOf(name))).join('\n'),
-});
+export function searchText(names) {
+  const folded = foldOrdinals(names.join('\n'));
+  return { folded, terms: termsOf(folded) };
+}
 
 /**
  * Returns only the closest matches, because "Select all" acts on all of them.
@@ -25,16 +25,16 @@ export const searchText = (names) => ({
  * @param {(item: Item) => SearchText | undefined} textOf
  */
 export function filterClasses(items, typed, textOf) {
-  const [words, terms] = [fold(typed).split(/\s+/).filter(Boolean), termsOf(typed)];
-  /** @type {[keyof SearchText, string[]][]} A phrase is closer than its words in any order. */
-  const attempts = [['folded', [words.join(' ')]], ['folded', words]];
-  // As a substring, "1A" would find "Art 11A" too.
-  if (/\d/.test(typed)) {
-    attempts.unshift(['terms', [padded(...terms)]], ['terms', terms.map((term) => padded(term))]);
-  }
-  for (const [form, parts] of attempts) {
-    const found = items.filter((item) => parts.every((part) => textOf(item)?.[form].includes(part)));
-    if (found.length) return found;
-  }
-  return [];
+  const words = foldOrdinals(typed).split(/\s+/).filter(Boolean);
+  let found = items.filter((item) => words.every((word) => textOf(item)?.folded.includes(word)));
+  /** @type {(form: keyof SearchText, part: string) => void} */
+  const prefer = (form, part) => {
+    const closer = found.filter((item) => textOf(item)?.[form].includes(part));
+    if (closer.length) found = closer;
+  };
+  prefer('folded', words.join(' '));
+  if (!/\d/.test(typed)) return found;
+  // As substrings, the grade and the letter of "1º A" would find "11º A" and "1º Ano B" too.
+  for (const word of words.filter((each) => /\d|^.$/.test(each))) prefer('terms', termsOf(word));
+  return found;
 }
