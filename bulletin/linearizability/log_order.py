@@ -317,7 +317,7 @@ class _Replay:
             # The same holds for the appointment of an administrator, without which the server looks for no posts.
             early |= isinstance(call.request, DeleteRecent) and answer.code is Code.FORBIDDEN
             # Refusals of unknown keys are not remembered, or strangers could fill the deduplication window.
-            early |= _precedes_its_webhook(call, writes) and any(
+            early |= self._raced_its_webhook(call, position, writes) and any(
                 method is AuthMethod.INVALID_TOKEN and each.refused is code for _, each, method in attempts
             )
             wrong = answer.code is not outcome.refused and not early
@@ -329,6 +329,20 @@ class _Replay:
         elif answer is not None:
             self._check_success(call.request, answer, (position, outcome, auth), call.operation.id)
         self._effects.append(Effect(f"{what} at {position}", call.invoked, returned, position, writes=True))
+
+    def _raced_its_webhook(self, call: WriteCall, position: int, writes: Sequence[WriteCall]) -> bool:
+        """Return whether a webhook's post was sent before the reply to the webhook's creation.
+
+        :param position: where the post took effect. Only a creation that took effect earlier counts.
+        """
+        return isinstance(call.request, PublishByWebhook) and any(
+            at < position and outcome.refused is None
+            for other in writes
+            if isinstance(other.request, CreateWebhook)
+            and (other.request.channel, other.request.name) == (call.request.channel, call.request.user)
+            and other.returned > call.invoked
+            for at, outcome, _ in self._outcomes.get((other.operation, content_of_request(other.request)), ())
+        )
 
     def _check_success(self, request: Write, answer: Result, applied: Attempt, id_: str) -> None:
         position, outcome, auth = applied
@@ -385,17 +399,6 @@ def _is_server_issued(command: RequestContent) -> bool:
     if command[0] == CommandKind.DELETE_BATCH:
         return True
     return isinstance(command[-1], SettingChange) and command[-1].setting in ("apagado_ate", "data_confiavel")
-
-
-def _precedes_its_webhook(call: WriteCall, writes: Sequence[WriteCall]) -> bool:
-    """Return whether a call is a webhook's post that was sent before the reply to the webhook's creation."""
-    return isinstance(call.request, PublishByWebhook) and any(
-        isinstance(other.request, CreateWebhook)
-        and (other.request.channel, other.request.name) == (call.request.channel, call.request.user)
-        and not isinstance(other.answer, Refusal)
-        and other.returned > call.invoked
-        for other in writes
-    )
 
 
 def _is_empty_page(answer: Result | Refusal) -> bool:

@@ -29,6 +29,7 @@ def anomalies(posted_at, is_refusal_logged=True):
         WriteCall(user.operation, Login("ana"), 0),
         WriteCall(channel.operation, CreateChannel("ana", "x"), 0),
         WriteCall(webhook.operation, creation, 2, 3, WebhookCreated(token_id(KEY))),
+        WriteCall(evolve(webhook, id="lost").operation, creation, 100),  # It must excuse nothing.
         WriteCall(post.operation, request, posted_at, posted_at + 0.5, refusal, {AuthMethod.TOKEN}),
     ]
     log = [(position_of(index, 1), command) for index, command in enumerate(commands, 1)]
