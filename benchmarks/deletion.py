@@ -26,10 +26,10 @@ from benchmarks.campus.turns import ProbedBoard, start_probed
 from benchmarks.database_filler import copy_server_directory
 from bulletin.core.board.settings import DELETING, THREAD_READ
 from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.operations.basics import Publish
+from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX, CreateSpace, SetRoles
+from bulletin.core.operations.threads import MarkThread
 from bulletin.core.server.request_steps import slices
-from bulletin.core.wire.requests import Publish
-from bulletin.core.wire.space_requests import ROLES_PER_REQUEST_MAX, CreateSpace, SetRoles
-from bulletin.core.wire.thread_requests import MarkThread
 from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.storage.sql.log_replay import load_state_machine
 from bulletin.torture.raw_client import RawClient

@@ -16,12 +16,12 @@ from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import SPACE_CHANNELS_MAX
+from bulletin.core.operations.basics import CreateChannel, Publish, React
+from bulletin.core.operations.files import Attachment
+from bulletin.core.operations.polls import CastVote, CreatePoll
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX, CreateSpace, SetRoles, SpaceChannel
 from bulletin.core.server.request_steps import slices
-from bulletin.core.wire.file_requests import Attachment
-from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import CreateChannel, Publish, React
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.space_requests import ROLES_PER_REQUEST_MAX, CreateSpace, SetRoles, SpaceChannel
 from bulletin.roles.server.push_crypto import generate_key
 from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY, SEARCH_INDEX_FILE
 from tests.support.push_service import Device

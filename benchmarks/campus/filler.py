@@ -33,16 +33,16 @@ from bulletin.core.board.handlers.threads import THREAD_LIST
 from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
 from bulletin.core.board.rows import PostRow
 from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.operations.basics import CreateChannel, Publish, React, Send
+from bulletin.core.operations.files import Attachment
+from bulletin.core.operations.people import OpenGroup
+from bulletin.core.operations.polls import CastVote, CreatePoll
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.spaces import CreateSpace
+from bulletin.core.operations.table import Write
+from bulletin.core.operations.threads import MarkThread
 from bulletin.core.server.auth.passwords import SALT_BYTES, verifier_of
 from bulletin.core.store.records import post_key
-from bulletin.core.wire.file_requests import Attachment
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.people_requests import OpenGroup
-from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import CreateChannel, Publish, React, Send
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.space_requests import CreateSpace
-from bulletin.core.wire.thread_requests import MarkThread
 from bulletin.roles.server.service import derive_key
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.disk.filesystem import SystemFiles

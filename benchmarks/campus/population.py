@@ -8,9 +8,9 @@ from random import Random
 
 import attrs
 
+from bulletin.core.operations.replies import TOKEN_PREFIX
+from bulletin.core.operations.spaces import CreateSpace
 from bulletin.core.server.auth.passwords import TOKEN_BYTES
-from bulletin.core.wire.replies import TOKEN_PREFIX
-from bulletin.core.wire.space_requests import CreateSpace
 
 ADMINISTRATOR = "secretaria"
 STUDENT = "estudante"

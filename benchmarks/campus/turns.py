@@ -20,8 +20,8 @@ from benchmarks.campus import extremes
 from benchmarks.campus.extremes import ANNEX, BUSY_CHANNEL, FACULTY, NOTICES
 from benchmarks.campus.population import ADMINISTRATOR, STUDENT, Population
 from benchmarks.push_burst import start_service
+from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.raft.node import TICK_SECONDS
-from bulletin.core.wire.space_requests import ROLES_PER_REQUEST_MAX
 from bulletin.torture.cluster import TWISTD, ProcessCluster, parse_metrics
 from bulletin.torture.raw_client import RawClient
 

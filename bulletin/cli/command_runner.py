@@ -30,7 +30,7 @@ from bulletin.client.connection import (
 from bulletin.client.renewal import LoginRenewal
 from bulletin.client.space_names import fetch_space_names, unavailable_names
 from bulletin.core.errors import N_, Code, Reason
-from bulletin.core.wire.replies import Posted
+from bulletin.core.operations.replies import Posted
 from bulletin.runtime.escape import escape_controls
 from bulletin.system import SYSTEM
 

@@ -12,8 +12,8 @@ from bulletin.client.options import TEXT
 from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.wire.channel_replies import UnreadChannels
-from bulletin.core.wire.replies import PublishedPage
+from bulletin.core.operations.channel_replies import UnreadChannels
+from bulletin.core.operations.replies import PublishedPage
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option

@@ -6,9 +6,9 @@ from bulletin.cli.output import Printer, name_list
 from bulletin.client.api import Board
 from bulletin.client.directory import if_supported
 from bulletin.core.errors import N_
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.space_replies import Space, SpaceList
-from bulletin.core.wire.space_requests import ListSpaces
+from bulletin.core.operations.space_replies import Space, SpaceList
+from bulletin.core.operations.spaces import ListSpaces
+from bulletin.core.operations.table import ReadLevel
 
 
 def warn_of_no_teacher(show: Printer, spaces: Sequence[str]) -> None:

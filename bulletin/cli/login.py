@@ -14,7 +14,7 @@ from bulletin.client.connection import Refused
 from bulletin.client.options import TEXT
 from bulletin.core.board.settings import INVITE_ONLY, TOKEN
 from bulletin.core.errors import N_, Code, Reason, Refusal
-from bulletin.core.wire.replies import LoggedIn
+from bulletin.core.operations.replies import LoggedIn
 from bulletin.i18n import UserError
 from bulletin.runtime import text_input
 from bulletin.runtime.environment import read_variable

@@ -20,8 +20,8 @@ from bulletin.core.board.settings import MEMBER, MODERATOR, ROLE
 from bulletin.core.board.text.class_lists.table import SEPARATOR, ColumnUse
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.core.wire.directory_requests import ClassListEntry
-from bulletin.core.wire.people_replies import Person
+from bulletin.core.operations.directory import ClassListEntry
+from bulletin.core.operations.people_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option

@@ -14,8 +14,8 @@ from bulletin.client.connection import BoardConnection
 from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.setting_requests import ShowSettings
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import Language
 
 

@@ -20,11 +20,11 @@ from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited, quoted
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import About
-from bulletin.core.wire.people_requests import ShowAbout
+from bulletin.core.operations.people import ShowAbout
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.replies import Posted
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published, to_flat_fields
-from bulletin.core.wire.replies import Posted
 from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
 from bulletin.system import SYSTEM

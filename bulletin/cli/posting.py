@@ -12,7 +12,7 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.parser import Argument, command
 from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy
 from bulletin.core.errors import N_
-from bulletin.core.wire.replies import Posted
+from bulletin.core.operations.replies import Posted
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option
 from bulletin.system import SYSTEM

@@ -19,7 +19,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import N_
 from bulletin.core.formatting.names import delimited
-from bulletin.core.wire.directory_requests import FOUND_MAX
+from bulletin.core.operations.directory import FOUND_MAX
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import OptionType

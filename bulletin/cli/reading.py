@@ -22,7 +22,7 @@ from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasRe
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
-from bulletin.core.wire.replies import PublishedPage
+from bulletin.core.operations.replies import PublishedPage
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls

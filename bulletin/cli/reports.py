@@ -18,7 +18,7 @@ from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.wire.report_requests import Report
+from bulletin.core.operations.reports import Report
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls

@@ -7,7 +7,7 @@ from bulletin.cli.output import CommandContext, format_time
 from bulletin.client.connection import Refused
 from bulletin.core.board.access.grants import GrantKind
 from bulletin.core.errors import N_, Code
-from bulletin.core.wire.login_requests import Grant, GrantList
+from bulletin.core.operations.logins import Grant, GrantList
 from bulletin.i18n import UserError
 from bulletin.runtime import text_input
 from bulletin.runtime.escape import escape_controls

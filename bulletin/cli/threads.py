@@ -11,9 +11,9 @@ from bulletin.cli.output import DETAIL_INDENT, CommandContext, Printer, name_lis
 from bulletin.cli.parser import command
 from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
+from bulletin.core.operations.threads import ThreadSummary
 from bulletin.core.wire.fields import to_fields
 from bulletin.core.wire.publications import to_flat_fields
-from bulletin.core.wire.thread_requests import ThreadSummary
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option
 

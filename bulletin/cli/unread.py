@@ -9,7 +9,7 @@ from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import CommandContext, name_list
 from bulletin.cli.parser import command
 from bulletin.core.errors import N_
-from bulletin.core.wire.channel_replies import ConversationState
+from bulletin.core.operations.channel_replies import ConversationState
 from bulletin.core.wire.fields import to_fields
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option

@@ -53,19 +53,25 @@ from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
-from bulletin.core.wire.bot_requests import Bot
-from bulletin.core.wire.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
-from bulletin.core.wire.directory_requests import ClassListEntry, ClassListRead, Profile
-from bulletin.core.wire.home_requests import Home, Question, QuestionChannel
-from bulletin.core.wire.login_requests import Grant, GrantList
-from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
+from bulletin.core.operations.bots import Bot
+from bulletin.core.operations.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
+from bulletin.core.operations.directory import ClassListEntry, ClassListRead, Profile
+from bulletin.core.operations.home import Home, Question, QuestionChannel
+from bulletin.core.operations.logins import Grant, GrantList
+from bulletin.core.operations.people_replies import About, Link, LinkChecked, Person
+from bulletin.core.operations.receipts import SeenBy
+from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
+from bulletin.core.operations.reports import Report, Reported
+from bulletin.core.operations.space_replies import (
+    MovePreview,
+    RolesChanged,
+    Space,
+    SpaceEntered,
+    SpaceMembers,
+)
+from bulletin.core.operations.threads import ThreadList, ThreadSummary
+from bulletin.core.operations.trash import TrashedItem
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.receipt_requests import SeenBy
-from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
-from bulletin.core.wire.report_requests import Report, Reported
-from bulletin.core.wire.space_replies import MovePreview, RolesChanged, Space, SpaceEntered, SpaceMembers
-from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
-from bulletin.core.wire.trash_requests import TrashedItem
 
 __all__ = [
     "About",

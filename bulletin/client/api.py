@@ -71,14 +71,14 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
-from bulletin.core.wire import replies, requests, setting_requests, webhook_requests
-from bulletin.core.wire.anonymous_requests import AskAnonymously
-from bulletin.core.wire.english import english_settings, wire_setting
-from bulletin.core.wire.file_requests import Attachment
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.poll_requests import CreatePoll
+from bulletin.core.operations import basics as requests, replies, settings as setting_requests, webhooks
+from bulletin.core.operations.anonymous import AskAnonymously
+from bulletin.core.operations.english import english_settings, wire_setting
+from bulletin.core.operations.files import Attachment
+from bulletin.core.operations.polls import CreatePoll
+from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 from bulletin.system.time_zone import local_zone
 
 LOGIN_ATTEMPTS_MAX: Final = 20
@@ -347,19 +347,19 @@ class Board(ReportOperations, TrashOperations, BotOperations):
         page = (await self.settings(mine=True)).get(PAGE_URL) or ""
         key = replies.TOKEN_PREFIX + token_urlsafe(24)
         created = await self.ask(
-            webhook_requests.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
+            webhooks.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
         )
         path = "/".join(quote(part, safe="") for part in (self.spelled(channel), name, key))
         return NewWebhook(created.id, f"{page.rstrip('/')}/hooks/{path}")
 
     async def webhooks(self, channel: str) -> tuple[replies.Webhook, ...]:
         """Return the webhooks of a channel, oldest first."""
-        request = webhook_requests.ListWebhooks(ReadLevel.LINEARIZABLE, self.user, channel)
+        request = webhooks.ListWebhooks(ReadLevel.LINEARIZABLE, self.user, channel)
         return (await self.ask(request, replies.WebhookList)).webhooks
 
     async def revoke_webhook(self, channel: str, webhook: str) -> None:
         """Revoke a webhook by its id."""
-        await self.ask(webhook_requests.RevokeWebhook(self.user, channel, webhook), replies.Noted)
+        await self.ask(webhooks.RevokeWebhook(self.user, channel, webhook), replies.Noted)
 
     # Posts
 

@@ -4,8 +4,8 @@ from inspect import isawaitable
 from typing import Any, Final
 
 from bulletin.core.client.streams import Stream
+from bulletin.core.operations.replies import Posted
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import Posted
 from bulletin.runtime.text_input import decode, strip_terminal_sequences
 
 NUMBER_AFTER_POST: Final = "A post already has its number. Leave that argument out."

@@ -12,10 +12,10 @@ from bulletin.core.board.model import File
 from bulletin.core.errors import Reason
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.file_requests import CancelUpload, Download, Upload
-from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.operations.files import CancelUpload, Download, Upload
+from bulletin.core.operations.replies import FileRead
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.pacing import CLIENT_CHUNK_SECONDS_MAX, DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, Pacer
-from bulletin.core.wire.replies import FileRead
 
 CANCEL_TIMEOUT_SECONDS: Final = 1.0
 """How long to wait for uploads to be cancelled, which delays the exit after Ctrl-C.

@@ -25,12 +25,12 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code
 from bulletin.core.limits import PAGE_POSTS_MAX, USERS_MAX
-from bulletin.core.wire.bot_requests import AddBot, Bot, BotList, ListBots, ListUpdates, RevokeBot, Updates
-from bulletin.core.wire.login_requests import EndLogins, Grant, GrantList, ListGrants
-from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.operations.basics import History, Publish, Send
+from bulletin.core.operations.bots import AddBot, Bot, BotList, ListBots, ListUpdates, RevokeBot, Updates
+from bulletin.core.operations.logins import EndLogins, Grant, GrantList, ListGrants
+from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted, PublishedPage, Receipt
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted, PublishedPage, Receipt
-from bulletin.core.wire.requests import History, Publish, Send
 
 COUNTED_POSTS_MAX: Final = 10_000
 """For how many posts a client remembers the number of its replies."""

@@ -14,10 +14,10 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.setting_rules import Key
 from bulletin.core.board.settings import RULES
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import PublishedPage
-from bulletin.core.wire.requests import CreateChannel, History
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.basics import CreateChannel, History
+from bulletin.core.operations.replies import PublishedPage
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 
 

@@ -21,17 +21,12 @@ from bulletin.core.board.settings import (
     QUIET_HOURS,
 )
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
-from bulletin.core.wire import (
-    channel_replies,
-    channel_requests,
-    people_replies as replies,
-    people_requests as requests,
-)
-from bulletin.core.wire.english import english_settings, wire_value
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
-from bulletin.core.wire.setting_requests import ShowSettings
-from bulletin.core.wire.teacher_requests import AcceptInvitation
+from bulletin.core.operations import channel_replies, channels, people as requests, people_replies as replies
+from bulletin.core.operations.english import english_settings, wire_value
+from bulletin.core.operations.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.teachers import AcceptInvitation
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 
@@ -177,19 +172,17 @@ class CommunityOperations(ABC):
 
     async def pin(self, channel: str, seq: int, *, remove: bool = False) -> None:
         """Pin a post, or unpin it."""
-        await self.ask(channel_requests.PinPost(self.user, channel, seq, remove), Amended)
+        await self.ask(channels.PinPost(self.user, channel, seq, remove), Amended)
 
     async def pins(self, channel: str) -> PublishedPage:
         """Return a channel's pinned posts, the latest pin first."""
-        return await self.ask(channel_requests.ListPins(_LEVEL, self.user, channel), PublishedPage)
+        return await self.ask(channels.ListPins(_LEVEL, self.user, channel), PublishedPage)
 
     async def files(
         self, channel: str, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
     ) -> PublishedPage:
         """Return a channel's posts with attachments, newest first. ``before`` is a Lamport clock."""
-        return await self.ask(
-            channel_requests.ListFiles(_LEVEL, self.user, channel, before, limit), PublishedPage
-        )
+        return await self.ask(channels.ListFiles(_LEVEL, self.user, channel, before, limit), PublishedPage)
 
     async def reply_counts(
         self, channel: str, *, since: int | None = None, before: int | None = None
@@ -198,7 +191,7 @@ class CommunityOperations(ABC):
 
         Only threads that begin after post ``since`` and before post ``before`` are counted.
         """
-        request = channel_requests.CountReplies(_LEVEL, self.user, channel, since, before)
+        request = channels.CountReplies(_LEVEL, self.user, channel, since, before)
         return (await self.ask(request, channel_replies.ReplyCounts)).counts
 
     async def thread(
@@ -206,7 +199,7 @@ class CommunityOperations(ABC):
     ) -> PublishedPage:
         """Return the thread that contains a post: its first post and all replies, oldest first."""
         return await self.ask(
-            channel_requests.ShowThread(
+            channels.ShowThread(
                 _LEVEL,
                 self.user,
                 channel,
@@ -222,13 +215,13 @@ class CommunityOperations(ABC):
 
     async def mentions(self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT) -> PublishedPage:
         """Return the posts that mention the user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
-        return await self.ask(channel_requests.ListMentions(_LEVEL, self.user, before, limit), PublishedPage)
+        return await self.ask(channels.ListMentions(_LEVEL, self.user, before, limit), PublishedPage)
 
     async def left_posts(
         self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
     ) -> PublishedPage:
         """Return the user's posts in conversations they left, newest first. They can still `delete` them."""
-        return await self.ask(channel_requests.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
+        return await self.ask(channels.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
 
     async def unread(self) -> tuple[channel_replies.Unread, ...]:
         """Return the user's unread posts and mentions in each channel that they have not muted.
@@ -236,13 +229,13 @@ class CommunityOperations(ABC):
         The counts include the user's own posts. For the counts that people see, use `unread_state`.
         """
         return (
-            await self.ask(channel_requests.CountUnread(_LEVEL, self.user), channel_replies.UnreadChannels)
+            await self.ask(channels.CountUnread(_LEVEL, self.user), channel_replies.UnreadChannels)
         ).channels
 
     async def check_mentions(self, channel: str, text: str) -> channel_replies.MentionReport:
         """Return whom the mentions in a text would reach in a channel, and whom not."""
         return await self.ask(
-            channel_requests.CheckMentions(_LEVEL, self.user, channel, text), channel_replies.MentionReport
+            channels.CheckMentions(_LEVEL, self.user, channel, text), channel_replies.MentionReport
         )
 
     async def set_notifications(self, channel: str, level: str | None) -> None:

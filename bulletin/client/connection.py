@@ -20,19 +20,19 @@ from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unre
 from bulletin.core.client.reader import IDLE_POLL_SECONDS, Event, Reader
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
+from bulletin.core.operations.english import VALUES
+from bulletin.core.operations.feed import Changes, ListChanges
+from bulletin.core.operations.files import Upload
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.request_codec import oversized_text_refusal, with_invalid_character
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.wire import publications
-from bulletin.core.wire.english import VALUES
-from bulletin.core.wire.feed import Changes, ListChanges
-from bulletin.core.wire.file_requests import Upload
-from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.publications import (
     CHANGES_TOPIC,
     HEADS_TOPIC,
     PRESENCE_TOPIC,
     topic_of,
 )
-from bulletin.core.wire.replies import Result
-from bulletin.core.wire.request_codec import oversized_text_refusal, with_invalid_character
 from bulletin.i18n import UserError
 from bulletin.transport.curve import encrypted_endpoint
 from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_port_above

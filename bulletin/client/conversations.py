@@ -11,19 +11,18 @@ from bulletin.core.board.settings import ANNOUNCEMENTS, READ_POSITION, ROLE, THR
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
-from bulletin.core.wire.anonymous_requests import AskerRevealed, RevealAsker
-from bulletin.core.wire.channel_replies import ConversationState, UnreadChannels
-from bulletin.core.wire.channel_requests import POSITIONS_MAX, CountUnread
-from bulletin.core.wire.home_requests import Home, ShowHome
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import GroupOpened, Person, PostsDeleted
-from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
-from bulletin.core.wire.poll_requests import CastVote
-from bulletin.core.wire.publications import Published
-from bulletin.core.wire.receipt_requests import SeenBy, ShowSeenBy
-from bulletin.core.wire.replies import Amended, Noted, PublishedPage, SettingsShown
-from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
-from bulletin.core.wire.thread_requests import (
+from bulletin.core.operations.anonymous import AskerRevealed, RevealAsker
+from bulletin.core.operations.channel_replies import ConversationState, UnreadChannels
+from bulletin.core.operations.channels import POSITIONS_MAX, CountUnread
+from bulletin.core.operations.home import Home, ShowHome
+from bulletin.core.operations.people import DeleteRecent, OpenGroup
+from bulletin.core.operations.people_replies import GroupOpened, Person, PostsDeleted
+from bulletin.core.operations.polls import CastVote
+from bulletin.core.operations.receipts import SeenBy, ShowSeenBy
+from bulletin.core.operations.replies import Amended, Noted, PublishedPage, SettingsShown
+from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.threads import (
     AcceptAnswer,
     FollowThread,
     KeepWaiting,
@@ -34,6 +33,7 @@ from bulletin.core.wire.thread_requests import (
     ResolveThread,
     ThreadList,
 )
+from bulletin.core.wire.publications import Published
 
 ChannelKind = Literal["chat", "discussion", "announcements", "threads"]
 

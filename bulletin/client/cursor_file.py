@@ -8,7 +8,7 @@ from threading import RLock
 from typing import Final
 
 from bulletin.core.errors import Refusal
-from bulletin.core.wire.bot_requests import valid_cursor
+from bulletin.core.operations.bots import valid_cursor
 from bulletin.runtime.private_files import replace_private
 from bulletin.runtime.text_input import decode
 from bulletin.system import SYSTEM

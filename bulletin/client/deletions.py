@@ -7,11 +7,11 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import REMOVED
 from bulletin.core.errors import Code, Reason
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.replies import PublishedPage
-from bulletin.core.wire.requests import History
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.trash_requests import DeleteTrashed
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.replies import PublishedPage
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.trash import DeleteTrashed
 
 POLL_SECONDS: Final = 1.0
 

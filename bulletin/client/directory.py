@@ -19,7 +19,7 @@ from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import USERS_MAX
-from bulletin.core.wire.directory_requests import (
+from bulletin.core.operations.directory import (
     CLASS_LIST_BYTES_MAX,
     FOUND_DEFAULT,
     FOUND_MAX,
@@ -31,9 +31,9 @@ from bulletin.core.wire.directory_requests import (
     PeopleFound,
     ReadClassList,
 )
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import Person
-from bulletin.core.wire.replies import PublishedPage
+from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.replies import PublishedPage
+from bulletin.core.operations.table import ReadLevel
 
 T = TypeVar("T")
 

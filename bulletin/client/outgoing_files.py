@@ -20,8 +20,8 @@ from bulletin.client.mistakes import log
 from bulletin.client.outages import retry_in_handler
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
-from bulletin.core.wire.file_requests import UNKNOWN_TYPE, Attachment, Upload
-from bulletin.core.wire.replies import PieceStored
+from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
+from bulletin.core.operations.replies import PieceStored
 from bulletin.runtime.media_types import guess_media_type
 
 UPLOAD_IDS_MAX: Final = 32

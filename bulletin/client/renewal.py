@@ -6,7 +6,7 @@ from typing import Final
 from bulletin.client.config import Config
 from bulletin.client.connection import BoardConnection
 from bulletin.core.limits import TOKEN_RENEWAL_INTERVAL_SECONDS
-from bulletin.core.wire.login_requests import ExtendLogin
+from bulletin.core.operations.logins import ExtendLogin
 from bulletin.runtime.service import Role
 
 RENEWAL_TIMEOUT_SECONDS: Final = 2.0

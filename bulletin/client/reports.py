@@ -5,10 +5,8 @@ from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import Noted
-from bulletin.core.wire.report_requests import (
+from bulletin.core.operations.replies import Noted
+from bulletin.core.operations.reports import (
     CloseReport,
     ListReports,
     Report,
@@ -16,6 +14,8 @@ from bulletin.core.wire.report_requests import (
     ReportList,
     ReportPost,
 )
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.wire.publications import Published
 
 
 class ReportOperations(CommunityOperations):

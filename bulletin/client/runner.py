@@ -19,7 +19,7 @@ from bulletin.client.reactor import install_asyncio_reactor
 from bulletin.client.renewal import LoginRenewal
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import TOKEN
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.errors import CommandLineError
 

@@ -15,12 +15,12 @@ from bulletin.core.board.settings import ADMINISTRATOR, SPACE, SPACE_TITLE, TITL
 from bulletin.core.board.text import validation
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Refusal
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import ChannelNames
-from bulletin.core.wire.requests import ListChannels
-from bulletin.core.wire.space_replies import Space, SpaceList
-from bulletin.core.wire.space_requests import SPACES_PER_PAGE, ListSpaces
-from bulletin.core.wire.trash_requests import TrashedItem
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.replies import ChannelNames
+from bulletin.core.operations.space_replies import Space, SpaceList
+from bulletin.core.operations.spaces import SPACES_PER_PAGE, ListSpaces
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.trash import TrashedItem
 from bulletin.i18n import UserError
 
 SUGGESTIONS_MAX: Final = 5

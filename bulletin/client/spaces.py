@@ -20,11 +20,11 @@ from bulletin.core.board.settings import (
     TITLE,
 )
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.wire import space_replies as replies, space_requests as requests
-from bulletin.core.wire.english import wire_value
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import Noted, SettingsShown
-from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
+from bulletin.core.operations import space_replies as replies, spaces as requests
+from bulletin.core.operations.english import wire_value
+from bulletin.core.operations.replies import Noted, SettingsShown
+from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.table import ReadLevel
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 _FIELD_OF_ROLE: Final = {OWNER: "owners", MODERATOR: "moderators", MEMBER: "members", None: "remove"}

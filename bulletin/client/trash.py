@@ -1,9 +1,9 @@
 """The coroutines of `Board` that use the trash."""
 
 from bulletin.client.spaces import SpaceOperations
-from bulletin.core.wire import trash_requests as requests
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import Noted
+from bulletin.core.operations import trash as requests
+from bulletin.core.operations.replies import Noted
+from bulletin.core.operations.table import ReadLevel
 
 
 class TrashOperations(SpaceOperations):

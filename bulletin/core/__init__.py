@@ -6,7 +6,9 @@ replayed exactly. Each layer imports only the layers below it::
 
     server  broker  reference  client      the logic of each role
     cluster_fence                          binds a broker to one cluster
-    wire  formatting                       encoding and decoding of messages; the formatting of posts
+    operations                             what clients can request, and the results
+    wire                                   the protocol: envelopes, and the messages between the roles
+    formatting                             the formatting of posts
     etcd  store                            the log in etcd; the store's interface and row formats
     raft  board                            the log by Raft; the replicated state machine
     log                                    the log's interface, its entries, and the cluster membership

@@ -25,7 +25,9 @@ from bulletin.core.errors import REASON_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import MIB, PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.value_class import value
-from bulletin.core.wire import broker as wire, replies, request_codec
+from bulletin.core.wire import broker as wire
+from bulletin.core.wire.envelope import GROUPED_MARK, read_header
+from bulletin.core.wire.refusals import refusal_in, refuse
 
 REQUEST_TIMEOUT_SECONDS: Final = 4.5
 """The broker refuses a request that is unanswered for this long, just before its client times out at 5 s."""
@@ -285,7 +287,7 @@ class Dispatcher:
     def _first_rotation(self, request: PendingRequest, ready: list[ServerConnection]) -> int:
         """Return the rotation that selects a new request's server: usually the current one."""
         # Large and grouped writes go straight to the leader. Only a leader reports a term.
-        if request.size >= LARGE_REQUEST_BYTES or request_codec.GROUPED_MARK in request.body:
+        if request.size >= LARGE_REQUEST_BYTES or GROUPED_MARK in request.body:
             leader = max(ready, key=attrgetter("term"))
             if leader.term:
                 return len(ready) + ready.index(leader)  # 0 would mean that it has no rotation yet
@@ -547,19 +549,16 @@ class Dispatcher:
 
     def _encode_refusal(self, body: bytes, refusal: Refusal) -> bytes:
         """Encode a refusal in the request's envelope format and encoding. Only here does the broker decode a request."""
-        incoming = request_codec.read(body)
-        self.clock.receive(incoming.clock)
+        header, clock = read_header(body)
+        self.clock.receive(clock)
         self._count_refusal(refusal.word)
-        return replies.refuse(incoming.header, refusal, self.clock.tick(), self._now.wall)
+        return refuse(header, refusal, self.clock.tick(), self._now.wall)
 
     def _count_refusal(self, code: str) -> None:
         self.counters.refused[code] = self.counters.refused.get(code, 0) + 1
 
 
-def _error_code_of(refusal: bytes) -> str:
+def _error_code_of(body: bytes) -> str:
     """Return the error code in the body of a server's ``RETRY_ELSEWHERE`` reply."""
-    try:
-        result = replies.read(refusal).result
-    except Refusal:
-        return REFUSED_BY_SERVER
-    return result.word if isinstance(result, Refusal) else REFUSED_BY_SERVER
+    refusal = refusal_in(body)
+    return REFUSED_BY_SERVER if refusal is None else refusal.word

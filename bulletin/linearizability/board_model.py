@@ -29,14 +29,13 @@ from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code
 from bulletin.core.limits import FILE_LIMIT_DEFAULT, SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
-from bulletin.core.wire.channel_replies import ReplyCounts
-from bulletin.core.wire.channel_requests import ChannelQuery, CountReplies, ShowThread
-from bulletin.core.wire.file_requests import Download
-from bulletin.core.wire.operations import Query
-from bulletin.core.wire.people_replies import About, People
-from bulletin.core.wire.people_requests import ListPeople, ShowAbout
-from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import (
+from bulletin.core.operations.basics import History, ListChannels, ListUsers, Search
+from bulletin.core.operations.channel_replies import ReplyCounts
+from bulletin.core.operations.channels import ChannelQuery, CountReplies, ShowThread
+from bulletin.core.operations.files import Download
+from bulletin.core.operations.people import ListPeople, ShowAbout
+from bulletin.core.operations.people_replies import About, People
+from bulletin.core.operations.replies import (
     ChannelNames,
     FileRead,
     PublishedPage,
@@ -45,14 +44,15 @@ from bulletin.core.wire.replies import (
     UserNames,
     WebhookList,
 )
-from bulletin.core.wire.report_requests import ListReports, ReportList
-from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search
-from bulletin.core.wire.setting_requests import ShowSettings
-from bulletin.core.wire.thread_requests import (
+from bulletin.core.operations.reports import ListReports, ReportList
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import Query
+from bulletin.core.operations.threads import (
     ListThreads,
     ThreadList,
 )
-from bulletin.core.wire.webhook_requests import ListWebhooks
+from bulletin.core.operations.webhooks import ListWebhooks
+from bulletin.core.wire.publications import Published
 from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
 from bulletin.linearizability.anonymity_model import PSEUDONYM, Anonymity
 from bulletin.linearizability.command_kinds import CommandKind

@@ -19,12 +19,12 @@ from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import index_of
-from bulletin.core.wire.anonymous_requests import AskerRevealed
-from bulletin.core.wire.channel_requests import PinPost
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.people_replies import GroupOpened, LinkCreated, PostsDeleted
-from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
-from bulletin.core.wire.replies import (
+from bulletin.core.operations.anonymous import AskerRevealed
+from bulletin.core.operations.basics import EditPost, History, PasswordLogin, React
+from bulletin.core.operations.channels import PinPost
+from bulletin.core.operations.people import DeleteRecent, LinkLogin
+from bulletin.core.operations.people_replies import GroupOpened, LinkCreated, PostsDeleted
+from bulletin.core.operations.replies import (
     Amended,
     ChannelCreated,
     LoggedIn,
@@ -35,12 +35,12 @@ from bulletin.core.wire.replies import (
     Result,
     WebhookCreated,
 )
-from bulletin.core.wire.report_requests import Reported, ReportPost
-from bulletin.core.wire.requests import EditPost, History, PasswordLogin, React
-from bulletin.core.wire.space_replies import RolesChanged, SpaceChannelAdded, SpaceEntered
-from bulletin.core.wire.sso_requests import SsoLogin, SsoResult
-from bulletin.core.wire.thread_requests import FollowThread, ResolveThread
-from bulletin.core.wire.webhook_requests import CreateWebhook, PublishByWebhook
+from bulletin.core.operations.reports import Reported, ReportPost
+from bulletin.core.operations.space_replies import RolesChanged, SpaceChannelAdded, SpaceEntered
+from bulletin.core.operations.sso import SsoLogin, SsoResult
+from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.threads import FollowThread, ResolveThread
+from bulletin.core.operations.webhooks import CreateWebhook, PublishByWebhook
 from bulletin.linearizability import anomaly
 from bulletin.linearizability.account_model import auth_method_of
 from bulletin.linearizability.anomaly import Anomaly, worst_first

@@ -5,7 +5,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.errors import Code
-from bulletin.core.wire.report_requests import ReportList
+from bulletin.core.operations.reports import ReportList
 from bulletin.linearizability.account_model import Accounts
 
 _OPEN_PER_ACCOUNT: Final = 20

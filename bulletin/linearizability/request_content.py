@@ -19,26 +19,26 @@ from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.trash import TrashScope
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.handlers.webhooks import WebhookChange
-from bulletin.core.wire.anonymous_requests import AskAnonymously, RevealAsker
-from bulletin.core.wire.channel_requests import PinPost
-from bulletin.core.wire.file_requests import CancelUpload, Upload
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.people_requests import CreateLink, DeleteRecent, OpenGroup, RevokeLink
-from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.report_requests import CloseReport, ReportPost
-from bulletin.core.wire.requests import CreateChannel, EditPost, Login, Publish, React, Send
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
-from bulletin.core.wire.sso_requests import IssueTerminalToken, ReleaseIdentity, SetProvider
-from bulletin.core.wire.thread_requests import (
+from bulletin.core.operations.anonymous import AskAnonymously, RevealAsker
+from bulletin.core.operations.basics import CreateChannel, EditPost, Login, Publish, React, Send
+from bulletin.core.operations.channels import PinPost
+from bulletin.core.operations.files import CancelUpload, Upload
+from bulletin.core.operations.people import CreateLink, DeleteRecent, OpenGroup, RevokeLink
+from bulletin.core.operations.polls import CastVote, CreatePoll
+from bulletin.core.operations.reports import CloseReport, ReportPost
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.spaces import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
+from bulletin.core.operations.sso import IssueTerminalToken, ReleaseIdentity, SetProvider
+from bulletin.core.operations.table import Write
+from bulletin.core.operations.threads import (
     AcceptAnswer,
     FollowThread,
     KeepWaiting,
     MarkThread,
     ResolveThread,
 )
-from bulletin.core.wire.trash_requests import DeleteTrashed, MoveToTrash, RestoreFromTrash
-from bulletin.core.wire.webhook_requests import CreateWebhook, PublishByWebhook, RevokeWebhook
+from bulletin.core.operations.trash import DeleteTrashed, MoveToTrash, RestoreFromTrash
+from bulletin.core.operations.webhooks import CreateWebhook, PublishByWebhook, RevokeWebhook
 from bulletin.linearizability.account_model import OWN_SETTINGS
 from bulletin.linearizability.command_kinds import CommandKind
 

@@ -14,7 +14,7 @@ from typing import Final, TextIO
 
 from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
-from bulletin.core.wire.texts import normalize_line_breaks
+from bulletin.core.operations.texts import normalize_line_breaks
 from bulletin.runtime.errors import UsageError
 from bulletin.system import SYSTEM
 

@@ -13,9 +13,9 @@ from bulletin.core.board.settings import (
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire import requests
-from bulletin.core.wire.file_requests import Upload
-from bulletin.core.wire.requests import History, Publish
+from bulletin.core.operations import basics as requests
+from bulletin.core.operations.basics import History, Publish
+from bulletin.core.operations.files import Upload
 from tests.cli.admin.test_backup import TtyBuffer
 from tests.support.command_test_case import CommandTestCase, CoreCommandTestCase
 from tests.support.core_backed_board import BOARD_URL, CoreBoard

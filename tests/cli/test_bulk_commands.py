@@ -8,8 +8,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.client_options import Options
 from bulletin.cli.signs_of_use import names_another_term
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.requests import History
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.table import Write
 from bulletin.runtime.errors import CommandLineError
 from tests.cli.test_conversations import ConversationTestCase
 

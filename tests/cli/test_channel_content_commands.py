@@ -7,7 +7,7 @@ import attrs
 from bulletin.cli import finding
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.requests import Publish, Send
+from bulletin.core.operations.basics import Publish, Send
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import CapturedConsole

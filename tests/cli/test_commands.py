@@ -11,10 +11,10 @@ from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.reader import IDLE_POLL_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests
-from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.operations import basics as requests
+from bulletin.core.operations.basics import History, ListChannels, Login, Publish, Send
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import CHANGES_TOPIC, HEADS_TOPIC
-from bulletin.core.wire.requests import History, ListChannels, Login, Publish, Send
 from tests.support.command_test_case import CommandTestCase, CoreCommandTestCase
 
 

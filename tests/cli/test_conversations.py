@@ -6,8 +6,8 @@ import sys
 from pathlib import Path
 
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.polls import CreatePoll
 from bulletin.core.server.writing import post_inspection
-from bulletin.core.wire.poll_requests import CreatePoll
 from tests.cli.test_export import MARKUP, Page
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard

@@ -13,11 +13,11 @@ from bulletin.cli.export import exporter
 from bulletin.cli.export.directory import file_stem, portable_name
 from bulletin.cli.export.markup import format_text
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import replies, request_codec
-from bulletin.core.wire.erasure_requests import EraseUser, ListUserPosts
-from bulletin.core.wire.file_requests import Download
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.requests import History
+from bulletin.core.operations import replies, request_codec
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.erasure import EraseUser, ListUserPosts
+from bulletin.core.operations.files import Download
+from bulletin.core.operations.table import ReadLevel
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.formatting_cases import FORMATTING_CASES, outline

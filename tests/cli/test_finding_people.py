@@ -6,9 +6,9 @@ from pathlib import Path
 
 from bulletin.cli.export import exporter
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.directory_requests import FindPeople, ListPartners, ReadClassList
-from bulletin.core.wire.people_requests import ListPeople
-from bulletin.core.wire.requests import ListUsers
+from bulletin.core.operations.basics import ListUsers
+from bulletin.core.operations.directory import FindPeople, ListPartners, ReadClassList
+from bulletin.core.operations.people import ListPeople
 from tests.cli.test_conversations import ConversationTestCase
 
 

@@ -8,7 +8,7 @@ import unicodedata
 
 from bulletin.core.board.settings import PASSWORD
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests
+from bulletin.core.operations import basics as requests
 from tests.support.command_process import CommandProcessTestCase, read_available
 from tests.support.command_test_case import CoreCommandTestCase
 from tests.support.core_backed_board import CoreBoard

@@ -13,9 +13,9 @@ from bulletin.core.board.settings import (
     TITLE,
     TOPIC,
 )
-from bulletin.core.wire import setting_requests
-from bulletin.core.wire.english import english_settings
-from bulletin.core.wire.replies import SettingsShown
+from bulletin.core.operations import settings as setting_requests
+from bulletin.core.operations.english import english_settings
+from bulletin.core.operations.replies import SettingsShown
 from tests.support.command_test_case import CommandTestCase, CoreCommandTestCase
 from tests.support.fake_board import WALL_TIME
 

@@ -12,8 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.output import CONTINUATION_PREFIX, Console, Printer, describe_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.replies import Posted, Receipt
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import Posted, Receipt
 from bulletin.i18n import Language
 from tests.support.fake_board import CapturedConsole
 from tests.support.properties import given, settings

@@ -8,7 +8,7 @@ from bulletin.cli.chat import conversation_commands, slash_commands  # noqa: F40
 from bulletin.cli.client_options import Options
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS
 from bulletin.client.api import Board
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
 

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 from bulletin.client.config import Config
-from bulletin.core.wire.login_requests import ExtendLogin
+from bulletin.core.operations.logins import ExtendLogin
 from tests.support.command_test_case import CoreCommandTestCase
 
 

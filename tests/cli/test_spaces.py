@@ -14,8 +14,8 @@ from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.directory_requests import ReadClassList
-from bulletin.core.wire.trash_requests import ListTrash
+from bulletin.core.operations.directory import ReadClassList
+from bulletin.core.operations.trash import ListTrash
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
 from tests.support.core_backed_board import CoreBoard

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.api import Board
-from bulletin.core.wire.replies import Posted, Receipt
+from bulletin.core.operations.replies import Posted, Receipt
 
 
 class SecretTests(SynchronousTestCase):

@@ -17,9 +17,9 @@ from bulletin.client.attachments import async_reader, attachment_line, upload
 from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.file_requests import Attachment
-from bulletin.core.wire.replies import PieceStored, Posted
-from bulletin.core.wire.requests import Publish
+from bulletin.core.operations.basics import Publish
+from bulletin.core.operations.files import Attachment
+from bulletin.core.operations.replies import PieceStored, Posted
 from tests.client.test_community import DirectLink
 from tests.support.core_backed_board import CoreBoard
 

@@ -13,9 +13,9 @@ from bulletin.client.broker_pool import HEAD_START_SECONDS, REFRESH_INTERVAL_SEC
 from bulletin.client.connection import BoardConnection, ConnectionSettings
 from bulletin.core.client.caller import RESEND_TIMEOUT_SECONDS, TICK_SECONDS
 from bulletin.core.clocks import Instant
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, write_machines
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.health import serve_health
 from bulletin.runtime.service import Role
 from bulletin.transport.endpoints import default_proxy_endpoints

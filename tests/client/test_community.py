@@ -9,8 +9,8 @@ from bulletin.client import About, Board, Code, LinkKind, MentionReport, Refusal
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.setting_values import StoredLink
 from bulletin.core.errors import Reason
+from bulletin.core.operations import replies, request_codec, spaces
 from bulletin.core.server.reading import space_queries
-from bulletin.core.wire import replies, request_codec, space_requests
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 
 SETUP_KEY = "s" * 22
@@ -94,7 +94,7 @@ class GroupTests(SynchronousTestCase):
 
 class SpaceTests(SynchronousTestCase):
     def test_script_runs_spaces_in_batches_and_pages(self):
-        self.patch(space_requests, "ROLES_PER_REQUEST_MAX", 1)
+        self.patch(spaces, "ROLES_PER_REQUEST_MAX", 1)
         self.patch(space_queries, "SPACES_PER_PAGE", 1)
         self.successResultOf(self.run_term(CoreBoard().with_page()))
 

@@ -7,7 +7,7 @@ from socket import socket
 from twisted.internet.task import LoopingCall
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.requests import History
+from bulletin.core.operations.basics import History
 from tests.support.command_process import CommandProcessTestCase
 from tests.support.core_backed_board import CoreBoard
 

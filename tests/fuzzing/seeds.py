@@ -19,40 +19,37 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.core.operations import (
+    basics as requests,
+    channels,
+    erasure,
+    files as file_requests,
+    imports,
+    people,
+    polls,
+    push,
+    replies,
+    request_codec,
+    settings,
+    table,
+    threads,
+    webhooks,
+)
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.raft.write_ahead_log import WriteAheadLog, pack_record
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store import records
 from bulletin.core.store.snapshots import SnapshotChunk
-from bulletin.core.wire import (
-    broker,
-    channel_requests,
-    erasure_requests,
-    file_requests,
-    import_requests,
-    operations,
-    peers,
-    people_requests,
-    poll_requests,
-    publications,
-    push_requests,
-    reference,
-    replies,
-    request_codec,
-    requests,
-    setting_requests,
-    thread_requests,
-    webhook_requests,
-)
+from bulletin.core.wire import broker, peers, publications, reference, refusals
 from bulletin.core.wire.envelope import Header
-from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import Head
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.reference_state import _MAGIC
 from tests.core.board.command_builders import create, login, publish, send
 from tests.core.board.test_commands import PAYLOADS, POST
+from tests.core.operations.test_replies import RESULTS
 from tests.core.wire.test_publications import post, published
 from tests.core.wire.test_reference import COMBINATIONS, REPLIES, REQUESTS, reference_message
-from tests.core.wire.test_replies import RESULTS
 from tests.fuzzing.stateful_targets import join_steps
 from tests.fuzzing.targets import publication_frames
 
@@ -66,7 +63,7 @@ DOCUMENT = BootstrapDocument(
 MARKS = AppliedState(7, 9, 3, b"d" * 32)
 FILE = "0f" * 16
 FINDINGS = commands.Findings(thread=3, thread_authors=["bia"], posts=[["geral", 4]])
-OUR_REQUESTS: tuple[operations.Write | operations.Query, ...] = (
+OUR_REQUESTS: tuple[table.Write | table.Query, ...] = (
     requests.Login("ana"),
     requests.CreateChannel("", "geral"),
     requests.CreateChannel("ana", "geral"),
@@ -83,52 +80,50 @@ OUR_REQUESTS: tuple[operations.Write | operations.Query, ...] = (
     file_requests.Download(ReadLevel.LINEARIZABLE, "ana", FILE, 1),
     requests.React("ana", False, "geral", 3, "👍"),
     requests.EditPost("ana", True, "bia", 3, "", "s"),
-    setting_requests.SetSetting("ana", "titulo", "geral", "", "Geral"),
+    settings.SetSetting("ana", "titulo", "geral", "", "Geral"),
     file_requests.CancelUpload("ana", FILE),
-    webhook_requests.CreateWebhook("ana", "geral", "alertas", "bib_" + FILE),
-    webhook_requests.ListWebhooks(ReadLevel.LOCAL, "ana", "geral"),
-    webhook_requests.RevokeWebhook("ana", "geral", FILE),
-    webhook_requests.PublishByWebhook("alertas", "geral", "oi"),
-    setting_requests.SetSetting("ana", "apelido", "", "bia", "Bia Lima"),
-    setting_requests.SetSetting("ana", "avisos", "", "geral", "tudo"),
-    import_requests.ImportUser("dora", FILE, b"\1"),
-    import_requests.ImportChannel("", "antiga", FILE, 2, "Provas", is_private=True),
-    import_requests.ImportPost("dora", "antiga", FILE, 2, "oi", 1, (), (("👍", ("ana",)),)),
-    import_requests.ListImports(ReadLevel.LOCAL, FILE),
-    people_requests.ShowAbout(ReadLevel.LOCAL),
-    people_requests.ListPeople(ReadLevel.LOCAL, "ana", "bia", "ana"),
-    people_requests.CreateLink("ana", LinkKind.RESET, FILE, "bia", 2),
-    people_requests.ListLinks(ReadLevel.LOCAL, "ana"),
-    people_requests.RevokeLink("ana", FILE),
-    people_requests.CheckLink(ReadLevel.LOCAL, FILE),
-    people_requests.ResetPassword("bia", FILE, "nova", "celular"),
-    people_requests.SetUp("ana", FILE, "segredo", "", "Turma 5", "convite", "avisos"),
-    channel_requests.PinPost("ana", "geral", 3, removes=True),
-    channel_requests.ListPins(ReadLevel.LOCAL, "ana", "geral"),
-    channel_requests.ListFiles(ReadLevel.LOCAL, "ana", "geral", 9, 5),
-    channel_requests.CountReplies(ReadLevel.LOCAL, "ana", "geral", 1, 9),
-    channel_requests.ShowThread(ReadLevel.LOCAL, "ana", "geral", 3, 4, 5),
-    channel_requests.ListMentions(ReadLevel.LOCAL, "ana", 9, 5),
-    channel_requests.CountUnread(ReadLevel.LOCAL, "ana"),
-    channel_requests.CheckMentions(ReadLevel.LOCAL, "ana", "geral", "@bia `@all`"),
+    webhooks.CreateWebhook("ana", "geral", "alertas", "bib_" + FILE),
+    webhooks.ListWebhooks(ReadLevel.LOCAL, "ana", "geral"),
+    webhooks.RevokeWebhook("ana", "geral", FILE),
+    webhooks.PublishByWebhook("alertas", "geral", "oi"),
+    settings.SetSetting("ana", "apelido", "", "bia", "Bia Lima"),
+    settings.SetSetting("ana", "avisos", "", "geral", "tudo"),
+    imports.ImportUser("dora", FILE, b"\1"),
+    imports.ImportChannel("", "antiga", FILE, 2, "Provas", is_private=True),
+    imports.ImportPost("dora", "antiga", FILE, 2, "oi", 1, (), (("👍", ("ana",)),)),
+    imports.ListImports(ReadLevel.LOCAL, FILE),
+    people.ShowAbout(ReadLevel.LOCAL),
+    people.ListPeople(ReadLevel.LOCAL, "ana", "bia", "ana"),
+    people.CreateLink("ana", LinkKind.RESET, FILE, "bia", 2),
+    people.ListLinks(ReadLevel.LOCAL, "ana"),
+    people.RevokeLink("ana", FILE),
+    people.CheckLink(ReadLevel.LOCAL, FILE),
+    people.ResetPassword("bia", FILE, "nova", "celular"),
+    people.SetUp("ana", FILE, "segredo", "", "Turma 5", "convite", "avisos"),
+    channels.PinPost("ana", "geral", 3, removes=True),
+    channels.ListPins(ReadLevel.LOCAL, "ana", "geral"),
+    channels.ListFiles(ReadLevel.LOCAL, "ana", "geral", 9, 5),
+    channels.CountReplies(ReadLevel.LOCAL, "ana", "geral", 1, 9),
+    channels.ShowThread(ReadLevel.LOCAL, "ana", "geral", 3, 4, 5),
+    channels.ListMentions(ReadLevel.LOCAL, "ana", 9, 5),
+    channels.CountUnread(ReadLevel.LOCAL, "ana"),
+    channels.CheckMentions(ReadLevel.LOCAL, "ana", "geral", "@bia `@all`"),
     requests.CreateChannel("ana", "duvidas", threads=True),
-    setting_requests.SetSetting("ana", "mencao_todos", "geral", "", True),
-    people_requests.OpenGroup("ana", ("bia", "caio")),
-    people_requests.DeleteRecent("ana", "bia"),
-    channel_requests.ListLeftPosts(ReadLevel.LOCAL, "ana"),
-    erasure_requests.ListUserData(ReadLevel.LOCAL, "bia", ("lido", "bia", "geral")),
-    erasure_requests.ListUserPosts(ReadLevel.LOCAL, "bia", 7),
-    erasure_requests.AuditExport("", "bia"),
-    erasure_requests.EraseUser("", "bia", (("geral", 1),)),
-    poll_requests.CreatePoll("ana", "geral", "Quando?", ("sexta", "sábado"), True, False, 3, "s"),
-    poll_requests.CastVote("ana", "geral", 3, (1, 2)),
-    thread_requests.ListThreads(ReadLevel.LOCAL, "ana", "geral", True, 9, 5),
-    thread_requests.ResolveThread("ana", "geral", 3, removes=True),
-    thread_requests.FollowThread("ana", "geral", 3),
-    thread_requests.MarkThread("ana", "geral", 3, 4, only_higher=True),
-    push_requests.SubscribePush(
-        "ana", push_requests.Subscription("https://a.example/b", "k", "a"), "https://c.example", "pt"
-    ),
+    settings.SetSetting("ana", "mencao_todos", "geral", "", True),
+    people.OpenGroup("ana", ("bia", "caio")),
+    people.DeleteRecent("ana", "bia"),
+    channels.ListLeftPosts(ReadLevel.LOCAL, "ana"),
+    erasure.ListUserData(ReadLevel.LOCAL, "bia", ("lido", "bia", "geral")),
+    erasure.ListUserPosts(ReadLevel.LOCAL, "bia", 7),
+    erasure.AuditExport("", "bia"),
+    erasure.EraseUser("", "bia", (("geral", 1),)),
+    polls.CreatePoll("ana", "geral", "Quando?", ("sexta", "sábado"), True, False, 3, "s"),
+    polls.CastVote("ana", "geral", 3, (1, 2)),
+    threads.ListThreads(ReadLevel.LOCAL, "ana", "geral", True, 9, 5),
+    threads.ResolveThread("ana", "geral", 3, removes=True),
+    threads.FollowThread("ana", "geral", 3),
+    threads.MarkThread("ana", "geral", 3, 4, only_higher=True),
+    push.SubscribePush("ana", push.Subscription("https://a.example/b", "k", "a"), "https://c.example", "pt"),
 )
 OUTBOX = b"""{"id": "k:1", "user": "ana", "channel": "geral", "message": "oi"}
 {"id": "k:2", "user": "ana", "receiver": "bia", "message": "a\\nb"}
@@ -267,11 +262,11 @@ def _requests() -> Iterator[bytes]:
 def _replies() -> Iterator[bytes]:
     for dialect, encoding in COMBINATIONS:
         for name in dict.fromkeys(
-            operation.name_in(dialect) for operation in operations.OPERATIONS_BY_NAME.values()
+            operation.name_in(dialect) for operation in table.OPERATIONS_BY_NAME.values()
         ):
             yield replies.write(Header(dialect, encoding, name, "k:1"), RESULTS[name], 9, 1.5)
         for refusal in REFUSALS:
-            yield replies.refuse(Header(dialect, encoding, "error"), refusal, 9, 1.5)
+            yield refusals.refuse(Header(dialect, encoding, "error"), refusal, 9, 1.5)
 
 
 def _publications() -> Iterator[bytes]:

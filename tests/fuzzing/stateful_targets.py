@@ -20,12 +20,13 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.log.interface import position_of
+from bulletin.core.operations import replies
+from bulletin.core.operations.replies import PublishedPage
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord
 from bulletin.core.store.snapshots import SnapshotAssembler, SnapshotChunk
-from bulletin.core.wire import broker as broker_wire, reference as reference_wire, replies
+from bulletin.core.wire import broker as broker_wire, reference as reference_wire
 from bulletin.core.wire.reference import ProbeAnswer
-from bulletin.core.wire.replies import PublishedPage
 from tests.core.board.command_builders import MemoryTables
 
 STEPS_MAX = 64

@@ -36,12 +36,13 @@ from bulletin.core.limits import (
     REQUEST_BYTES_MAX,
 )
 from bulletin.core.log.membership import BootstrapDocument
+from bulletin.core.operations import replies, request_codec
 from bulletin.core.raft.write_ahead_log import LogDamaged, WriteAheadLog
 from bulletin.core.reference.registration import RECORD_BYTES_MAX, ReferenceRecord
 from bulletin.core.store import records
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.snapshots import SnapshotChunk
-from bulletin.core.wire import peers, publications, reference, replies, request_codec, timestamps
+from bulletin.core.wire import peers, publications, reference, refusals, timestamps
 from bulletin.core.wire.broker import TO_BROKER
 from bulletin.core.wire.envelope import Envelope, decode_envelope
 from bulletin.core.wire.publications import Election, Heads, Published
@@ -144,7 +145,7 @@ def _reply(body: bytes) -> Any:
 
 def _encode_reply(decoded: tuple[Any, Any]) -> bytes:
     heading, result = decoded
-    write = replies.refuse if isinstance(result, Refusal) else replies.write
+    write = refusals.refuse if isinstance(result, Refusal) else replies.write
     return write(heading, result, 1, 1.5)
 
 

@@ -14,10 +14,11 @@ from bulletin.core.board.text import validation
 from bulletin.core.errors import Reason, Refusal
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.operations import replies
+from bulletin.core.operations.sso import derive
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.store.records import post_key
-from bulletin.core.wire import publications, replies
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
-from bulletin.core.wire.sso_requests import derive
+from bulletin.core.wire import publications
 from bulletin.storage.sql.log_replay import load_state_machine
 from bulletin.storage.sql.tables import read_posts, verify_tables
 from tests.core.server.push.test_push import ScriptedGateway

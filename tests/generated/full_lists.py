@@ -14,7 +14,7 @@ from bulletin.core.board.handlers.threads import THREADS_PER_USER_MAX
 from bulletin.core.board.handlers.webhooks import WEBHOOKS_MAX
 from bulletin.core.board.reading.seq_ranges import RANGES_MAX
 from bulletin.core.board.settings import BULK_DELETED, FOLLOWING, TOKEN, VALUES_PER_SETTING_MAX
-from bulletin.core.wire.space_requests import ROLES_PER_REQUEST_MAX
+from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from tests.generated.board import PASSWORD, Request
 from tests.generated.script import ANSWER, POLL, key, upload
 

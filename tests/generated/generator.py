@@ -21,7 +21,7 @@ from bulletin.core.board.settings import (
     TOKEN,
     WEBHOOK,
 )
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, WRITE_NAMES
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, WRITE_NAMES
 from tests.generated.board import OPERATOR, Request
 from tests.generated.script import key
 from tests.generated.values import NAMES, TIMESTAMPS, awkward_values

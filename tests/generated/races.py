@@ -5,7 +5,7 @@ The leader inspects a post before it proposes a command, and the board may chang
 
 from itertools import product
 
-from bulletin.core.wire.operations import WRITE_NAMES
+from bulletin.core.operations.table import WRITE_NAMES
 from tests.generated.board import OPERATOR, Request
 from tests.generated.script import POLL, QUESTION, create_forum
 

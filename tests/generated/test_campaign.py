@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Refusal
-from bulletin.core.wire.operations import WRITE_NAMES
+from bulletin.core.operations.table import WRITE_NAMES
 from tests.generated import bugs
 from tests.generated.board import CheckedBoard
 from tests.generated.campaign import play_script, run_seed, scripted_board

@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.command_rules import COMMAND_RULES
 from bulletin.core.board.settings import FROZEN_NAME, FROZEN_REMOVAL, RULES
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from tests.generated.board import CheckedBoard
 from tests.generated.campaign import play_script, scripted_board
 

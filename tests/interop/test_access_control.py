@@ -3,7 +3,7 @@
 import secrets
 import time
 
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_name

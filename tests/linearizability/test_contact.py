@@ -16,8 +16,8 @@ from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK, WebhookChange
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Reason
-from bulletin.core.wire.people_requests import CreateLink
-from bulletin.core.wire.space_requests import CreateSpace, JoinSpace, SetRoles, SpaceChannel
+from bulletin.core.operations.people import CreateLink
+from bulletin.core.operations.spaces import CreateSpace, JoinSpace, SetRoles, SpaceChannel
 from bulletin.linearizability.board_model import BoardModel
 from tests.core.board.command_builders import Driver, login
 

@@ -17,7 +17,7 @@ from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
 from bulletin.core.board.settings import ARCHIVED, CHANNEL_LIMIT, FILE_LIMIT, GROUP_LIMIT, REMOVED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import CODE_BY_WIRE_NAME
-from bulletin.core.wire.requests import CreateChannel
+from bulletin.core.operations.basics import CreateChannel
 from bulletin.linearizability.board_model import BoardModel
 from tests.core.board.command_builders import Driver, login
 

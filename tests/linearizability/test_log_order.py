@@ -19,10 +19,18 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX
 from bulletin.core.log.interface import position_of
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import ChannelNames, LoggedIn, Posted, UserNames
-from bulletin.core.wire.request_codec import result_of
-from bulletin.core.wire.requests import CreateChannel, History, ListChannels, ListUsers, Login, Publish, Send
+from bulletin.core.operations.basics import (
+    CreateChannel,
+    History,
+    ListChannels,
+    ListUsers,
+    Login,
+    Publish,
+    Send,
+)
+from bulletin.core.operations.replies import ChannelNames, LoggedIn, Posted, UserNames
+from bulletin.core.operations.request_codec import result_of
+from bulletin.core.operations.table import ReadLevel
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.linearizability.search import is_linearizable

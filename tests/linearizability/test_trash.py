@@ -13,10 +13,10 @@ from bulletin.core.board.handlers.accounts import LOGIN, NewToken
 from bulletin.core.board.handlers.channel_deletion import DELETE_BATCH, DeletionBatch
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import CODE_BY_WIRE_NAME
-from bulletin.core.wire.requests import CreateChannel, Publish
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, SetRoles, SpaceChannel
-from bulletin.core.wire.trash_requests import DeleteTrashed, MoveToTrash, RestoreFromTrash
+from bulletin.core.operations.basics import CreateChannel, Publish
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.spaces import AddSpaceChannel, CreateSpace, SetRoles, SpaceChannel
+from bulletin.core.operations.trash import DeleteTrashed, MoveToTrash, RestoreFromTrash
 from bulletin.linearizability.board_model import BoardModel
 from tests.core.board.command_builders import Driver, login
 

@@ -6,9 +6,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import position_of
-from bulletin.core.wire.replies import WebhookCreated
-from bulletin.core.wire.requests import CreateChannel, Login
-from bulletin.core.wire.webhook_requests import CreateWebhook, PublishByWebhook
+from bulletin.core.operations.basics import CreateChannel, Login
+from bulletin.core.operations.replies import WebhookCreated
+from bulletin.core.operations.webhooks import CreateWebhook, PublishByWebhook
 from bulletin.linearizability.log_order import WriteCall, check_log_order
 from tests.core.board.command_builders import create, login, publish
 

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.settings import RULES
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
@@ -22,7 +22,7 @@ from tests.transport.namespaces import run_in_namespaces
 PRINT_DECLARATIONS = """
 import json
 from bulletin.core.board.settings import RULES
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 print(json.dumps([list(RULES), list(OPERATIONS_BY_NAME)]))
 """
 

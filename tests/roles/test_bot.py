@@ -12,8 +12,8 @@ from zope.interface import implementer
 from bulletin.core.board.model import StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import ENGLISH, Code, Refusal
+from bulletin.core.operations.basics import Login
 from bulletin.core.wire.publications import write_post
-from bulletin.core.wire.requests import Login
 from bulletin.roles.bot import Bot, Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError

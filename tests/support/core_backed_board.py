@@ -1,7 +1,8 @@
 """The real broker and server logic in memory, in place of `FakeBoard`, for tests that depend on the board's rules."""
 
 from bulletin.core.board.settings import PAGE_URL, PASSWORD
-from bulletin.core.wire import replies, request_codec
+from bulletin.core.operations import request_codec
+from bulletin.core.wire import refusals
 from tests.support.fake_board import WALL_TIME
 from tests.support.memory_cluster import MemoryCluster
 
@@ -26,7 +27,7 @@ class CoreBoard(MemoryCluster):
         incoming = request_codec.read(body)
         self.seen.append(incoming)
         if refusal := self.refuses(incoming.request):
-            return replies.refuse(incoming.header, refusal, 9, WALL_TIME)
+            return refusals.refuse(incoming.header, refusal, 9, WALL_TIME)
         route = b"raw %d" % len(self.seen)
         self.dispatcher.receive_from_client((route,), [body], self.now)
         self.dispatcher.turn_ended()

@@ -11,10 +11,8 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import file_requests, replies, request_codec, requests
-from bulletin.core.wire.machines import MACHINES_REQUEST
-from bulletin.core.wire.publications import Published, write_post
-from bulletin.core.wire.replies import (
+from bulletin.core.operations import basics as requests, files, replies, request_codec
+from bulletin.core.operations.replies import (
     ChannelCreated,
     ChannelNames,
     FileRead,
@@ -25,6 +23,9 @@ from bulletin.core.wire.replies import (
     Receipt,
     UserNames,
 )
+from bulletin.core.wire import refusals
+from bulletin.core.wire.machines import MACHINES_REQUEST
+from bulletin.core.wire.publications import Published, write_post
 from bulletin.transport.bounds import SocketCounters
 from tests.support.memory_sockets import Transport
 
@@ -61,11 +62,11 @@ class FakeBoard:
             self.seen.append(incoming)
         heading = incoming.header
         if self.refusal is not None:
-            return replies.refuse(heading, self.refusal, 9, WALL_TIME)
+            return refusals.refuse(heading, self.refusal, 9, WALL_TIME)
         if heading.id not in self.results_by_id:
             self.results_by_id[heading.id] = self.apply(incoming.request, heading.id)
         result = self.results_by_id[heading.id]
-        write = replies.refuse if isinstance(result, Refusal) else replies.write
+        write = refusals.refuse if isinstance(result, Refusal) else replies.write
         return write(heading, result, 9, WALL_TIME)
 
     def apply(self, request, id_):
@@ -92,13 +93,13 @@ class FakeBoard:
                 return self.post(Stream(StreamKind.INBOX, receiver), user, message, id_)
             case requests.History(_, query):
                 return self.page(query)
-            case file_requests.Upload(_, file, size, number):
+            case files.Upload(_, file, size, number):
                 pieces = self.files.setdefault(file, (size, []))[1]
                 pieces[number - 1 :] = [
                     b64encode(piece).decode() for piece in split_pieces(request.content())
                 ]
                 return PieceStored(len(pieces))
-            case file_requests.Download(_, _, file, since):
+            case files.Download(_, _, file, since):
                 if file not in self.files:
                     return Refusal(Code.NO_SUCH_FILE, "arquivo")
                 size, pieces = self.files[file]

@@ -15,11 +15,11 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import CONTINUATION_PREFIX, Printer
 from bulletin.core.board.settings import PASSWORD, TOPIC
 from bulletin.core.clocks import Instant
-from bulletin.core.wire.channel_replies import UnreadChannels
-from bulletin.core.wire.channel_requests import CountUnread
-from bulletin.core.wire.replies import Noted, SettingsShown
-from bulletin.core.wire.requests import Present
-from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
+from bulletin.core.operations.basics import Present
+from bulletin.core.operations.channel_replies import UnreadChannels
+from bulletin.core.operations.channels import CountUnread
+from bulletin.core.operations.replies import Noted, SettingsShown
+from bulletin.core.operations.settings import SetSetting, ShowSettings
 from tests.support.fake_board import WALL_TIME, CapturedConsole, FakeBoard, MemorySockets
 
 BROKER = "tcp://127.0.0.1:1"

@@ -5,7 +5,7 @@ from secrets import token_hex
 from joserfc import jwt
 from joserfc.jwk import ECKey
 
-from bulletin.core.wire.sso_requests import derive
+from bulletin.core.operations.sso import derive
 from bulletin.roles.oidc.id_tokens import IdTokenVerifier
 
 ISSUER, CLIENT = "https://login.school.invalid", "board"

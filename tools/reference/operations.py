@@ -1,8 +1,8 @@
 """The reference of the protocol's operations."""
 
-from bulletin.core.wire.english import FIELDS, SETTINGS, VALUES, english_name
+from bulletin.core.operations.english import FIELDS, SETTINGS, VALUES, english_name
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.wire.fields import fields_of
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from bulletin.roles.web.openapi import public_operations, summary_of
 
 TEMPLATE = """\

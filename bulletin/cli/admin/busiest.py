@@ -6,7 +6,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
-from bulletin.core.wire.traffic_requests import BusiestAccounts, ListBusiest
+from bulletin.core.operations.traffic import BusiestAccounts, ListBusiest
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 

@@ -7,7 +7,7 @@ from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import Argument, command
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.option_types import choice
 
 CHANNEL_POLICY_NAMES: Final = {

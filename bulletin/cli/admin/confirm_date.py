@@ -7,7 +7,7 @@ from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.parser import Argument, command
 from bulletin.core.board.settings import CONFIRMED_DATE
 from bulletin.core.errors import N_
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.errors import UsageError
 
 

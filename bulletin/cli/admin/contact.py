@@ -8,11 +8,11 @@ from bulletin.cli.output import describe_refusal, shown_name
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.board import settings
 from bulletin.core.errors import N_, Code, Reason, Refusal
-from bulletin.core.wire.contact_requests import ContactPreview, PreviewContact, Unsupervised
-from bulletin.core.wire.english import VALUES, wire_value
+from bulletin.core.operations.contact import ContactPreview, PreviewContact, Unsupervised
+from bulletin.core.operations.english import VALUES, wire_value
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.fields import to_fields
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.i18n import UserError
 from bulletin.runtime.option_types import choice
 

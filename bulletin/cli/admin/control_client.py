@@ -18,16 +18,16 @@ from bulletin.cli.output import describe_refusal
 from bulletin.client.directory import closest_user
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
+from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
+from bulletin.core.operations.directory import FindPeople, PeopleFound, Profile
+from bulletin.core.operations.people import ListPeople
+from bulletin.core.operations.people_replies import People, Person
+from bulletin.core.operations.replies import Result, SettingsShown, read
+from bulletin.core.operations.request_codec import write
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.server.reading.table_barriers import BARRIER_TIMEOUT_SECONDS
-from bulletin.core.wire.account_requests import Account, AccountList, ListAccounts
-from bulletin.core.wire.directory_requests import FindPeople, PeopleFound, Profile
 from bulletin.core.wire.envelope import Encoding
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.people_replies import People, Person
-from bulletin.core.wire.people_requests import ListPeople
-from bulletin.core.wire.replies import Result, SettingsShown, read
-from bulletin.core.wire.request_codec import write
-from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME

@@ -28,10 +28,10 @@ from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import BANNED
 from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.errors import N_
-from bulletin.core.wire.account_requests import Account
-from bulletin.core.wire.erasure_requests import EraseUser, ListUserPosts
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.accounts import Account
+from bulletin.core.operations.erasure import EraseUser, ListUserPosts
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.storage.offline.offline_reader import find_server_directories

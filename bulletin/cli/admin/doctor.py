@@ -33,9 +33,9 @@ from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, command
 from bulletin.core.durations import format_duration
 from bulletin.core.errors import N_
 from bulletin.core.limits import MEMBERS_MAX
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import About
-from bulletin.core.wire.people_requests import ShowAbout
+from bulletin.core.operations.people import ShowAbout
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.backups import check_backups
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked

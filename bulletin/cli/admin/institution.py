@@ -15,10 +15,10 @@ from bulletin.core.board.settings import (
     UNIVERSITY,
 )
 from bulletin.core.errors import N_
-from bulletin.core.wire.english import VALUES
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.teacher_requests import ListTeachers, TeacherList, TeacherOrOwner
+from bulletin.core.operations.english import VALUES
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.teachers import ListTeachers, TeacherList, TeacherOrOwner
 from bulletin.runtime.option_types import choice
 
 _PURPOSE_BY_NAME: Final = {name: stored for stored, name in VALUES[PURPOSE].items()}

@@ -11,9 +11,9 @@ from bulletin.client.options import TEXT
 from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import About, LinkCreated, LinkList
-from bulletin.core.wire.people_requests import LINK_DAYS_MAX, CreateLink, ListLinks, RevokeLink, ShowAbout
+from bulletin.core.operations.people import LINK_DAYS_MAX, CreateLink, ListLinks, RevokeLink, ShowAbout
+from bulletin.core.operations.people_replies import About, LinkCreated, LinkList
+from bulletin.core.operations.table import ReadLevel
 from bulletin.roles.supervisor.banner import qr_code
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option, integer

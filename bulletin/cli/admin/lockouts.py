@@ -3,7 +3,7 @@
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
 from bulletin.core.errors import N_
-from bulletin.core.wire.login_requests import ListLockouts, LockoutList
+from bulletin.core.operations.logins import ListLockouts, LockoutList
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 

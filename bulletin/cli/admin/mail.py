@@ -12,9 +12,7 @@ from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.board.text.email_addresses import normalize_address
 from bulletin.core.errors import N_
-from bulletin.core.server.mail.gateway import Status
-from bulletin.core.wire.fields import to_fields
-from bulletin.core.wire.mail_requests import (
+from bulletin.core.operations.mail import (
     TEST_PENDING,
     ConfigureMail,
     MailState,
@@ -24,6 +22,8 @@ from bulletin.core.wire.mail_requests import (
     ShowMailStatus,
     normalize_sso_addresses,
 )
+from bulletin.core.server.mail.gateway import Status
+from bulletin.core.wire.fields import to_fields
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.mail import EXPLANATIONS, check_mail
 from bulletin.monitoring.checks.verdicts import Finding

@@ -22,8 +22,8 @@ from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_
-from bulletin.core.wire.english import english_export_entry
-from bulletin.core.wire.erasure_requests import (
+from bulletin.core.operations.english import english_export_entry
+from bulletin.core.operations.erasure import (
     AUTHORS_PER_SCAN_MAX,
     AuditExport,
     EraseUser,
@@ -32,11 +32,11 @@ from bulletin.core.wire.erasure_requests import (
     UserData,
     UserPosts,
 )
-from bulletin.core.wire.file_requests import Download
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import PostsDeleted
+from bulletin.core.operations.files import Download
+from bulletin.core.operations.people_replies import PostsDeleted
+from bulletin.core.operations.replies import FileRead
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import FileRead
 from bulletin.i18n import UserError
 
 

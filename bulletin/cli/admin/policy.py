@@ -9,7 +9,7 @@ from bulletin.cli.parser import Argument, command
 from bulletin.core.board import settings
 from bulletin.core.board.text.invitation_codes import new_invitation_code
 from bulletin.core.errors import N_
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
 

@@ -29,7 +29,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import Option, OptionType, choice, integer

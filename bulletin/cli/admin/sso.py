@@ -22,9 +22,7 @@ from bulletin.cli.parser import YES, Argument, command, subcommand
 from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX, split_join_rule
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
 from bulletin.core.errors import N_, Reason
-from bulletin.core.server.push.services import split_url
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.sso_requests import (
+from bulletin.core.operations.sso import (
     CheckProvider,
     ListUnlinked,
     ProviderChecked,
@@ -34,6 +32,8 @@ from bulletin.core.wire.sso_requests import (
     ShowProvider,
     UnlinkedAccounts,
 )
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.server.push.services import split_url
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.verdicts import Finding
 from bulletin.runtime.errors import UsageError

@@ -7,9 +7,9 @@ from bulletin.cli.admin.control_client import fetch_accounts, fetch_local_states
 from bulletin.cli.parser import command
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.space_replies import Space, SpaceList
-from bulletin.core.wire.space_requests import ListSpaces
+from bulletin.core.operations.space_replies import Space, SpaceList
+from bulletin.core.operations.spaces import ListSpaces
+from bulletin.core.operations.table import ReadLevel
 from bulletin.runtime.option_types import Option, integer
 from bulletin.storage.offline.offline_reader import read_database_size
 

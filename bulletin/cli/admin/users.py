@@ -21,13 +21,13 @@ from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import Value
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import About, Person, PostsDeleted
-from bulletin.core.wire.people_requests import DeleteRecent, ShowAbout
-from bulletin.core.wire.replies import LoggedIn, Webhook, WebhookList
-from bulletin.core.wire.requests import Login, PasswordLogin
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.webhook_requests import ListWebhooks, RevokeWebhook
+from bulletin.core.operations.basics import Login, PasswordLogin
+from bulletin.core.operations.people import DeleteRecent, ShowAbout
+from bulletin.core.operations.people_replies import About, Person, PostsDeleted
+from bulletin.core.operations.replies import LoggedIn, Webhook, WebhookList
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.webhooks import ListWebhooks, RevokeWebhook
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, choice

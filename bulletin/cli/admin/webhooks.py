@@ -6,9 +6,9 @@ from bulletin.cli.output import format_time
 from bulletin.cli.parser import Argument, command
 from bulletin.client.options import TEXT
 from bulletin.core.errors import N_
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import WebhookList
-from bulletin.core.wire.webhook_requests import ListWebhooks, RevokeWebhook
+from bulletin.core.operations.replies import WebhookList
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.webhooks import ListWebhooks, RevokeWebhook
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, choice
 

@@ -9,8 +9,8 @@ from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.settings import CONTACT_EVERYBODY, CONTACT_RULE
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.wire.contact_requests import CheckContact, ContactChecked
-from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.operations.contact import CheckContact, ContactChecked
+from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 
 

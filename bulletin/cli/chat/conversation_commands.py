@@ -11,7 +11,7 @@ from bulletin.cli.chat.session import Session
 from bulletin.cli.chat.slash_commands import DEFAULT_PAGE_POSTS, enter, leave, split_names
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
-from bulletin.core.wire.poll_requests import CreatePoll
+from bulletin.core.operations.polls import CreatePoll
 from bulletin.i18n import UserError
 
 _MULTIPLE: Final = re.compile(r"--(?:multiple|v[aá]rias)\s+", re.IGNORECASE)

@@ -2,7 +2,7 @@
 
 from collections.abc import Container
 
-from bulletin.core.wire.replies import ChannelNames
+from bulletin.core.operations.replies import ChannelNames
 
 
 def obvious_channel(listed: ChannelNames, groups: Container[str]) -> str | None:

@@ -13,9 +13,9 @@ import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
-from bulletin.core.wire import request_codec
-from bulletin.core.wire.poll_requests import CreatePoll
-from bulletin.core.wire.requests import CreateChannel, Publish, Send
+from bulletin.core.operations import request_codec
+from bulletin.core.operations.basics import CreateChannel, Publish, Send
+from bulletin.core.operations.polls import CreatePoll
 from bulletin.runtime.private_files import replace_private
 
 _DECODE_ERRORS: Final = (

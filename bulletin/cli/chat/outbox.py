@@ -22,9 +22,9 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code
-from bulletin.core.wire.poll_requests import CreatePoll
-from bulletin.core.wire.replies import ChannelCreated, Posted, Reply
-from bulletin.core.wire.requests import CreateChannel, Publish, Send
+from bulletin.core.operations.basics import CreateChannel, Publish, Send
+from bulletin.core.operations.polls import CreatePoll
+from bulletin.core.operations.replies import ChannelCreated, Posted, Reply
 from bulletin.i18n import UserError
 
 

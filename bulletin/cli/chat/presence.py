@@ -3,7 +3,7 @@
 from typing import Final
 
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS, Present
+from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS, Present
 
 PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user without a heartbeat for this long is considered offline."""

@@ -8,9 +8,9 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.settings import NOTIFY_NONE, READ_POSITION
 from bulletin.core.errors import Code
-from bulletin.core.wire.channel_replies import ConversationState
-from bulletin.core.wire.replies import Noted
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.channel_replies import ConversationState
+from bulletin.core.operations.replies import Noted
+from bulletin.core.operations.settings import SetSetting
 
 
 class ReadPositions:

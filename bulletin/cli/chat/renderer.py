@@ -32,8 +32,8 @@ from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
 from bulletin.core.formatting.names import delimited
+from bulletin.core.operations.basics import CreateChannel, Send
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.requests import CreateChannel, Send
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError, as_sentence
 from bulletin.runtime.escape import escape_controls

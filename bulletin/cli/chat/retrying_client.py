@@ -19,12 +19,12 @@ from bulletin.core.board.text import validation
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.core.wire.directory_requests import FindPeople, PeopleFound
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.people_replies import People
-from bulletin.core.wire.replies import ChannelNames, PublishedPage
-from bulletin.core.wire.requests import ListChannels
-from bulletin.core.wire.thread_requests import ThreadList
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.directory import FindPeople, PeopleFound
+from bulletin.core.operations.people_replies import People
+from bulletin.core.operations.replies import ChannelNames, PublishedPage
+from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.threads import ThreadList
 from bulletin.i18n import UserError
 
 T = TypeVar("T")

@@ -40,10 +40,10 @@ from bulletin.cli.output import load_page_url, shown_name
 from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import ChannelNames, LoggedIn
-from bulletin.core.wire.requests import ListChannels
-from bulletin.core.wire.texts import normalize_line_breaks
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.replies import ChannelNames, LoggedIn
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.texts import normalize_line_breaks
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 

@@ -52,8 +52,8 @@ from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.formatting.names import delimited
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.wire.requests import Publish, Send
-from bulletin.core.wire.texts import to_single_line
+from bulletin.core.operations.basics import Publish, Send
+from bulletin.core.operations.texts import to_single_line
 from bulletin.i18n import UserError
 
 DEFAULT_PAGE_POSTS: Final = 20

@@ -26,9 +26,9 @@ from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.wire.directory_requests import FOUND_MAX, FindPeople, PeopleFound
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import Person
+from bulletin.core.operations.directory import FOUND_MAX, FindPeople, PeopleFound
+from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls

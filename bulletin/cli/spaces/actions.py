@@ -19,9 +19,9 @@ from bulletin.client.conversations import check_members
 from bulletin.client.space_names import fetch_space_names
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, ROLE
 from bulletin.core.errors import N_
-from bulletin.core.wire.english import VALUES
-from bulletin.core.wire.people_replies import Person
-from bulletin.core.wire.space_replies import SpaceList
+from bulletin.core.operations.english import VALUES
+from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.space_replies import SpaceList
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls

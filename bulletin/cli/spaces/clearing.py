@@ -21,7 +21,7 @@ from bulletin.client.deletions import POLL_SECONDS
 from bulletin.client.directory import if_supported
 from bulletin.core.board.settings import KEEP_POSTS, REMOVED
 from bulletin.core.errors import N_, Code, Reason, Refusal
-from bulletin.core.wire.space_replies import Space
+from bulletin.core.operations.space_replies import Space
 from bulletin.i18n import UserError
 
 POSTS_AT_ONCE_MAX: Final = 5000

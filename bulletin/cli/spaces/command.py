@@ -12,7 +12,7 @@ from bulletin.cli.spaces.selection import resolve_space
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
-from bulletin.core.wire.people_requests import LINK_DAYS_MAX
+from bulletin.core.operations.people import LINK_DAYS_MAX
 from bulletin.runtime.option_types import FLAG, Option, integer
 
 _SPACE: Final = Argument(N_("SPACE"), "space")

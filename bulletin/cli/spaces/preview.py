@@ -14,8 +14,8 @@ from bulletin.cli.signs_of_use import (
 from bulletin.cli.spaces.selection import path_of
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
-from bulletin.core.wire.space_replies import Space
-from bulletin.core.wire.trash_requests import TrashedItem
+from bulletin.core.operations.space_replies import Space
+from bulletin.core.operations.trash import TrashedItem
 
 
 def label_of(show: Printer, item: Space | TrashedItem) -> str:

@@ -17,8 +17,8 @@ from bulletin.client.suggestions import closest_match
 from bulletin.core.board.settings import ADMINISTRATOR
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
-from bulletin.core.wire.space_replies import Space
-from bulletin.core.wire.trash_requests import TrashedItem
+from bulletin.core.operations.space_replies import Space
+from bulletin.core.operations.trash import TrashedItem
 from bulletin.i18n import UserError
 
 

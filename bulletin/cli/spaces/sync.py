@@ -43,11 +43,11 @@ from bulletin.core.board.text.class_lists.headings import Column
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import People, Person
-from bulletin.core.wire.people_requests import ListPeople
-from bulletin.core.wire.space_replies import Space, SpaceList
-from bulletin.core.wire.space_requests import ListSpaces
+from bulletin.core.operations.people import ListPeople
+from bulletin.core.operations.people_replies import People, Person
+from bulletin.core.operations.space_replies import Space, SpaceList
+from bulletin.core.operations.spaces import ListSpaces
+from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 
 _REFUSED_SPACES: Final = {

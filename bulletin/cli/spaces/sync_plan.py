@@ -14,9 +14,9 @@ from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.core.wire.people_replies import Person
-from bulletin.core.wire.space_replies import Space
-from bulletin.core.wire.space_requests import CreateSpace
+from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.space_replies import Space
+from bulletin.core.operations.spaces import CreateSpace
 
 
 class Removal(Enum):

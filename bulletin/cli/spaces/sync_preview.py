@@ -19,7 +19,7 @@ from bulletin.cli.spaces.sync_plan import Removal, SpacePlan
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER, ROLE
 from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.errors import N_
-from bulletin.core.wire.english import VALUES
+from bulletin.core.operations.english import VALUES
 
 _LINES_SHOWN_MAX: Final = 50
 _SKIPPED_USERS: Final = {

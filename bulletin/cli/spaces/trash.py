@@ -18,7 +18,7 @@ from bulletin.client.connection import Refused
 from bulletin.client.directory import if_supported
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code
-from bulletin.core.wire.trash_requests import TrashedItem
+from bulletin.core.operations.trash import TrashedItem
 from bulletin.i18n import UserError
 from bulletin.system import SYSTEM
 

@@ -26,7 +26,8 @@ from urllib3.exceptions import (
 
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
-from bulletin.core.wire.replies import ERROR, SUCCESS, SUCCESS_SHORT
+from bulletin.core.operations.replies import SUCCESS, SUCCESS_SHORT
+from bulletin.core.wire.refusals import ERROR
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 

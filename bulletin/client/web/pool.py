@@ -15,9 +15,9 @@ from bulletin.core.client.caller import CALLS_MAX, Caller
 from bulletin.core.codec import pack, pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.operations.people import ShowAbout
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, ReadLevel
 from bulletin.core.wire.envelope import Dialect
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, ReadLevel
-from bulletin.core.wire.people_requests import ShowAbout
 from bulletin.i18n import UserError
 
 if TYPE_CHECKING:

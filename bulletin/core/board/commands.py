@@ -8,7 +8,7 @@ Some commands, such as a password login, an edit or a change of a setting, carry
 default.
 
 A log entry can never be removed, and a server that cannot decode it has to stop. So requests are validated
-before they are proposed (:mod:`bulletin.core.wire.requests`), and every new form of a command gets a new
+before they are proposed (:mod:`bulletin.core.operations.basics`), and every new form of a command gets a new
 format, kind or payload.
 """
 

@@ -13,8 +13,8 @@ import attrs
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL
-from bulletin.core.wire import replies, request_codec
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Query, Write
+from bulletin.core.operations import replies, request_codec
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, Query, Write
 
 TICK_SECONDS: Final = 0.05
 """The interval at which :meth:`Caller.tick` must be called."""

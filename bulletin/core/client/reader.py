@@ -19,11 +19,11 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.replies import PublishedPage
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire import publications
-from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
-from bulletin.core.wire.replies import PublishedPage
-from bulletin.core.wire.requests import History
 
 GAP_TIMEOUT_SECONDS: Final = 0.15
 """Time to wait for a gap to close before fetching. Posts come from several servers, slightly out of order."""

@@ -15,11 +15,11 @@ from bulletin.core.board.handlers.dates import (
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.settings import KEEP_DAYS, KEPT_REPORT, RULES, TRASHED, TRUSTED_DATE, AnySetting
 from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.server.request_steps import Request, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.replies import Noted, Result
 
 CLOCK_STABLE_SECONDS: Final = 600.0
 """Nothing is removed by age until the clock has run this long without a jump.

@@ -15,14 +15,14 @@ from bulletin.core.board.settings import DELETING, LEFTOVERS, REMOVED
 from bulletin.core.board.state import BoardState
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
+from bulletin.core.operations.replies import Noted, Result
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.trash import DeleteTrashed
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request, Suspend, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.trash_requests import DeleteTrashed
 
 
 class Deletions:

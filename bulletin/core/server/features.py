@@ -11,10 +11,10 @@ from bulletin.core.board.command_rules import CommandRule, Draft, Target
 from bulletin.core.board.commands import NO_FINDINGS, Findings
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.table import Query, Write
 from bulletin.core.server.request_steps import Propose, Request
 from bulletin.core.value_class import value
-from bulletin.core.wire.operations import Query, Write
-from bulletin.core.wire.replies import Result
 
 
 @value

@@ -29,14 +29,14 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import FILE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.files import Download, Upload
+from bulletin.core.operations.replies import FileRead, PieceStored, Result
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.request_steps import Read, Request, Step
 from bulletin.core.server.writing.post_inspection import read_for_write
 from bulletin.core.wire.envelope import Encoding
-from bulletin.core.wire.file_requests import Download, Upload
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import FileRead, PieceStored, Result
-from bulletin.core.wire.requests import History
 
 
 @attrs.frozen

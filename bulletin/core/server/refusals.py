@@ -13,8 +13,8 @@ from bulletin.core.board.commands import (
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE_ONLY, SPACE_TITLE, TITLE
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.table import SECRETS, BaseRequest, Credential, Write
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import SECRETS, BaseRequest, Credential, Write
 
 _LOGINS_BY_NAME: Final = Credential.NAME, Credential.PASSWORD
 

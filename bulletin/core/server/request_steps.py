@@ -12,12 +12,12 @@ from bulletin.core.board.commands import (
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.settings import PURGED
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.request_codec import DecodedRequest
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.replies import Result
-from bulletin.core.wire.request_codec import DecodedRequest
-from bulletin.core.wire.setting_requests import SetSetting
 
 T = TypeVar("T")
 

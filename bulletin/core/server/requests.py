@@ -30,6 +30,9 @@ from bulletin.core.board.text.confusables import load_prototypes
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.operations.replies import Result, write
+from bulletin.core.operations.request_codec import first_level_of, read
+from bulletin.core.operations.table import SECRETS, Query, Write, check_new_names
 from bulletin.core.server.auth.tokens import authenticate, authenticate_or_refuse
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.refusals import adjust_refusal
@@ -39,9 +42,7 @@ from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request,
 from bulletin.core.server.writing.findings import inspect_text, with_findings_of
 from bulletin.core.server.writing.read_back import check_readable
 from bulletin.core.wire import broker as wire
-from bulletin.core.wire.operations import SECRETS, Query, Write, check_new_names
-from bulletin.core.wire.replies import Result, refuse, write
-from bulletin.core.wire.request_codec import first_level_of, read
+from bulletin.core.wire.refusals import refuse
 
 REQUEST_TIMEOUT_SECONDS: Final = 3.0
 """The timeout for a request at one server. It is shorter if the broker has less time left."""

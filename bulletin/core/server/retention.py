@@ -18,13 +18,13 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.replies import Noted, Result
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.dates import settled_time, trusted_time
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import CATCH_UP, Read, Request, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import History
 
 REMOVAL_BATCH_POSTS: Final = 2000
 """The maximum number of posts removed by one command, so that other requests are not delayed."""

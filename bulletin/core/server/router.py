@@ -12,6 +12,9 @@ from bulletin.core.board.settings import RATE_LIMITED
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.group_commit import CallLater, GroupCommit
+from bulletin.core.operations.replies import Reply, Result
+from bulletin.core.operations.request_codec import read as read_request
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.server.admission.cleanup import full_disk_refusal, reserve_share
 from bulletin.core.server.admission.rate_limit import RateLimit
 from bulletin.core.server.admission.traffic import HANDOVER_LEVEL, Traffic, sender_of
@@ -26,10 +29,7 @@ from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Derive, NextTurn, Propose, Read, Request, Suspend
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire import broker as broker_wire
-from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests, TrafficHandover
-from bulletin.core.wire.replies import Reply, Result
-from bulletin.core.wire.request_codec import read as read_request
 
 NO_LEADER_TIMEOUT_SECONDS: Final = 1.5
 """Requests that need a leader are refused after this long without one. An election takes less."""

@@ -25,6 +25,7 @@ from bulletin.core.log.interface import (
 )
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.log.messages import LogMessage
+from bulletin.core.operations.request_codec import starts_like_write
 from bulletin.core.raft.divergence import Diverged, Forked
 from bulletin.core.raft.write_ahead_log import LogDamaged
 from bulletin.core.server import file_requests
@@ -89,7 +90,6 @@ from bulletin.core.wire.peers import (
     SnapshotRequest,
     TrafficHandover,
 )
-from bulletin.core.wire.request_codec import starts_like_write
 
 if TYPE_CHECKING:
     from random import Random

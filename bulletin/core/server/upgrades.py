@@ -10,12 +10,12 @@ from typing import Final
 
 from bulletin.core.board.handlers.level_changes import RAISE_LEVEL, NewLevel
 from bulletin.core.clocks import Instant
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ListedServer
-from bulletin.core.wire.replies import Noted, Result
 
 RETRY_SECONDS: Final = 2.0
 

@@ -4,13 +4,13 @@ from collections.abc import Callable, Iterable
 
 import attrs
 
+from bulletin.core.operations.people import CreateLink
+from bulletin.core.operations.people_replies import LinkCreated
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.warnings import BoardWarning, ListWarnings, WarningList
 from bulletin.core.server.cluster.clock_sync import ClockSync
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import check_administrator
-from bulletin.core.wire.people_replies import LinkCreated
-from bulletin.core.wire.people_requests import CreateLink
-from bulletin.core.wire.replies import Result
-from bulletin.core.wire.warning_requests import BoardWarning, ListWarnings, WarningList
 
 
 class Warnings:

@@ -9,13 +9,26 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import Any, Final
 
+from bulletin.core.board.text import validation
 from bulletin.core.codec import pack, pack_json, unpack, unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import CLOCK_MAX, ITEMS_MAX, NAME_BYTES_MAX, NESTING_MAX, REQUEST_BYTES_MAX
+from bulletin.core.limits import (
+    CLOCK_MAX,
+    FRAME_BYTES_MAX,
+    ITEMS_INTERNAL_MAX,
+    ITEMS_MAX,
+    NAME_BYTES_MAX,
+    NESTING_INTERNAL_MAX,
+    NESTING_MAX,
+    REQUEST_BYTES_MAX,
+)
 from bulletin.core.value_class import value
 
 UNREADABLE_OPERATION: Final = "error"
 """The operation name in a reply if the request's name is unreadable or unsafe to echo."""
+
+GROUPED_MARK: Final = b"\xa8agrupado\xc3"
+"""The MessagePack of ``agrupado: true``, by which a broker routes a grouped write without decoding it."""
 
 _JSON_START: Final = b"{"
 _JSON_WHITESPACE: Final = b" \t\r\n\xef\xbb\xbf"
@@ -144,6 +157,47 @@ def decode_envelope(
         if inner is None or inner == "":
             inner = {}
     return Envelope(dialect, encoding, outer.get(name_key), inner if isinstance(inner, dict) else None, outer)
+
+
+def decode_reply_envelope(body: bytes) -> Envelope:
+    """Decode a reply, which may be larger than a request, and must be valid Unicode."""
+    return decode_envelope(
+        body,
+        bytes_max=FRAME_BYTES_MAX,
+        nesting_max=NESTING_INTERNAL_MAX,
+        items_max=ITEMS_INTERNAL_MAX,
+        lenient=False,
+    )
+
+
+def header_of(envelope: Envelope) -> tuple[Header, int | None, Refusal | None]:
+    """Return a request's header, its Lamport clock, and the refusal of an invalid id or clock.
+
+    Every reply echoes a valid id and follows a valid clock, even if the other of the two is invalid.
+    """
+    inner = envelope.inner or {}
+    id_ = clock = invalid = None
+    try:
+        try:
+            clock = parse_clock(inner.get("clock"))
+            if clock is None:  # fall back to the outer map
+                clock = parse_clock(envelope.outer.get("clock"))
+        finally:
+            raw = inner.get("id")
+            if raw is not None and raw != "":
+                id_ = validation.operation_id(raw, "id")
+    except Refusal as refusal:
+        invalid = refusal.as_value()
+    return Header(envelope.dialect, envelope.encoding, echoable_name(envelope.name), id_), clock, invalid
+
+
+def read_header(body: bytes) -> tuple[Header, int | None]:
+    """Return the header and the Lamport clock of a request. This never raises, whatever the bytes are."""
+    try:
+        envelope = decode_envelope(body)
+    except Refusal:
+        return fallback_header(body), None
+    return header_of(envelope)[:2]
 
 
 def encode_envelope(

@@ -38,7 +38,7 @@ from bulletin.core.wire.fields import (
     string,
     to_fields,
 )
-from bulletin.core.wire.replies import fields_of_refusal, read_refusal
+from bulletin.core.wire.refusals import fields_of_refusal, read_refusal
 from bulletin.core.wire.timestamps import parse_timestamp
 
 HEARTBEAT_INTERVAL_SECONDS: Final = 1.0

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from bulletin.core.errors import N_
+from bulletin.core.operations.mail import MailState, MailStatus
 from bulletin.core.server.mail.gateway import Status
-from bulletin.core.wire.mail_requests import MailState, MailStatus
 from bulletin.monitoring.checks.verdicts import Finding
 
 EXPLANATIONS: Final[dict[str, str]] = {

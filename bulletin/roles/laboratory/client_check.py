@@ -5,8 +5,8 @@ from enum import StrEnum
 from typing import Final
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.replies import DecodedReply
-from bulletin.core.wire.request_codec import DecodedRequest
+from bulletin.core.operations.replies import DecodedReply
+from bulletin.core.operations.request_codec import DecodedRequest
 from bulletin.roles.laboratory.descriptions import Event
 
 READING_SECONDS: Final = 1.0

@@ -14,16 +14,8 @@ import attrs
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.log import messages as raft
-from bulletin.core.wire import (
-    broker,
-    operations,
-    peers,
-    publications,
-    reference,
-    replies,
-    request_codec,
-    requests,
-)
+from bulletin.core.operations import basics as requests, replies, request_codec, table
+from bulletin.core.wire import broker, peers, publications, reference
 from bulletin.core.wire.envelope import Header
 
 Event = dict[str, Any]
@@ -190,13 +182,13 @@ def _reference_message(message: reference.ReferenceMessage) -> Event:
 
 
 def _operation_name(header: Header) -> str | None:
-    operation = operations.OPERATIONS_BY_NAME.get(header.name)
+    operation = table.OPERATIONS_BY_NAME.get(header.name)
     return None if operation is None else operation.names[1]
 
 
 def _is_read(header: Header) -> bool:
     """Return whether an operation leaves the log unchanged."""
-    operation = operations.OPERATIONS_BY_NAME.get(header.name)
+    operation = table.OPERATIONS_BY_NAME.get(header.name)
     return operation is not None and (operation.safe or operation.names[1] == "present")
 
 

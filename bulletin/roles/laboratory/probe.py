@@ -10,8 +10,8 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations import replies, request_codec
 from bulletin.core.reference.clock_sync import Round
-from bulletin.core.wire import replies, request_codec
 from bulletin.core.wire.machines import MACHINES_REQUEST
 from bulletin.roles.laboratory.client_check import REMEMBERED_MAX, ClientCheck
 from bulletin.roles.laboratory.descriptions import CLOCKS, POSTS, Describer, Event

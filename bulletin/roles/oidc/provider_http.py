@@ -13,8 +13,8 @@ import attrs
 
 from bulletin.core.errors import Reason
 from bulletin.core.limits import KIB
+from bulletin.core.operations.sso import ID_TOKEN_BYTES_MAX
 from bulletin.core.server.push.services import Origin, split_url
-from bulletin.core.wire.sso_requests import ID_TOKEN_BYTES_MAX
 from bulletin.roles.oidc.workers import ProviderError
 from bulletin.roles.outgoing_http import new_connection
 from bulletin.runtime.http_proxy import UnusableProxyError, find_tunnel_proxy

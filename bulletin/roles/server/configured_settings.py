@@ -3,9 +3,9 @@
 from secrets import token_hex
 
 from bulletin.core.board.settings import GUESSED, INVITE_ONLY, PAGE_URL, PAGE_URL_SOURCE, POLICY
+from bulletin.core.operations.request_codec import write
+from bulletin.core.operations.settings import SetSetting
 from bulletin.core.server.server import ServerCore
-from bulletin.core.wire.request_codec import write
-from bulletin.core.wire.setting_requests import SetSetting
 
 
 class ConfiguredSettings:

@@ -17,6 +17,7 @@ from bulletin import invocation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.etcd.backend import EtcdBackend
 from bulletin.core.limits import MIB
+from bulletin.core.operations.request_codec import read
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server import server as core
 from bulletin.core.server.auth.key_derivation import DERIVATION_THREADS
@@ -31,8 +32,7 @@ from bulletin.core.server.server import INTERNAL_ERROR, PUSH_GRACE_SECONDS
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore, Store
-from bulletin.core.wire.replies import refuse
-from bulletin.core.wire.request_codec import read
+from bulletin.core.wire.refusals import refuse
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
 from bulletin.roles.server.configured_settings import ConfiguredSettings

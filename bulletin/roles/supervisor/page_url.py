@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 
 from bulletin.core.board.settings import CHOSEN, GUESSED, GUESSED_PAGE_URL, PAGE_URL, PAGE_URL_SOURCE
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
 from bulletin.roles.machine.roster import Roster
 from bulletin.roles.supervisor import banner
 from bulletin.roles.supervisor.layout import HOST

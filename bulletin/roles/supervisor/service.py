@@ -20,11 +20,11 @@ from twisted.logger import Logger, LogLevel
 from bulletin import invocation
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
+from bulletin.core.operations.replies import Result, read
+from bulletin.core.operations.request_codec import write
+from bulletin.core.operations.table import Query, Write
 from bulletin.core.server.server import PUSH_GRACE_SECONDS
 from bulletin.core.wire.envelope import Encoding
-from bulletin.core.wire.operations import Query, Write
-from bulletin.core.wire.replies import Result, read
-from bulletin.core.wire.request_codec import write
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.checks.verdicts import Finding

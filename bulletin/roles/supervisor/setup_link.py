@@ -6,10 +6,10 @@ from twisted.logger import Logger
 
 from bulletin.client.links import link_url, new_link_key
 from bulletin.core.board.access.links import LinkKind
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.people_replies import About
-from bulletin.core.wire.people_requests import CreateLink, ShowAbout
-from bulletin.core.wire.replies import Result
+from bulletin.core.operations.people import CreateLink, ShowAbout
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.roles.supervisor.banner import highlight
 
 _log = Logger()

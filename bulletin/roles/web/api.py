@@ -13,18 +13,18 @@ from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
-from bulletin.core.wire import file_requests, replies, request_codec
-from bulletin.core.wire.directory_requests import FindPeople
-from bulletin.core.wire.english import with_wire_names
+from bulletin.core.operations import files, replies, request_codec
+from bulletin.core.operations.basics import PasswordLogin
+from bulletin.core.operations.directory import FindPeople
+from bulletin.core.operations.english import with_wire_names
+from bulletin.core.operations.files import Upload
+from bulletin.core.operations.logins import EndLogins, LoginExtended
+from bulletin.core.operations.people import OpenGroup
+from bulletin.core.operations.polls import CastVote, CreatePoll
+from bulletin.core.operations.spaces import CreateSpace, ListSpaces, SetRoles
+from bulletin.core.operations.sso import SsoLogin, SsoResult
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, Write
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
-from bulletin.core.wire.file_requests import Upload
-from bulletin.core.wire.login_requests import EndLogins, LoginExtended
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Write
-from bulletin.core.wire.people_requests import OpenGroup
-from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import PasswordLogin
-from bulletin.core.wire.space_requests import CreateSpace, ListSpaces, SetRoles
-from bulletin.core.wire.sso_requests import SsoLogin, SsoResult
 from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
@@ -149,7 +149,7 @@ def _read_operation(name: str, fields: dict[str, Any], bearer: str | None) -> re
     match incoming.request:
         case Refusal(field="user", reason=Reason.MISSING) if token and not incoming.token:
             return attrs.evolve(incoming, request=Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN))
-        case file_requests.Download() as download:  # JSON has no bytes
+        case files.Download() as download:  # JSON has no bytes
             return attrs.evolve(incoming, request=attrs.evolve(download, binary=False))
     return incoming
 

@@ -15,7 +15,7 @@ from typing import Any, Final
 from twisted.web.server import Request
 
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
-from bulletin.core.wire.replies import LoggedIn
+from bulletin.core.operations.replies import LoggedIn
 from bulletin.roles.web.errors import header
 
 _READ_POSITIONS_COOKIE: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")

@@ -20,8 +20,8 @@ from bulletin.client.attachments import FileReader
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.file_requests import UNKNOWN_TYPE
-from bulletin.core.wire.replies import FileRead
+from bulletin.core.operations.files import UNKNOWN_TYPE
+from bulletin.core.operations.replies import FileRead
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.cookies import bearer_token, cookie_token
 from bulletin.roles.web.errors import HttpResponse, header

@@ -9,8 +9,8 @@ from twisted.web.server import Request
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import ENGLISH, N_, PORTUGUESE, Code, Reason, Refusal
-from bulletin.core.wire import replies
-from bulletin.core.wire.english import NAMES_HEADER, WIRE_NAMES, with_english_names
+from bulletin.core.operations.english import NAMES_HEADER, WIRE_NAMES, with_english_names
+from bulletin.core.wire import refusals
 from bulletin.core.wire.envelope import UNREADABLE_OPERATION, Dialect, Encoding, Header
 from bulletin.i18n import Language
 
@@ -174,7 +174,7 @@ def json_body(request: Request, fields: dict[str, Any], ignored: list[str]) -> b
 
 def _error_json(refusal: Refusal, message: str, id_: str | None = None) -> bytes:
     header = Header(Dialect.SERVICE, Encoding.JSON, UNREADABLE_OPERATION, id_)
-    return pack_json(with_english_names(replies.fields_of_refusal(header, refusal, message))) + b"\n"
+    return pack_json(with_english_names(refusals.fields_of_refusal(header, refusal, message))) + b"\n"
 
 
 def error_response(request: Request, error: HttpError, **values: str) -> HttpResponse:

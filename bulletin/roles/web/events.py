@@ -21,11 +21,11 @@ from bulletin.core.client.caller import FinishedCall
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.english import with_english_names
-from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.english import with_english_names
+from bulletin.core.operations.replies import ChannelNames
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published, to_flat_fields
-from bulletin.core.wire.replies import ChannelNames
-from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.presence import OnlineUsers
 from bulletin.roles.web.streams import encode_event
 

@@ -20,10 +20,10 @@ from bulletin.client.connection import BoardConnection
 from bulletin.core.client.caller import FinishedCall
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.feed import PRESENT_MAX, Changes, ListChanges
-from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS
+from bulletin.core.operations.feed import PRESENT_MAX, Changes, ListChanges
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
-from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.renderings import ANNOUNCEMENT, find_pushes
 from bulletin.roles.web.streams import STREAMS_MAX, EventStream, encode_event

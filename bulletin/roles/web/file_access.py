@@ -8,7 +8,7 @@ from bulletin.client.attachments import FileReader, pieces_of
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.wire.replies import FileRead
+from bulletin.core.operations.replies import FileRead
 from bulletin.roles.web.file_cache import FileCache, FileKey
 
 READ_ATTEMPTS: Final = 5

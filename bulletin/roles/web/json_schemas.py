@@ -14,13 +14,13 @@ from bulletin.core.board.model import File, Poll, Post
 from bulletin.core.board.reading.search import TypedFilter
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.text.validation import CONTROL, Text
-from bulletin.core.wire.english import SETTINGS, VALUES, english_name
+from bulletin.core.operations.english import SETTINGS, VALUES, english_name
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.push import Subscription
+from bulletin.core.operations.replies import TYPED_FILTER_FIELDS
+from bulletin.core.operations.webhooks import NEW_KEY, NEW_KEY_PATTERN
 from bulletin.core.wire.fields import Field, Schema, fields_of
-from bulletin.core.wire.people_replies import About
 from bulletin.core.wire.publications import FILE_FIELDS, POLL_FIELDS, Published
-from bulletin.core.wire.push_requests import Subscription
-from bulletin.core.wire.replies import TYPED_FILTER_FIELDS
-from bulletin.core.wire.webhook_requests import NEW_KEY, NEW_KEY_PATTERN
 
 Json = dict[str, Any]
 

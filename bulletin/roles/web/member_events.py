@@ -12,12 +12,12 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import INVITE_ONLY, POLICY, PRIVATE
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.wire.english import with_english_names
-from bulletin.core.wire.operations import Query, ReadLevel
+from bulletin.core.operations.basics import History, ListChannels
+from bulletin.core.operations.english import with_english_names
+from bulletin.core.operations.replies import ChannelNames, PublishedPage, SettingsShown
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
-from bulletin.core.wire.replies import ChannelNames, PublishedPage, SettingsShown
-from bulletin.core.wire.requests import History, ListChannels
-from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.roles.web.events import Listener
 from bulletin.roles.web.feed import FeedEvents
 from bulletin.roles.web.stream_reads import StreamReads

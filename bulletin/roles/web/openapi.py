@@ -6,12 +6,12 @@ from typing import Final
 
 from bulletin.core.board.text.validation import operation_id
 from bulletin.core.codec import pack_json
-from bulletin.core.wire import erasure_requests, import_requests
-from bulletin.core.wire.bot_requests import ListUpdates
+from bulletin.core.operations import erasure, imports
+from bulletin.core.operations.bots import ListUpdates
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Write
+from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.fields import Field
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Operation, Write
-from bulletin.core.wire.webhook_requests import PublishByWebhook
 from bulletin.roles.web.compression import compressed
 from bulletin.roles.web.errors import HttpResponse
 from bulletin.roles.web.http_channel import StreamingRequest
@@ -56,7 +56,7 @@ def public_operations() -> list[Operation]:
     return [
         operation
         for operation in sorted(set(OPERATIONS_BY_NAME.values()), key=lambda each: each.names[1])
-        if operation.request.__module__ not in (import_requests.__name__, erasure_requests.__name__)
+        if operation.request.__module__ not in (imports.__name__, erasure.__name__)
         and operation.request is not PublishByWebhook
     ]
 

@@ -7,10 +7,10 @@ from urllib.parse import urlsplit
 from twisted.internet.defer import Deferred
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.core.operations.people import ShowAbout
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.push.services import Origin
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import About
-from bulletin.core.wire.people_requests import ShowAbout
 
 REFRESH_SECONDS: Final = 10.0
 """A request that uses the cached origin refreshes it in the background, at most this often."""

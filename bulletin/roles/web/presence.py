@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
+from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS
 from bulletin.roles.web.streams import STREAMS_MAX, encode_event
 
 PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS

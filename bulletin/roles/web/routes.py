@@ -17,9 +17,9 @@ from bulletin.core.clocks import Instant
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
-from bulletin.core.wire.file_requests import Upload
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
-from bulletin.core.wire.webhook_requests import PublishByWebhook
+from bulletin.core.operations.files import Upload
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
+from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected

@@ -25,12 +25,12 @@ from bulletin.core.board.identity_provider import GOOGLE_ISSUER
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
+from bulletin.core.operations.people import ShowAbout
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.sso import ProviderShown, ShowProvider, derive
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.push.services import split_url
 from bulletin.core.wire.fields import Field
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import About
-from bulletin.core.wire.people_requests import ShowAbout
-from bulletin.core.wire.sso_requests import ProviderShown, ShowProvider, derive
 from bulletin.roles.oidc.workers import ProviderError
 from bulletin.roles.web.api import call_operation, request_fields
 from bulletin.roles.web.cookies import cookie_sso_secret, set_sso_secret_cookie

@@ -5,7 +5,7 @@ from typing import Final
 
 from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer
 from bulletin.client.request_window import RequestWindow
-from bulletin.core.wire.operations import Query
+from bulletin.core.operations.table import Query
 from bulletin.roles.web.streams import EventStream
 
 READS_MAX: Final = 3

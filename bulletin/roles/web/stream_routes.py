@@ -7,11 +7,11 @@ from bulletin.client.connection import ALL_TOPICS, BoardConnection, NoAnswer, Re
 from bulletin.core.board.text import validation
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.bots import ListUpdates, Updates, valid_cursor
+from bulletin.core.operations.feed import NAME_PREFIX
+from bulletin.core.operations.replies import TOKEN_PREFIX
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire import publications
-from bulletin.core.wire.bot_requests import ListUpdates, Updates, valid_cursor
-from bulletin.core.wire.feed import NAME_PREFIX
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import TOKEN_PREFIX
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.api import call_operation, query_fields
 from bulletin.roles.web.cookies import bearer_token, delete_token_cookie

@@ -10,8 +10,8 @@ from typing import Final
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.errors import N_
-from bulletin.core.wire.email_requests import StopSummaries
-from bulletin.core.wire.replies import Noted
+from bulletin.core.operations.email import StopSummaries
+from bulletin.core.operations.replies import Noted
 from bulletin.i18n import Language
 from bulletin.roles.web.errors import HttpResponse, preferred_language
 from bulletin.roles.web.http_channel import StreamingRequest

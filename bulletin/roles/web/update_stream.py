@@ -6,8 +6,8 @@ import attrs
 from twisted.internet.defer import Deferred
 
 from bulletin.client.connection import NoAnswer, Refused
-from bulletin.core.wire.bot_requests import ListUpdates, Updates
-from bulletin.core.wire.english import with_english_names
+from bulletin.core.operations.bots import ListUpdates, Updates
+from bulletin.core.operations.english import with_english_names
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.roles.web.feed import FeedEvents
 from bulletin.roles.web.stream_reads import StreamReads

@@ -29,12 +29,12 @@ from bulletin.core.board.text import validation
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
-from bulletin.core.wire.english import with_english_names
-from bulletin.core.wire.file_requests import UNKNOWN_TYPE, Attachment
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
-from bulletin.core.wire.requests import Publish
-from bulletin.core.wire.setting_requests import ShowSettings
+from bulletin.core.operations.basics import Publish
+from bulletin.core.operations.english import with_english_names
+from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment
+from bulletin.core.operations.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import ReadLevel
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.body import Body, Disconnected
 from bulletin.roles.web.downloads import user_and_token

@@ -10,8 +10,8 @@ from bulletin.client.connection import BoardConnection, ConnectionSettings
 from bulletin.client.request_window import RequestWindow
 from bulletin.core.client.caller import FinishedCall
 from bulletin.core.group_commit import GroupCommit
-from bulletin.core.wire.file_requests import Download
-from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.operations.files import Download
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.runtime.service import Role
 
 READS_MIN: Final = 2

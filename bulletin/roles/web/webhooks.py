@@ -17,9 +17,9 @@ from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.board.text.validation import is_blank
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted
-from bulletin.core.wire.webhook_requests import CheckWebhook, PublishByWebhook
+from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
 from bulletin.roles.web.errors import HttpResponse, header
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.slack.message import webhook_text

@@ -45,17 +45,9 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire import replies, request_codec
-from bulletin.core.wire.anonymous_requests import AskAnonymously
-from bulletin.core.wire.file_requests import Attachment, CancelUpload, Download, Upload
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.people_replies import GroupOpened
-from bulletin.core.wire.people_requests import LinkLogin
-from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PieceStored, Posted
-from bulletin.core.wire.report_requests import CloseReport, ListReports, Reported
-from bulletin.core.wire.requests import (
+from bulletin.core.operations import replies, request_codec
+from bulletin.core.operations.anonymous import AskAnonymously
+from bulletin.core.operations.basics import (
     CreateChannel,
     EditPost,
     History,
@@ -68,8 +60,16 @@ from bulletin.core.wire.requests import (
     Search,
     Send,
 )
-from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
-from bulletin.core.wire.webhook_requests import CreateWebhook, ListWebhooks, PublishByWebhook, RevokeWebhook
+from bulletin.core.operations.files import Attachment, CancelUpload, Download, Upload
+from bulletin.core.operations.people import LinkLogin
+from bulletin.core.operations.people_replies import GroupOpened
+from bulletin.core.operations.polls import CastVote, CreatePoll
+from bulletin.core.operations.replies import Amended, LoggedIn, Noted, PieceStored, Posted
+from bulletin.core.operations.reports import CloseReport, ListReports, Reported
+from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.webhooks import CreateWebhook, ListWebhooks, PublishByWebhook, RevokeWebhook
+from bulletin.core.wire.publications import Published
 from bulletin.simulation.board_tier.conversation_workload import KnownPost, Scene, conversation_request
 from bulletin.simulation.board_tier.people_workload import community_administration, community_request
 from bulletin.simulation.board_tier.report_workload import report_request

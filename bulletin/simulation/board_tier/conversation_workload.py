@@ -13,13 +13,13 @@ from bulletin.core.board.settings import (
     ROLE,
     THREADED,
 )
-from bulletin.core.wire.anonymous_requests import AskAnonymously, RevealAsker
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
-from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import CreateChannel, History, Publish
-from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
-from bulletin.core.wire.thread_requests import (
+from bulletin.core.operations.anonymous import AskAnonymously, RevealAsker
+from bulletin.core.operations.basics import CreateChannel, History, Publish
+from bulletin.core.operations.people import DeleteRecent, OpenGroup
+from bulletin.core.operations.polls import CastVote, CreatePoll
+from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.threads import (
     AcceptAnswer,
     FollowThread,
     KeepWaiting,

@@ -6,9 +6,9 @@ from typing import Final
 from bulletin.core.board.content.attachments import blob_hash, file_id_of, split_pieces
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import FILE
+from bulletin.core.operations.files import Upload
 from bulletin.core.server.cluster.membership_messages import ChangeVoter, VoterChangeOutcome, VoterChangeReply
 from bulletin.core.store.blobs import FIRST_HASH
-from bulletin.core.wire.file_requests import Upload
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer
 from bulletin.storage.sql.blob_tables import list_blobs

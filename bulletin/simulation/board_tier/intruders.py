@@ -11,15 +11,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.errors import Refusal
 from bulletin.core.log.membership import BootstrapDocument
-from bulletin.core.wire.channel_requests import CountUnread, PinPost
-from bulletin.core.wire.feed import Changes, ListChanges
-from bulletin.core.wire.file_requests import Upload
-from bulletin.core.wire.operations import Query, Write
-from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
-from bulletin.core.wire.poll_requests import CastVote
-from bulletin.core.wire.replies import TOKEN_PREFIX, LoggedIn, Posted, SettingsShown
-from bulletin.core.wire.report_requests import ListReports, ReportPost
-from bulletin.core.wire.requests import (
+from bulletin.core.operations.basics import (
     CreateChannel,
     EditPost,
     History,
@@ -31,8 +23,16 @@ from bulletin.core.wire.requests import (
     Search,
     Send,
 )
-from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
-from bulletin.core.wire.thread_requests import FollowThread, ListThreads, MarkThread, ResolveThread
+from bulletin.core.operations.channels import CountUnread, PinPost
+from bulletin.core.operations.feed import Changes, ListChanges
+from bulletin.core.operations.files import Upload
+from bulletin.core.operations.people import DeleteRecent, LinkLogin
+from bulletin.core.operations.polls import CastVote
+from bulletin.core.operations.replies import TOKEN_PREFIX, LoggedIn, Posted, SettingsShown
+from bulletin.core.operations.reports import ListReports, ReportPost
+from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.table import Query, Write
+from bulletin.core.operations.threads import FollowThread, ListThreads, MarkThread, ResolveThread
 from bulletin.simulation.board_tier.clients import (
     CHANNELS,
     GROUP_USERS,

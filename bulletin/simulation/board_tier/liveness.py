@@ -9,11 +9,11 @@ from bulletin.core.board.settings import CONTACT_RULE, POLICY, PRIVATE
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.membership import Membership
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.replies import LoggedIn
-from bulletin.core.wire.requests import ListChannels, Login
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.sso_requests import SetProvider
+from bulletin.core.operations.basics import ListChannels, Login
+from bulletin.core.operations.replies import LoggedIn
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.sso import SetProvider
+from bulletin.core.operations.table import ReadLevel
 from bulletin.simulation.board_tier.clients import CHANNELS
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer

@@ -22,9 +22,9 @@ from bulletin.core.board.settings import (
     PAUSE,
     QUIET_HOURS,
 )
-from bulletin.core.wire.channel_requests import CountReplies, PinPost, ShowThread
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.people_requests import (
+from bulletin.core.operations.basics import CreateChannel
+from bulletin.core.operations.channels import CountReplies, PinPost, ShowThread
+from bulletin.core.operations.people import (
     CreateLink,
     ListPeople,
     ResetPassword,
@@ -32,8 +32,8 @@ from bulletin.core.wire.people_requests import (
     SetUp,
     ShowAbout,
 )
-from bulletin.core.wire.requests import CreateChannel
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import Query, ReadLevel, Write
 
 LINKS_PER_KIND: Final = 3
 """All clients draw keys from a small pool, so that they race to use and revoke the same links."""

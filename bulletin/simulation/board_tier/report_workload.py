@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from random import Random
 
-from bulletin.core.wire.anonymous_requests import AskAnonymously
-from bulletin.core.wire.file_requests import Download
-from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.replies import Posted
-from bulletin.core.wire.report_requests import CloseReport, ListReports, ReportList, ReportPost
-from bulletin.core.wire.requests import EditPost, Publish, Send
+from bulletin.core.operations.anonymous import AskAnonymously
+from bulletin.core.operations.basics import EditPost, Publish, Send
+from bulletin.core.operations.files import Download
+from bulletin.core.operations.replies import Posted
+from bulletin.core.operations.reports import CloseReport, ListReports, ReportList, ReportPost
+from bulletin.core.operations.table import Query, ReadLevel, Write
 
 
 def report_request(

@@ -12,6 +12,8 @@ from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.table import Query
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.raft.write_ahead_log import LogDamaged
 from bulletin.core.reference.coordinator import Coordinator
@@ -23,9 +25,7 @@ from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
-from bulletin.core.wire.operations import Query
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
-from bulletin.core.wire.replies import Result
 from bulletin.simulation.board_tier.clients import SimulatedClient
 from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.board_tier.sso_client import fetch_simulated_keys

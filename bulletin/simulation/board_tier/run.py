@@ -6,9 +6,9 @@ from unittest.mock import patch
 from bulletin.core.client.streams import Stream
 from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import Membership
+from bulletin.core.operations.files import Upload
 from bulletin.core.server import replica
 from bulletin.core.server.blobs import inventory
-from bulletin.core.wire.file_requests import Upload
 from bulletin.core.wire.publications import Published
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.faults import BoardFaults

@@ -14,12 +14,12 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Refusal
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, index_of, position_of
 from bulletin.core.log.membership import BootstrapDocument
-from bulletin.core.wire.channel_requests import CountUnread
-from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.operations import Query
+from bulletin.core.operations.basics import Search
+from bulletin.core.operations.channels import CountUnread
+from bulletin.core.operations.feed import ListChanges
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import Query
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.requests import Search
-from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order, with_text
 from bulletin.simulation.board_tier.clients import Call

@@ -28,15 +28,15 @@ from bulletin.core.board.settings import (
     TITLE,
 )
 from bulletin.core.errors import Reason, Refusal
-from bulletin.core.wire.feed import Changes, ListChanges
-from bulletin.core.wire.operations import Query, Write
-from bulletin.core.wire.people_requests import CreateLink, RevokeLink
-from bulletin.core.wire.replies import Noted
-from bulletin.core.wire.requests import History, PasswordLogin, Publish, Search
-from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
-from bulletin.core.wire.space_replies import SpaceEntered
-from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles, SpaceChannel
-from bulletin.core.wire.trash_requests import DeleteTrashed, MoveToTrash, RestoreFromTrash
+from bulletin.core.operations.basics import History, PasswordLogin, Publish, Search
+from bulletin.core.operations.feed import Changes, ListChanges
+from bulletin.core.operations.people import CreateLink, RevokeLink
+from bulletin.core.operations.replies import Noted
+from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.space_replies import SpaceEntered
+from bulletin.core.operations.spaces import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles, SpaceChannel
+from bulletin.core.operations.table import Query, Write
+from bulletin.core.operations.trash import DeleteTrashed, MoveToTrash, RestoreFromTrash
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.simulation.board_tier.clients import GROUP_USERS, Call, SimulatedClient
 

@@ -12,19 +12,19 @@ from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.sso import TERMINAL_DEVICE
 from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.settings import ACCOUNTS, BANNED, POLICY, TOKEN
-from bulletin.core.server.auth.provider_keys import Claims, Verifier
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.people_requests import CreateLink, ResetPassword
-from bulletin.core.wire.replies import TOKEN_PREFIX, Noted
-from bulletin.core.wire.requests import Login, PasswordLogin
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.sso_requests import (
+from bulletin.core.operations.basics import Login, PasswordLogin
+from bulletin.core.operations.people import CreateLink, ResetPassword
+from bulletin.core.operations.replies import TOKEN_PREFIX, Noted
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.sso import (
     IssueTerminalToken,
     ReleaseIdentity,
     SetProvider,
     SsoLogin,
     SsoResult,
 )
+from bulletin.core.operations.table import Write
+from bulletin.core.server.auth.provider_keys import Claims, Verifier
 from bulletin.simulation.board_tier.clients import SimulatedClient
 
 STUDENTS: Final = tuple(f"estudante{number}" for number in range(2, 6))

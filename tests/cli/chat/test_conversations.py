@@ -3,7 +3,7 @@
 from bulletin.cli.chat.line_parser import complete
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.core.board.model import StreamKind
-from bulletin.core.wire.channel_requests import ListMentions
+from bulletin.core.operations.channels import ListMentions
 from bulletin.core.wire.publications import ChangeNotice, Head, write, write_heads
 from tests.cli.chat.test_unread import UnreadTestCase
 

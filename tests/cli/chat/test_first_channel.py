@@ -2,7 +2,7 @@
 
 from bulletin.cli.chat.first_channel import obvious_channel
 from bulletin.core.board.settings import ARCHIVED, PRIVATE
-from bulletin.core.wire.replies import ChannelNames
+from bulletin.core.operations.replies import ChannelNames
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
 

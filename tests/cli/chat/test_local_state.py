@@ -11,7 +11,7 @@ from bulletin.cli.chat.local_state import LocalState, OutboxEntry, ReadState
 from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import MESSAGE_BYTES_MAX
-from bulletin.core.wire.requests import CreateChannel, Publish, Send
+from bulletin.core.operations.basics import CreateChannel, Publish, Send
 
 ENTRIES = [
     OutboxEntry("ab:1", Publish("ana", "geral", "olá\nmundo")),

@@ -1,9 +1,9 @@
 """The chat keeps names and settings current with few requests."""
 
 from bulletin.cli.chat import people
-from bulletin.core.wire.people_requests import ListPeople
+from bulletin.core.operations.basics import ListUsers
+from bulletin.core.operations.people import ListPeople
 from bulletin.core.wire.publications import ChangeNotice, write
-from bulletin.core.wire.requests import ListUsers
 from tests.cli.chat.test_unread import UnreadTestCase
 
 

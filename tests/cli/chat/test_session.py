@@ -13,9 +13,9 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MIB
-from bulletin.core.wire import requests
+from bulletin.core.operations import basics as requests
+from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.wire.publications import write_post
-from bulletin.core.wire.setting_requests import ShowSettings
 from tests.support import fake_terminal
 from tests.support.fake_terminal import BROKER, PROXY, SessionTestCase
 

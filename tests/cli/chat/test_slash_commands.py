@@ -19,9 +19,9 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.client.reader import REVISION_PAUSE_SECONDS
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests, setting_requests
+from bulletin.core.operations import basics as requests, settings
+from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS
 from bulletin.core.wire.publications import ChangeNotice, Head, Presence, write
-from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import WALL_TIME
 from tests.support.fake_terminal import SessionTestCase
@@ -404,7 +404,7 @@ class ReadPositionTests(AuthenticatedTestCase):
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])
 
     def test_session_works_with_an_older_board_without_settings_or_presence(self):
-        unknown = setting_requests.ShowSettings | setting_requests.SetSetting | requests.Present
+        unknown = settings.ShowSettings | settings.SetSetting | requests.Present
         self.board.refuses = lambda request: isinstance(request, unknown) and Refusal(Code.UNKNOWN_OPERATION)
         self.begin("bia")
         self.type("/join geral", "oi", seconds=30)

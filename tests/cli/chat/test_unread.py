@@ -2,7 +2,7 @@
 
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX, INITIAL_POSTS
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.settings import SetSetting
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
 

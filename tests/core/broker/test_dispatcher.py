@@ -14,8 +14,9 @@ from bulletin.core.broker import (
 )
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, KIB, MIB, REQUEST_BYTES_MAX
-from bulletin.core.wire import broker as wire, replies, request_codec
-from bulletin.core.wire.requests import React
+from bulletin.core.operations import request_codec
+from bulletin.core.operations.basics import React
+from bulletin.core.wire import broker as wire, refusals
 from tests.support.fake_broker_peers import PREFIX, DispatcherHarness, outer_map_of, refusal_of, request_body
 
 A, B, C = b"A", b"B", b"C"
@@ -344,7 +345,7 @@ class LaterReplyTests(SynchronousTestCase):
 
     def test_client_gets_the_last_servers_error_if_all_servers_keep_answering_retry_elsewhere(self):
         """The number of attempts is bounded."""
-        refusal = replies.refuse(request_codec.read(b"{}").header, Refusal(Code.NO_LEADER), 1, 1.0)
+        refusal = refusals.refuse(request_codec.read(b"{}").header, Refusal(Code.NO_LEADER), 1, 1.0)
         attempts = self.decline(REQUEST_TIMEOUT_SECONDS + 0.2, refusal)
         self.assertEqual([reply for _, reply in self.harness.answers], [refusal])
         self.assertEqual(self.harness.counters.refused, {"sem_lider": 1})

@@ -10,15 +10,14 @@ from bulletin.core.broker import (
     RETRY_AFTER_SECONDS,
     UNREPORTED_RETRY_SECONDS,
 )
-from bulletin.core.wire import broker as wire, file_requests, operations, request_codec, requests
+from bulletin.core.operations import basics as requests, files, request_codec, table
+from bulletin.core.wire import broker as wire
 from tests.support.fake_broker_peers import WALL, DispatcherHarness, refusal_of
 
 SERVERS = b"A", b"B"
-READ = request_codec.write(
-    requests.ListUsers(operations.ReadLevel.LINEARIZABLE), clock=1, timestamp=WALL, id="1"
-)
+READ = request_codec.write(requests.ListUsers(table.ReadLevel.LINEARIZABLE), clock=1, timestamp=WALL, id="1")
 DOWNLOAD = request_codec.write(
-    file_requests.Download(operations.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
+    files.Download(table.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
 )
 WRITE = request_codec.write(requests.Publish("ana", "geral", "oi"), clock=1, timestamp=WALL, id="2")
 

@@ -11,9 +11,10 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.wire import operations, replies, request_codec, requests
-from bulletin.core.wire.replies import ChannelCreated, LoggedIn
-from bulletin.core.wire.requests import CreateChannel, Login, Publish
+from bulletin.core.operations import basics as requests, replies, request_codec, table
+from bulletin.core.operations.basics import CreateChannel, Login, Publish
+from bulletin.core.operations.replies import ChannelCreated, LoggedIn
+from bulletin.core.wire import refusals
 from tests.support.properties import given
 
 WALL = 1_700_000_000.0
@@ -45,7 +46,7 @@ class Harness:
         """Deliver a broker's reply to ``body``, or by default to the last request sent."""
         header = request_codec.read(body or self.sent[-1][1]).header
         outcome = LoggedIn(existing=False) if outcome is None else outcome
-        write = replies.refuse if isinstance(outcome, Refusal) else replies.write
+        write = refusals.refuse if isinstance(outcome, Refusal) else replies.write
         self.caller.receive(broker, [write(header, outcome, clock, WALL)])
 
     @property
@@ -326,7 +327,7 @@ class TransientRefusalTests(SynchronousTestCase):
 
 
 class OverloadTests(SynchronousTestCase):
-    READ = requests.ListUsers(operations.ReadLevel.LINEARIZABLE)
+    READ = requests.ListUsers(table.ReadLevel.LINEARIZABLE)
 
     def pause_after_overload(self, harness):
         harness.answer(Refusal(Code.OVERLOADED))

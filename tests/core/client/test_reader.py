@@ -21,6 +21,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.operations.replies import PublishedPage
 from bulletin.core.wire.publications import (
     HEADS_TOPIC,
     ChangeNotice,
@@ -31,7 +32,6 @@ from bulletin.core.wire.publications import (
     write_heads,
     write_post,
 )
-from bulletin.core.wire.replies import PublishedPage
 from tests.support.properties import given, settings
 
 WALL = 1_700_000_000.0

@@ -4,10 +4,10 @@ from collections.abc import Callable
 from itertools import count
 
 from bulletin.core.clocks import Instant
+from bulletin.core.operations.request_codec import DecodedRequest
+from bulletin.core.operations.table import Query
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
-from bulletin.core.wire.operations import Query
-from bulletin.core.wire.request_codec import DecodedRequest
 
 HEADER = Header(Dialect.SERVICE, Encoding.MSGPACK, "login")
 _numbers = count(1)

@@ -30,14 +30,14 @@ from bulletin.core.board.setting_rules import (
     internal,
 )
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations import budgets
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.replies import RESULTS, Amended
+from bulletin.core.operations.request_fields import CHANNEL, SEQ, USER
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, Write, operation
 from bulletin.core.server.request_steps import CATCH_UP
 from bulletin.core.server.writing.post_inspection import require_post
 from bulletin.core.value_class import value
-from bulletin.core.wire import budgets
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Write, operation
-from bulletin.core.wire.people_replies import About
-from bulletin.core.wire.replies import RESULTS, Amended
-from bulletin.core.wire.request_fields import CHANNEL, SEQ, USER
 from tests.core.server.case import AccountsTestCase
 
 FLAGGED, FROZEN = "marcados", "congelado"

@@ -11,6 +11,8 @@ from bulletin.core.board.commands import Command, IdScope, OperationId, decode
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.basics import History, ListUsers
+from bulletin.core.operations.replies import LoggedIn
 from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.auth.passwords import derive_at_once
 from bulletin.core.server.reporting.notices import Notices
@@ -22,8 +24,6 @@ from bulletin.core.server.requests import (
     Requests,
 )
 from bulletin.core.wire import broker
-from bulletin.core.wire.replies import LoggedIn
-from bulletin.core.wire.requests import History, ListUsers
 from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, create, login
 from tests.support.properties import given, settings

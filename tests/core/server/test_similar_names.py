@@ -5,9 +5,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.settings import MUTED, TOPIC
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.wire.operations import check_new_names
-from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.basics import CreateChannel, Login, Publish, Send
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import check_new_names
 from tests.core.board.command_builders import Driver, create, login
 
 

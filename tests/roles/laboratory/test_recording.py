@@ -9,7 +9,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.messages import AppendAccepted, AppendEntries
-from bulletin.core.wire import operations, peers, replies, request_codec
+from bulletin.core.operations import replies, request_codec, table
+from bulletin.core.wire import peers, refusals
 from bulletin.roles.laboratory.descriptions import GROUPS, Describer
 from bulletin.roles.laboratory.probe import BrokerProbe, Session
 from bulletin.roles.laboratory.timeline import GROUP_EVENTS, Timeline
@@ -43,7 +44,7 @@ class BrokerCase(SynchronousTestCase):
             posted = replies.Posted(header.id or "a", 1, replies.Receipt(7, 2, bytes(32)))
             body = replies.write(header, posted, clock, self.time)
         else:
-            body = replies.refuse(header, Refusal(refusal), clock, self.time)
+            body = refusals.refuse(header, Refusal(refusal), clock, self.time)
         self.socket._send(client, b"", body)
 
     def events(self, polled_at=inf):
@@ -78,10 +79,10 @@ class PrivacyTests(BrokerCase):
     def test_no_operation_reveals_a_field_other_than_its_sender(self):
         names = "channel dst with message password new_password invite token segredo id text value setting"
         fields = {name: f"hidden-{name}" for name in names.split()}
-        for name in (*operations.OPERATIONS_BY_NAME, "hidden-operation"):
+        for name in (*table.OPERATIONS_BY_NAME, "hidden-operation"):
             self.reply(self.request(name, clock=1, **fields), 2, Code.NO_LEADER)
         events = self.events()
-        self.assertEqual(len(events), 4 * (len(operations.OPERATIONS_BY_NAME) + 1))
+        self.assertEqual(len(events), 4 * (len(table.OPERATIONS_BY_NAME) + 1))
         self.assertNotIn("hidden", json.dumps(events))
         self.assertLessEqual(
             {event.get("operation") for event in events}, {None, "login", "users", "channels"}

@@ -4,8 +4,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.settings import INVITE_ONLY, OPEN, PAGE_URL
-from bulletin.core.wire import request_codec
-from bulletin.core.wire.people_requests import CreateLink
+from bulletin.core.operations import request_codec
+from bulletin.core.operations.people import CreateLink
 from bulletin.roles.server.configured_settings import ConfiguredSettings
 from tests.support.memory_cluster import TICK, MemoryCluster
 

@@ -17,6 +17,9 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.log.membership import Member, Membership
+from bulletin.core.operations.replies import Noted, write
+from bulletin.core.operations.request_codec import read
+from bulletin.core.operations.settings import SetSetting
 from bulletin.core.server.cluster.membership_messages import (
     ChangeVoter,
     ListServers,
@@ -25,9 +28,7 @@ from bulletin.core.server.cluster.membership_messages import (
     VoterChangeOutcome,
     VoterChangeReply,
 )
-from bulletin.core.wire.replies import Noted, refuse, write
-from bulletin.core.wire.request_codec import read
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.refusals import refuse
 from bulletin.i18n import Language, UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME

@@ -14,11 +14,11 @@ from twisted.logger import capturedLogs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.settings import OPEN
-from bulletin.core.wire.people_replies import About, LinkCreated
-from bulletin.core.wire.people_requests import CreateLink, ShowAbout
-from bulletin.core.wire.replies import Noted, write
-from bulletin.core.wire.request_codec import read
-from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.operations.people import CreateLink, ShowAbout
+from bulletin.core.operations.people_replies import About, LinkCreated
+from bulletin.core.operations.replies import Noted, write
+from bulletin.core.operations.request_codec import read
+from bulletin.core.operations.settings import SetSetting
 from bulletin.monitoring import http_client
 from bulletin.monitoring.checks.disks import check_disk
 from bulletin.roles import journald

@@ -7,7 +7,7 @@ from twisted.logger import capturedLogs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import replies, request_codec
+from bulletin.core.operations import replies, request_codec
 from bulletin.roles.supervisor.setup_link import announcement
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 

@@ -5,7 +5,7 @@ import re
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
-from bulletin.core.wire import requests
+from bulletin.core.operations import basics as requests
 from bulletin.monitoring.site import IDLE_TIMEOUT_SECONDS
 from bulletin.roles.web import streams
 from tests.support.core_backed_board import CoreBoard

@@ -3,8 +3,9 @@
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests, setting_requests
-from bulletin.core.wire.login_requests import ExtendLogin, LoginExtended
+from bulletin.core.operations import basics as requests, settings
+from bulletin.core.operations.logins import ExtendLogin, LoginExtended
+from bulletin.core.operations.replies import LoggedIn, Noted
 from bulletin.core.wire.publications import (
     ChangeNotice,
     Head,
@@ -12,7 +13,6 @@ from bulletin.core.wire.publications import (
     write,
     write_heads,
 )
-from bulletin.core.wire.replies import LoggedIn, Noted
 from bulletin.roles.web.presence import PRESENCE_TIMEOUT_SECONDS
 from tests.support.fake_board import WALL_TIME, FakeBoard
 from tests.support.fake_browser import HOST, WebTestCase
@@ -42,7 +42,7 @@ class AuthenticatingBoard(FakeBoard):
                 return LoggedIn(self.register(self.users, user), self.tokens[user])
             case ExtendLogin(user):
                 return LoginExtended(is_renewable=user != "shared")
-            case requests.Present() | setting_requests.SetSetting():
+            case requests.Present() | settings.SetSetting():
                 return Noted()
             case requests.History(_, query) if (
                 Stream(query.kind, query.stream) in self.secret and not is_authenticated

@@ -1,6 +1,6 @@
 """Tests of the header with which a page names the board that a write is meant for."""
 
-from bulletin.core.wire.feed import ListChanges
+from bulletin.core.operations.feed import ListChanges
 from bulletin.roles.web.feed import board_of
 from tests.roles.web.test_feed import FeedTestCase
 from tests.support.board_size import on_three_servers

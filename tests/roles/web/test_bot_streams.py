@@ -2,9 +2,9 @@
 
 import re
 
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.feed import ListChanges
 from bulletin.core.server.feed import query
-from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.requests import ListChannels
 from tests.roles.web.test_feed import FeedTestCase
 
 

@@ -4,9 +4,9 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.client.reader import IDLE_POLL_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.replies import ChannelNames
 from bulletin.core.wire.publications import ChangeNotice, write, write_post
-from bulletin.core.wire.replies import ChannelNames
-from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.streams import UNREAD_BYTES_MAX
 from tests.support.fake_browser import WebTestCase
 

@@ -6,10 +6,10 @@ from urllib.parse import urlencode
 
 import msgpack
 
+from bulletin.core.operations import basics as requests, request_codec
+from bulletin.core.operations.feed import ListChanges
 from bulletin.core.server.feed import journal, query, selection
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX
-from bulletin.core.wire import request_codec, requests
-from bulletin.core.wire.feed import ListChanges
 from bulletin.roles.web import feed, presence, streams
 from bulletin.roles.web.feed import CURSOR_SECONDS, IDLE_POLL_SECONDS, MERGE_SECONDS
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS

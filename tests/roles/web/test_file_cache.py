@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.client.connection import Refused
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.file_requests import Download
+from bulletin.core.operations.files import Download
 from bulletin.roles.rendering.process import PictureProcess, WorkerFailed
 from bulletin.roles.web import previews
 from bulletin.roles.web.file_access import PERMISSION_SECONDS

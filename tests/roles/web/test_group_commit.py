@@ -1,7 +1,7 @@
 """Tests that the web role sends the small writes of several visitors together."""
 
-from bulletin.core.wire import request_codec
-from bulletin.core.wire.operations import BACKGROUND_DELAY_SECONDS, Write
+from bulletin.core.operations import request_codec
+from bulletin.core.operations.table import BACKGROUND_DELAY_SECONDS, Write
 from tests.support.fake_browser import WebTestCase
 
 

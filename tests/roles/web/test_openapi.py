@@ -6,11 +6,11 @@ from urllib.parse import urlencode, urljoin
 from jsonschema import Draft202012Validator
 
 from bulletin.core.codec import pack_json
-from bulletin.core.wire.english import SETTINGS, with_english_names
+from bulletin.core.operations.english import SETTINGS, with_english_names
+from bulletin.core.operations.replies import fields_of_result
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
-from bulletin.core.wire.replies import fields_of_result
+from tests.core.operations.test_replies import RESULTS
 from tests.core.server.case import PHOTO
-from tests.core.wire.test_replies import RESULTS
 from tests.roles.web.test_feed import FeedTestCase
 
 

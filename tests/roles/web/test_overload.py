@@ -2,7 +2,7 @@
 
 from bulletin.core.client.caller import CALLS_MAX
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import operations, request_codec, requests
+from bulletin.core.operations import basics as requests, request_codec, table
 from bulletin.roles.web.visitor_connection import READS_FIRST
 from tests.roles.web.test_feed import FeedTestCase
 from tests.support.fake_browser import WebTestCase
@@ -37,7 +37,7 @@ class RefusalTests(WebTestCase):
 class PollTests(FeedTestCase):
     def test_page_gets_a_post_while_unanswered_reads_fill_the_connection_of_visitors(self):
         stream = self.open(self.ana)
-        read, answer = requests.ListUsers(operations.ReadLevel.LOCAL), self.board.answer
+        read, answer = requests.ListUsers(table.ReadLevel.LOCAL), self.board.answer
         self.board.answer = lambda body: b"" if request_codec.read(body).request == read else answer(body)
         refused = []
         for _ in range(CALLS_MAX + 1):

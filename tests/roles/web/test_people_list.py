@@ -2,7 +2,7 @@
 
 import json
 
-from bulletin.core.wire.people_requests import ListPeople
+from bulletin.core.operations.people import ListPeople
 from bulletin.roles.web import people_list
 from bulletin.roles.web.people_list import BATCH_SECONDS
 from tests.roles.web.test_feed import FeedTestCase

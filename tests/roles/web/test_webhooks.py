@@ -7,7 +7,7 @@ from twisted.internet.defer import Deferred, maybeDeferred
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MESSAGE_BYTES_MAX
-from bulletin.core.wire.webhook_requests import PublishByWebhook
+from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.roles.web import webhooks
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
 from tests.roles.web.test_slack import ALERT, JENKINS

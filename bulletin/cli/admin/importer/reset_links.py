@@ -13,8 +13,8 @@ from bulletin.cli.output import warn_of_early_expiry
 from bulletin.client.links import link_url, new_link_key
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.errors import N_
-from bulletin.core.wire.people_replies import LinkCreated
-from bulletin.core.wire.people_requests import CreateLink
+from bulletin.core.operations.people import CreateLink
+from bulletin.core.operations.people_replies import LinkCreated
 from bulletin.i18n import UserError
 
 LINK_DAYS: Final = 14

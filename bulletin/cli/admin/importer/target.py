@@ -15,12 +15,12 @@ from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.errors import N_
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
-from bulletin.core.wire.import_requests import ImportProgress, ListImports
-from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import Person
-from bulletin.core.wire.replies import ChannelNames, WebhookList
-from bulletin.core.wire.requests import ListChannels
-from bulletin.core.wire.webhook_requests import ListWebhooks
+from bulletin.core.operations.basics import ListChannels
+from bulletin.core.operations.imports import ImportProgress, ListImports
+from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.replies import ChannelNames, WebhookList
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.i18n import UserError
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE

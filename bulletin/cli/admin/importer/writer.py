@@ -14,12 +14,12 @@ from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.settings import BANNED, DISPLAY_NAME, MEMBER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
+from bulletin.core.operations.imports import ImportChannel, ImportPost, ImportUser
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import Write
 from bulletin.core.server.auth.passwords import SALT_BYTES, verifier_of
-from bulletin.core.wire.file_requests import UNKNOWN_TYPE, Attachment, Upload
-from bulletin.core.wire.import_requests import ImportChannel, ImportPost, ImportUser
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.replies import Result
-from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.i18n import UserError
 from bulletin.runtime.media_types import guess_media_type
 

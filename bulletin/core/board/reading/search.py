@@ -109,7 +109,7 @@ class SearchQuery:
     :param selection: selects the posts in another way than by their words; or None.
     :param extra_posts: the stream's number and the ``seq`` of posts that are found although they don't match.
     :param is_close: whether to rank close matches instead (:mod:`bulletin.core.board.reading.close_matches`).
-    :param only_respelled: see :class:`bulletin.core.wire.requests.SearchCloseMatches`.
+    :param only_respelled: see :class:`bulletin.core.operations.basics.SearchCloseMatches`.
     :param omits_channels: whether ``readable`` was cut to `CLOSE_CHANNELS_MAX`.
     """
 

@@ -7,9 +7,9 @@ from bulletin.core.board.handlers.accounts import LOGIN
 from bulletin.core.board.handlers.trash import owns_trashed
 from bulletin.core.board.settings import TRASHED
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.table import Credential, Write
 from bulletin.core.server.admission.traffic import sender_of
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import Credential, Write
 
 
 def full_disk_refusal(request: Request, settings: BoardSettings, time: float) -> Refusal:

@@ -16,9 +16,9 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import KIB
+from bulletin.core.operations.table import SECRETS, Query, Tariff
 from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import SECRETS, Query, Tariff
 
 UNITS_PER_SECOND: Final = 40
 BURST_SECONDS: Final = 10

@@ -8,12 +8,12 @@ from typing import Final
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
 from bulletin.core.limits import KIB
+from bulletin.core.operations.table import Write
+from bulletin.core.operations.traffic import AccountTraffic, BusiestAccounts, ListBusiest
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import check_administrator
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.fields import MessageCodec
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts, ListBusiest
 
 PERIOD_SECONDS: Final = 300.0
 """The counts cover the current period and the previous one."""

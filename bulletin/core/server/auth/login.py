@@ -20,6 +20,13 @@ from bulletin.core.board.text.invitation_codes import looks_generated
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
+from bulletin.core.operations.basics import (
+    PasswordLogin,
+)
+from bulletin.core.operations.logins import EndLogins
+from bulletin.core.operations.people import LinkLogin, ResetPassword, SetUp
+from bulletin.core.operations.replies import LoggedIn, Result
+from bulletin.core.operations.texts import normalize_secret
 from bulletin.core.server.auth.passwords import (
     SALT_BYTES,
     device_key_of,
@@ -33,13 +40,6 @@ from bulletin.core.server.auth.passwords import (
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.request_steps import CATCH_UP, Derive, LoginLane, Propose, Request
-from bulletin.core.wire.login_requests import EndLogins
-from bulletin.core.wire.people_requests import LinkLogin, ResetPassword, SetUp
-from bulletin.core.wire.replies import LoggedIn, Result
-from bulletin.core.wire.requests import (
-    PasswordLogin,
-)
-from bulletin.core.wire.texts import normalize_secret
 
 FAILED_INVITATIONS_MAX: Final = 100
 """A chosen invitation code is locked after this many wrong ones. A lecture hall's typing errors must not lock it."""

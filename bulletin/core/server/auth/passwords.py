@@ -13,8 +13,8 @@ from hmac import compare_digest
 from typing import Final
 
 from bulletin.core.board.commands import secret_hash
-from bulletin.core.wire.replies import TOKEN_PREFIX
-from bulletin.core.wire.texts import normalize_secret
+from bulletin.core.operations.replies import TOKEN_PREFIX
+from bulletin.core.operations.texts import normalize_secret
 
 SALT_BYTES: Final = 16
 TOKEN_BYTES: Final = 24

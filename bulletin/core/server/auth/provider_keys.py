@@ -11,10 +11,10 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.identity_provider import Provider
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.sso import CheckProvider, ProviderChecked
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import forbidden
 from bulletin.core.server.reporting.notices import Notices
-from bulletin.core.wire.sso_requests import CheckProvider, ProviderChecked
 
 REFRESH_SECONDS: Final = 3600
 RETRY_SECONDS: Final = 60

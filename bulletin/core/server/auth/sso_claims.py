@@ -17,10 +17,10 @@ from bulletin.core.board.text.chosen_text import check_name, is_board_voice
 from bulletin.core.board.text.email_addresses import normalize_address
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.operations.basics import Login
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import check_new_names
 from bulletin.core.server.auth.provider_keys import Claims
-from bulletin.core.wire.operations import check_new_names
-from bulletin.core.wire.requests import Login
-from bulletin.core.wire.setting_requests import SetSetting
 
 _NUMBERED_NAMES_MAX: Final = 50
 

@@ -26,6 +26,9 @@ from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.settings import INVITE_ONLY, MAY_INVITE
 from bulletin.core.board.text.chosen_text import check_label
 from bulletin.core.errors import ENGLISH, Code, Reason, Refusal
+from bulletin.core.operations.basics import PasswordLogin
+from bulletin.core.operations.replies import TOKEN_PREFIX
+from bulletin.core.operations.sso import SsoLogin, SsoResult, derive
 from bulletin.core.server.auth.login import PasswordLogins, invite_hash_for
 from bulletin.core.server.auth.provider_keys import Claims, ProviderKeys
 from bulletin.core.server.auth.sso_claims import (
@@ -44,9 +47,6 @@ from bulletin.core.server.auth.sso_claims import (
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.server.request_steps import CATCH_UP, Propose
-from bulletin.core.wire.replies import TOKEN_PREFIX
-from bulletin.core.wire.requests import PasswordLogin
-from bulletin.core.wire.sso_requests import SsoLogin, SsoResult, derive
 
 
 class SsoLogins:

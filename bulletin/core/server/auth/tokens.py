@@ -8,8 +8,8 @@ from bulletin.core.board.commands import (
     token_id,
 )
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.table import Write
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import Write
 
 
 def authenticate(request: Request, settings: BoardSettings, time: float) -> bool:

@@ -21,12 +21,12 @@ from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.settings import STORE_CLAIM
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import CATCH_UP, Request, Step, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.store.blobs import Blobs, BlobsUnavailable, SharedBlobs
-from bulletin.core.wire.replies import Noted, Result
 
 RENEWAL_SECONDS: Final = 60.0
 

@@ -8,7 +8,7 @@ from bulletin.core.board.access.permissions import is_private, is_read_restricte
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.model import StreamKind
-from bulletin.core.wire.feed import NAME_PREFIX
+from bulletin.core.operations.feed import NAME_PREFIX
 
 Audience = tuple[int, ...] | None
 """The positions of some listeners in the request, or None for all who are admitted."""

@@ -7,15 +7,15 @@ from bulletin.core.board.access.permissions import check_permission
 from bulletin.core.board.handlers.accounts import LOGIN
 from bulletin.core.board.imitations import check_shown_name
 from bulletin.core.errors import Refusal
+from bulletin.core.operations.basics import Present
+from bulletin.core.operations.bots import ListUpdates
+from bulletin.core.operations.feed import ListChanges
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.query import list_changes
 from bulletin.core.server.feed.updates import list_updates
 from bulletin.core.server.writing.publisher import Publisher
-from bulletin.core.wire.bot_requests import ListUpdates
-from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import Present
 
 
 class FeedOperations:

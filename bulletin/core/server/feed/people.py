@@ -7,10 +7,10 @@ from typing import Any, Final
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ADMINISTRATOR, ERASED, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.operations.directory import Profile
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import Change, Kind
 from bulletin.core.server.reading.people_queries import describe_person
-from bulletin.core.wire.directory_requests import Profile
 from bulletin.core.wire.fields import to_fields
 
 SMALL_BOARD_PEOPLE: Final = 300

@@ -41,6 +41,10 @@ from bulletin.core.board.subjects.reports import Accused
 from bulletin.core.codec import pack
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.feed import NAME_PREFIX, Changes, Delivery, ListChanges
+from bulletin.core.operations.table import Query, ReadLevel
+from bulletin.core.operations.threads import ThreadList, ThreadSummary
 from bulletin.core.server.feed.attention import FeedAttention
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal, Kind
@@ -49,12 +53,8 @@ from bulletin.core.server.feed.selection import select_changes
 from bulletin.core.server.reading.queries import declared_settings, shared_channel_settings
 from bulletin.core.server.reading.thread_queries import one_thread
 from bulletin.core.server.request_steps import IndexQuery, Read, Request
-from bulletin.core.wire.feed import NAME_PREFIX, Changes, Delivery, ListChanges
 from bulletin.core.wire.fields import to_fields
-from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
-from bulletin.core.wire.requests import History
-from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 
 READS_MAX: Final = 64
 """The maximum number of table reads for one reply. The streams whose posts are left out are reported as stale."""

@@ -12,12 +12,12 @@ from bulletin.core.board.reading.selections import ClockRange
 from bulletin.core.board.settings import BOT_JOINED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.bots import ListUpdates, Updates, make_cursor, split_cursor
+from bulletin.core.operations.feed import NAME_PREFIX
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.feed.audience import Listeners
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
-from bulletin.core.wire.bot_requests import ListUpdates, Updates, make_cursor, split_cursor
-from bulletin.core.wire.feed import NAME_PREFIX
-from bulletin.core.wire.operations import ReadLevel
 
 
 class _Reader:

@@ -21,14 +21,8 @@ from bulletin.core.board.settings import BOT
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.email_addresses import mailbox_of
 from bulletin.core.errors import ENGLISH, Code, Reason, Refusal
-from bulletin.core.server.auth.login import PasswordLogins
-from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
-from bulletin.core.server.features import Features, RequestContext
-from bulletin.core.server.mail.context import MailContext
-from bulletin.core.server.mail.gateway import Confirmation
-from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
-from bulletin.core.server.request_steps import CATCH_UP, Request
-from bulletin.core.wire.email_requests import (
+from bulletin.core.operations.basics import PasswordLogin
+from bulletin.core.operations.email import (
     ChangeEmailOptions,
     ConfirmEmail,
     EmailShown,
@@ -36,9 +30,15 @@ from bulletin.core.wire.email_requests import (
     ShowEmail,
     StopSummaries,
 )
-from bulletin.core.wire.mail_requests import MailState
-from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import PasswordLogin
+from bulletin.core.operations.mail import MailState
+from bulletin.core.operations.replies import Noted, Result
+from bulletin.core.server.auth.login import PasswordLogins
+from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
+from bulletin.core.server.features import Features, RequestContext
+from bulletin.core.server.mail.context import MailContext
+from bulletin.core.server.mail.gateway import Confirmation
+from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.request_steps import CATCH_UP, Request
 
 CODE_DIGITS: Final = 8
 CODE_MINUTES: Final = 30

@@ -12,14 +12,14 @@ from bulletin.core.board.settings import BOARD_NAME, PAGE_URL
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock
 from bulletin.core.errors import ENGLISH, Code, Reason, Refusal
+from bulletin.core.operations.mail import MailState
+from bulletin.core.operations.replies import Result
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.mail.gateway import Content, Mail
 from bulletin.core.server.mail.outbox import Outbox
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Propose, Read, Request, internal_request
 from bulletin.core.server.requests import REQUEST_TIMEOUT_SECONDS, Requests
-from bulletin.core.wire.mail_requests import MailState
-from bulletin.core.wire.replies import Result
 
 _KEY_BYTES: Final = 20
 

@@ -10,6 +10,15 @@ from bulletin.core.board.mail_schedule import next_time
 from bulletin.core.board.settings import EMAIL, MAIL_OWED, MAIL_ROUND, PAGE_URL
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.mail import (
+    TEST_PENDING,
+    ConfigureMail,
+    MailStatus,
+    SendSummaries,
+    SendTestMail,
+    ShowMailStatus,
+)
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.features import Features, RequestContext
@@ -23,15 +32,6 @@ from bulletin.core.server.reading.read_access import forbidden
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.mail_requests import (
-    TEST_PENDING,
-    ConfigureMail,
-    MailStatus,
-    SendSummaries,
-    SendTestMail,
-    ShowMailStatus,
-)
-from bulletin.core.wire.replies import Noted, Result
 
 
 class Mailer:

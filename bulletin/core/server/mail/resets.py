@@ -9,13 +9,13 @@ from bulletin.core.board.imitations import UserName, check_names
 from bulletin.core.board.settings import MAILED_LINK
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.email_addresses import normalize_address
+from bulletin.core.operations.email import RequestReset
+from bulletin.core.operations.mail import MailState
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.mail.context import MailContext
 from bulletin.core.server.mail.gateway import ResetOffer
 from bulletin.core.server.request_steps import NextTurn, Request, internal_request
-from bulletin.core.wire.email_requests import RequestReset
-from bulletin.core.wire.mail_requests import MailState
-from bulletin.core.wire.replies import Noted, Result
 
 
 def _users_named_by(board: BoardState, typed: str) -> list[str]:

@@ -20,6 +20,8 @@ from bulletin.core.board.handlers.mail_rounds import OPEN_MAIL_ROUND, NewRound
 from bulletin.core.board.mail_schedule import next_time
 from bulletin.core.board.mail_values import MailRound
 from bulletin.core.board.settings import MAIL_OWED, MAIL_ROUND
+from bulletin.core.operations.mail import MailState
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.dates import stable_time
 from bulletin.core.server.mail.context import MailContext
 from bulletin.core.server.mail.gateway import Delivery, Stage, Status, Summary
@@ -29,8 +31,6 @@ from bulletin.core.server.mail.selection import Selection
 from bulletin.core.server.mail.strikes import RefusedSummary, Strikes
 from bulletin.core.server.mail.summary import sections_of
 from bulletin.core.server.request_steps import CATCH_UP, NextTurn, Request, Suspend, internal_request
-from bulletin.core.wire.mail_requests import MailState
-from bulletin.core.wire.replies import Noted, Result
 
 READING_SECONDS: Final = 600.0
 

@@ -15,10 +15,10 @@ from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClockRange, Listed
 from bulletin.core.board.settings import EMAIL
+from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.mail.context import MailContext
 from bulletin.core.server.mail.marks import Marks
 from bulletin.core.server.request_steps import IndexQuery, NextTurn, Read, Request, slices
-from bulletin.core.wire.operations import ReadLevel
 
 LOOKBACK_SECONDS: Final = 3 * 86_400.0
 

@@ -10,13 +10,13 @@ from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.notifications import StoredSubscription, expired_subscriptions, is_quiet
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.dates import trusted_time
 from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import CATCH_UP, Request, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import STEP_TIMEOUT_SECONDS
-from bulletin.core.wire.replies import Noted, Result
 
 SCAN_INTERVAL_SECONDS: Final = 60.0
 

@@ -9,15 +9,15 @@ from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.settings import PUSH, VAPID_KEY
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.push import PushKey, PushTested, SendTestPush, ShowPushKey, SubscribePush
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.table import Write
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
 from bulletin.core.server.push.outbox import Push
 from bulletin.core.server.request_steps import CATCH_UP, Request, Suspend
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.operations import Write
-from bulletin.core.wire.push_requests import PushKey, PushTested, SendTestPush, ShowPushKey, SubscribePush
-from bulletin.core.wire.replies import Result
 
 REPLY_RESERVE_SECONDS: Final = 0.5
 """A test stops waiting for the push service this long before its deadline, so that the broker doesn't repeat it."""

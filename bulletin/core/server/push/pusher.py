@@ -25,6 +25,9 @@ from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Refusal
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.replies import Noted, Result
+from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.push.expired_logins import ExpiredLogins
@@ -35,9 +38,6 @@ from bulletin.core.server.push.payload import conversation_of
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import NextTurn, Read, Request, internal_request, slices
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.operations import Query, ReadLevel
-from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import History
 
 DELAY_SECONDS: Final = 5.0
 """The time that a user has to read a post before it is pushed. It is also the least time between a stream's rounds."""

@@ -15,14 +15,14 @@ from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import ByAuthors
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_BYTES_MAX
+from bulletin.core.operations.channels import ListLeftPosts
+from bulletin.core.operations.erasure import ListUserData, ListUserPosts, UserData, UserPosts
 from bulletin.core.server.reading.erased_conversation import (
     mask_receiver,
 )
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.store.records import post_key
-from bulletin.core.wire.channel_requests import ListLeftPosts
-from bulletin.core.wire.erasure_requests import ListUserData, ListUserPosts, UserData, UserPosts
 
 ENTRIES_PER_PAGE: Final = 2000
 

@@ -6,9 +6,9 @@ from typing import Final
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.settings import BOT, TOKEN
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.operations.bots import Bot, BotList, ListBots
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.bot_requests import Bot, BotList, ListBots
 
 BOTS_PER_PAGE: Final = 500
 

@@ -18,10 +18,8 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.server.reading.read_access import Askers, resolves
-from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.channel_replies import MentionReport
-from bulletin.core.wire.channel_requests import (
+from bulletin.core.operations.channel_replies import MentionReport
+from bulletin.core.operations.channels import (
     ChannelQuery,
     CheckMentions,
     CountReplies,
@@ -29,6 +27,8 @@ from bulletin.core.wire.channel_requests import (
     ListPins,
     ShowThread,
 )
+from bulletin.core.server.reading.read_access import Askers, resolves
+from bulletin.core.server.request_steps import Request
 
 COUNTED_MAX: Final = 1000
 """The maximum number of threads, of unread mentions, and of channels with unread posts in one reply."""

@@ -1,4 +1,4 @@
-"""Resolves the queries in :mod:`bulletin.core.wire.contact_requests`."""
+"""Resolves the queries in :mod:`bulletin.core.operations.contact`."""
 
 from typing import Final
 
@@ -9,15 +9,15 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CONTACT_EVERYBODY, PRIVATE, SPACE_TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.reading.read_access import Askers, check_channel, forbidden, resolves
-from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.contact_requests import (
+from bulletin.core.operations.contact import (
     CheckContact,
     ContactChecked,
     ContactPreview,
     PreviewContact,
     Unsupervised,
 )
+from bulletin.core.server.reading.read_access import Askers, check_channel, forbidden, resolves
+from bulletin.core.server.request_steps import Request
 
 UNSUPERVISED_PER_PAGE: Final = 500
 

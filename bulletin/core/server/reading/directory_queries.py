@@ -1,4 +1,4 @@
-"""Resolves the queries in :mod:`bulletin.core.wire.directory_requests`."""
+"""Resolves the queries in :mod:`bulletin.core.operations.directory`."""
 
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
@@ -20,13 +20,7 @@ from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.reading.erased_conversation import (
-    has_erased_conversation,
-)
-from bulletin.core.server.reading.people_queries import describe_person
-from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
-from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.directory_requests import (
+from bulletin.core.operations.directory import (
     CLASS_LIST_BYTES_MAX,
     ClassListEntry,
     ClassListRead,
@@ -37,6 +31,12 @@ from bulletin.core.wire.directory_requests import (
     Profile,
     ReadClassList,
 )
+from bulletin.core.server.reading.erased_conversation import (
+    has_erased_conversation,
+)
+from bulletin.core.server.reading.people_queries import describe_person
+from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
+from bulletin.core.server.request_steps import Request
 
 NEIGHBOURS_MAX: Final = 2000
 """Completion prefers at most this many of the people near a user."""

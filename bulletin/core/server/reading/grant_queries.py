@@ -4,9 +4,9 @@ from bulletin.core.board.access.grants import grants_of
 from bulletin.core.board.access.identities import can_log_in_with_password, linked_identity
 from bulletin.core.board.settings import LINKED_IDENTITY
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.operations.logins import GRANTS_LISTED_MAX, Grant, GrantList, ListGrants
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.login_requests import GRANTS_LISTED_MAX, Grant, GrantList, ListGrants
 
 
 @resolves(ListGrants, Askers.MEMBERS)

@@ -13,6 +13,7 @@ from bulletin.core.board.settings import MEMBER, NOTIFY_NONE, THREADED
 from bulletin.core.board.staff_posts import staff_history
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.operations.home import Home, Question, QuestionChannel, ShowHome
 from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
 from bulletin.core.server.reading.thread_queries import (
     moderators_of,
@@ -21,7 +22,6 @@ from bulletin.core.server.reading.thread_queries import (
 )
 from bulletin.core.server.reading.unread_queries import announcements_state
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.home_requests import Home, Question, QuestionChannel, ShowHome
 
 
 def _spaces_by_channel(settings: BoardSettings, user: str) -> dict[str, str]:

@@ -1,11 +1,11 @@
-"""Resolves the query in :mod:`bulletin.core.wire.import_requests`."""
+"""Resolves the query in :mod:`bulletin.core.operations.imports`."""
 
 from bulletin.core.board.handlers.imports import imported_count
 from bulletin.core.board.settings import ERASED, IMPORTED_CHANNEL, IMPORTED_USER
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.operations.imports import ImportProgress, ListImports
 from bulletin.core.server.reading.read_access import Askers, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.import_requests import ImportProgress, ListImports
 
 
 @resolves(ListImports, Askers.OPERATOR)

@@ -1,4 +1,4 @@
-"""Resolves the queries in :mod:`bulletin.core.wire.people_requests`."""
+"""Resolves the queries in :mod:`bulletin.core.operations.people`."""
 
 from typing import Final
 
@@ -30,11 +30,19 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB
+from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
+from bulletin.core.operations.people import CheckLink, ListLinks, ListPeople, ShowAbout
+from bulletin.core.operations.people_replies import (
+    About,
+    ClaimedName,
+    Link,
+    LinkChecked,
+    LinkList,
+    People,
+    Person,
+)
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.account_requests import Account, AccountList, ListAccounts
-from bulletin.core.wire.people_replies import About, ClaimedName, Link, LinkChecked, LinkList, People, Person
-from bulletin.core.wire.people_requests import CheckLink, ListLinks, ListPeople, ShowAbout
 
 PEOPLE_BYTES_PER_PAGE: Final = 64 * KIB
 PEOPLE_PER_PAGE: Final = 1000

@@ -77,6 +77,21 @@ from bulletin.core.board.streams import NAME_OVERHEAD_BYTES
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB, LIST_BYTES_MAX, NAME_BYTES_MAX
+from bulletin.core.operations.basics import History, ListChannels, ListUsers, Search, SearchCloseMatches
+from bulletin.core.operations.files import Download
+from bulletin.core.operations.replies import (
+    ChannelNames,
+    FileRead,
+    Noted,
+    Result,
+    SettingsShown,
+    UserNames,
+    Webhook,
+    WebhookList,
+)
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import Query
+from bulletin.core.operations.webhooks import CheckWebhook, ListWebhooks
 from bulletin.core.server.reading.erased_conversation import (
     erased_receivers,
     has_erased_conversation,
@@ -94,21 +109,6 @@ from bulletin.core.server.reading.search_filters import extract_filters
 from bulletin.core.server.reading.sso_queries import own_sso_settings
 from bulletin.core.server.request_steps import IndexQuery, Request
 from bulletin.core.wire.envelope import Encoding
-from bulletin.core.wire.file_requests import Download
-from bulletin.core.wire.operations import Query
-from bulletin.core.wire.replies import (
-    ChannelNames,
-    FileRead,
-    Noted,
-    Result,
-    SettingsShown,
-    UserNames,
-    Webhook,
-    WebhookList,
-)
-from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search, SearchCloseMatches
-from bulletin.core.wire.setting_requests import ShowSettings
-from bulletin.core.wire.webhook_requests import CheckWebhook, ListWebhooks
 
 BRIEF_ROLES_MAX: Final = 300
 """Above this number of roles, a channel's brief settings name only its owners and moderators."""

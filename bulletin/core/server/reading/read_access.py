@@ -13,9 +13,9 @@ from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.replies import Result
+from bulletin.core.operations.table import Query
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import Query
-from bulletin.core.wire.replies import Result
 
 TableQuery = PageQuery | SearchQuery
 """A query that cannot be answered from memory and must be run against the database."""

@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from typing import Final, Generic, TypeVar
 
 from bulletin.core.fair_queue import FairQueue
+from bulletin.core.operations.feed import ListChanges
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.feed import ListChanges
 
 WINDOW_TICKS: Final = round(0.5 / TICK_SECONDS)
 """A queue that has not been empty for this long keeps only as many reads as it has served in that time.

@@ -44,6 +44,21 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
+from bulletin.core.operations.basics import History, Search
+from bulletin.core.operations.channel_replies import UnreadChannels
+from bulletin.core.operations.channels import ListFiles, ListLeftPosts, ListMentions, ListPins, ShowThread
+from bulletin.core.operations.directory import ReadClassList
+from bulletin.core.operations.erasure import ListUserPosts
+from bulletin.core.operations.feed import ListChanges
+from bulletin.core.operations.files import Download
+from bulletin.core.operations.people import ListPeople
+from bulletin.core.operations.replies import (
+    FileRead,
+    PublishedPage,
+    Result,
+)
+from bulletin.core.operations.table import Query, ReadLevel
+from bulletin.core.operations.threads import ListThreads, ListUnanswered
 from bulletin.core.server.reading import (
     bot_queries,  # noqa: F401 - they declare resolvers
     channel_queries,  # noqa: F401 - they declare resolvers
@@ -69,21 +84,6 @@ from bulletin.core.server.reading.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.reading.thread_queries import thread_list
 from bulletin.core.server.reading.unread_queries import count_reply, unread_reply
 from bulletin.core.server.request_steps import Read, Request
-from bulletin.core.wire.channel_replies import UnreadChannels
-from bulletin.core.wire.channel_requests import ListFiles, ListLeftPosts, ListMentions, ListPins, ShowThread
-from bulletin.core.wire.directory_requests import ReadClassList
-from bulletin.core.wire.erasure_requests import ListUserPosts
-from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.file_requests import Download
-from bulletin.core.wire.operations import Query, ReadLevel
-from bulletin.core.wire.people_requests import ListPeople
-from bulletin.core.wire.replies import (
-    FileRead,
-    PublishedPage,
-    Result,
-)
-from bulletin.core.wire.requests import History, Search
-from bulletin.core.wire.thread_requests import ListThreads, ListUnanswered
 
 _QUERIES_WITH_SUMMARIES: Final = (
     History,

@@ -8,9 +8,9 @@ from bulletin.core.board.model import post_key
 from bulletin.core.board.settings import MEMBER, REACTION, READ_POSITION, RECEIPTS_FROM, THREAD_READ
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.receipts import SeenBy, ShowSeenBy
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.receipt_requests import SeenBy, ShowSeenBy
 
 
 @resolves(ShowSeenBy, Askers.CHANNEL_READERS)

@@ -12,9 +12,7 @@ from bulletin.core.board.settings import SPACE_TITLE, TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.subjects.reports import KeptReport, OpenReport
 from bulletin.core.limits import KIB
-from bulletin.core.server.reading.read_access import Askers, check_channel, forbidden, resolves
-from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.report_requests import (
+from bulletin.core.operations.reports import (
     CheckReport,
     ListKeptReports,
     ListReports,
@@ -22,6 +20,8 @@ from bulletin.core.wire.report_requests import (
     ReportAudience,
     ReportList,
 )
+from bulletin.core.server.reading.read_access import Askers, check_channel, forbidden, resolves
+from bulletin.core.server.request_steps import Request
 
 NAMED_REVIEWERS_MAX: Final = 10
 

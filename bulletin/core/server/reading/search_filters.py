@@ -21,9 +21,9 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.operations.basics import Search
 from bulletin.core.server.reading.search_dates import DateFilters, user_zone
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.requests import Search
 
 FILTERS_MAX: Final = 8
 """Further filters in one search are treated as ordinary words."""

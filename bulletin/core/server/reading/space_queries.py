@@ -29,22 +29,22 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
-from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
-from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.english import VALUES
-from bulletin.core.wire.space_replies import (
+from bulletin.core.operations.english import VALUES
+from bulletin.core.operations.space_replies import (
     MovePreview,
     Space,
     SpaceList,
     SpaceMembers,
 )
-from bulletin.core.wire.space_requests import (
+from bulletin.core.operations.spaces import (
     SPACES_PER_PAGE,
     CheckMove,
     ListSpaceMembers,
     ListSpaces,
     channels_in,
 )
+from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
+from bulletin.core.server.request_steps import Request
 
 TEACHERS_NAMED_MAX: Final = 10
 

@@ -1,4 +1,4 @@
-"""Resolves the queries in :mod:`bulletin.core.wire.sso_requests`."""
+"""Resolves the queries in :mod:`bulletin.core.operations.sso`."""
 
 from typing import Any, Final
 
@@ -8,9 +8,9 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import PAGE_URL, PROVIDER
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import KIB
+from bulletin.core.operations.sso import ListUnlinked, ProviderShown, ShowProvider, UnlinkedAccounts
 from bulletin.core.server.reading.read_access import Askers, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.sso_requests import ListUnlinked, ProviderShown, ShowProvider, UnlinkedAccounts
 
 NAME_BYTES_PER_PAGE: Final = 16 * KIB
 

@@ -1,4 +1,4 @@
-"""Resolves the query in :mod:`bulletin.core.wire.teacher_requests`."""
+"""Resolves the query in :mod:`bulletin.core.operations.teachers`."""
 
 from heapq import nsmallest
 from itertools import filterfalse
@@ -6,9 +6,9 @@ from typing import Final
 
 from bulletin.core.board.settings import MAY_INVITE, OWNER
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.operations.teachers import ListTeachers, TeacherList, TeacherOrOwner
 from bulletin.core.server.reading.read_access import Askers, check_administrator, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.teacher_requests import ListTeachers, TeacherList, TeacherOrOwner
 
 TEACHERS_PER_PAGE: Final = 200
 SPACES_NAMED_MAX: Final = 3

@@ -13,11 +13,11 @@ from bulletin.core.board.settings import BOT, MEMBER, RESOLVED, WAITING
 from bulletin.core.board.staff_posts import staff_history
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.operations.channels import ChannelQuery
+from bulletin.core.operations.table import Query
+from bulletin.core.operations.threads import ListThreads, ListUnanswered, ThreadList, ThreadSummary
 from bulletin.core.server.reading.read_access import Askers, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.channel_requests import ChannelQuery
-from bulletin.core.wire.operations import Query
-from bulletin.core.wire.thread_requests import ListThreads, ListUnanswered, ThreadList, ThreadSummary
 
 PARTICIPANTS_LISTED_MAX: Final = 5
 

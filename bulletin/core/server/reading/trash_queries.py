@@ -12,9 +12,9 @@ from bulletin.core.board.handlers.trash import TRASH_SECONDS, owns_trashed
 from bulletin.core.board.settings import KEEP_DAYS, SPACE_TITLE, TITLE, TRASHED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.operations.trash import TRASHED_PER_PAGE, ListTrash, TrashedItem, TrashList
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.trash_requests import TRASHED_PER_PAGE, ListTrash, TrashedItem, TrashList
 
 
 @resolves(ListTrash, Askers.MEMBERS)

@@ -43,6 +43,9 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.channel_replies import ConversationState, ReplyCounts, Unread, UnreadChannels
+from bulletin.core.operations.channels import POSITION_LINE, CountReplies, CountUnread, ListMentions
+from bulletin.core.operations.replies import Reply
 from bulletin.core.server.reading.channel_queries import COUNTED_MAX
 from bulletin.core.server.reading.erased_conversation import (
     erased_receivers,
@@ -50,9 +53,6 @@ from bulletin.core.server.reading.erased_conversation import (
 )
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.channel_replies import ConversationState, ReplyCounts, Unread, UnreadChannels
-from bulletin.core.wire.channel_requests import POSITION_LINE, CountReplies, CountUnread, ListMentions
-from bulletin.core.wire.replies import Reply
 
 UNCOUNTED_CHANNELS_MAX: Final = 100
 UNCOUNTED_DEPTH: Final = 1000

@@ -22,14 +22,14 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.subjects.audit import BY_ADMINISTRATOR, CLOCK_DIGITS
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations import english
+from bulletin.core.operations.logins import ListLockouts, Lockout, LockoutList
+from bulletin.core.operations.replies import LoggedIn, Result
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.reading.read_access import check_administrator
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire import english
 from bulletin.core.wire.envelope import Dialect
-from bulletin.core.wire.login_requests import ListLockouts, Lockout, LockoutList
-from bulletin.core.wire.replies import LoggedIn, Result
 
 WINDOW_SECONDS: Final = 60.0
 

@@ -9,11 +9,11 @@ import attrs
 from bulletin.core.clocks import LamportClock
 from bulletin.core.log.interface import Entry
 from bulletin.core.log.messages import AppendEntries
+from bulletin.core.operations.request_codec import DecodedRequest
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.server.reporting.notices import Notices
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from bulletin.core.wire.peers import Frame
 from bulletin.core.wire.reference import Adjustment
-from bulletin.core.wire.request_codec import DecodedRequest
 
 
 @attrs.frozen

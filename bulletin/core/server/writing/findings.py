@@ -17,8 +17,8 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import OPEN
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.mentions import find_mentions
+from bulletin.core.operations.table import Write
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import Write
 
 UNCHECKED_TEXT_MAX: Final = 200
 """A longer text is left out of the log if its command will be refused. Shorter ones aren't worth a check."""

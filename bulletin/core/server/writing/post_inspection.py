@@ -16,12 +16,12 @@ from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ReceivedSince
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations.basics import EditPost, History
+from bulletin.core.operations.people import DeleteRecent
+from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, UNGUESSABLE_LENGTH, Throttle
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
-from bulletin.core.wire.operations import Query, ReadLevel
-from bulletin.core.wire.people_requests import DeleteRecent
-from bulletin.core.wire.requests import EditPost, History
 
 SECRET_VALID_SECONDS: Final = 600.0
 """For how long after posting the author can edit or delete a post with the post's secret, without a login."""

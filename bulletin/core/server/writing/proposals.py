@@ -18,12 +18,12 @@ from bulletin.core.log.interface import (
     encode_batch,
     split_batch,
 )
+from bulletin.core.operations.request_codec import result_of
+from bulletin.core.operations.table import Write
 from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.writing.publisher import Publisher
-from bulletin.core.wire.operations import Write
 from bulletin.core.wire.publications import Head
-from bulletin.core.wire.request_codec import result_of
 
 ENTRY_BYTES_MAX: Final = 128 * KIB
 """The maximum total size of the commands that are batched into one entry."""

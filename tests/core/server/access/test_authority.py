@@ -7,9 +7,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.operations.basics import CreateChannel, Login, Publish, React
+from bulletin.core.operations.table import check_new_names
 from bulletin.core.server.push.payload import BADGE, post_payload
-from bulletin.core.wire.operations import check_new_names
-from bulletin.core.wire.requests import CreateChannel, Login, Publish, React
 from tests.core.board.command_builders import Driver, create, login, publish
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.set_up_case import SETUP, SETUP_KEY, SetUpBoardTestCase

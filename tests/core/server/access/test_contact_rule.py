@@ -5,8 +5,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.setting_rules import Writer
 from bulletin.core.board.settings import RULES
 from bulletin.core.errors import Reason
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, WRITE_NAMES
 from bulletin.core.server.reading import contact_queries
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, WRITE_NAMES
 from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard, Request
 from tests.generated.script import key
 

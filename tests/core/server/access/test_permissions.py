@@ -7,7 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import RULES
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME, WRITE_NAMES
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, WRITE_NAMES
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.support.id_tokens import ISSUER, PROVIDER

@@ -2,7 +2,7 @@
 
 from base64 import b64encode
 
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from tests.core.server.case import PHOTO, PLAN
 from tests.core.server.set_up_case import SetUpBoardTestCase
 

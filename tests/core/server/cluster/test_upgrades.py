@@ -5,10 +5,10 @@ import attrs
 from bulletin.core.board.settings import RULES, TOPIC
 from bulletin.core.errors import Reason
 from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.operations.basics import ListUsers
 from bulletin.core.server import replica
 from bulletin.core.server.cluster.membership import LEARNER_REMOVAL_SECONDS
 from bulletin.core.server.cluster.membership_messages import FinishUpgrade
-from bulletin.core.wire.requests import ListUsers
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import MemoryCluster
 

@@ -3,9 +3,9 @@
 import json
 
 from bulletin.core.board.commands import token_id
+from bulletin.core.operations import budgets
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.server.admission.traffic import PERIOD_SECONDS
-from bulletin.core.wire import budgets
-from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from tests.core.server.case import PHOTO, PLAN
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.core.server.set_up_case import SETUP, SETUP_KEY, SetUpBoardTestCase

@@ -4,12 +4,12 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.basics import History, ListChannels, ListUsers
+from bulletin.core.operations.replies import ChannelNames, Result, UserNames
+from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.server.reading import reads as module
 from bulletin.core.server.reading.reads import READ_BATCH_MAX, Reads
 from bulletin.core.server.request_steps import Read, Request
-from bulletin.core.wire.operations import Query, ReadLevel
-from bulletin.core.wire.replies import ChannelNames, Result, UserNames
-from bulletin.core.wire.requests import History, ListChannels, ListUsers
 from tests.core.board.command_builders import Driver, create, login
 from tests.core.server.fakes import FakeLog, at, request
 

@@ -1,0 +1,272 @@
+"""The requests about people: setup, invitations, password resets, group conversations and bulk deletion."""
+
+import re
+from collections.abc import Iterable, Sequence
+from typing import Annotated, Final
+
+from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversations, joining
+from bulletin.core.board.imitations import ChannelName, NameUse, UserName
+from bulletin.core.board.outcome import Answer, Outcome
+from bulletin.core.board.results import Batch, InChannel
+from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, JOIN_LINK, POLICY, RULES, TEACHER_LINK
+from bulletin.core.board.state import BoardState
+from bulletin.core.board.text import validation
+from bulletin.core.board.text.chosen_text import check_label
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.operations import budgets
+from bulletin.core.operations.people_replies import (
+    About,
+    GroupOpened,
+    LinkChecked,
+    LinkCreated,
+    LinkList,
+    People,
+    PostsDeleted,
+)
+from bulletin.core.operations.replies import LoggedIn, Noted, Reply
+from bulletin.core.operations.request_fields import (
+    CAREFUL,
+    OPTIONAL_USER,
+    SHARED,
+    USER,
+    WHICH,
+    is_true,
+    number_field,
+)
+from bulletin.core.operations.table import Credential, Query, Tariff, Write, operation
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, string
+
+FIRST_CHANNEL: Final = "geral"
+"""The channel that the founder gets if the setup names none."""
+
+LINK_DAYS_MAX: Final = 365
+
+_LINK_KEY: Final = re.compile("[A-Za-z0-9_-]{22,128}")
+
+
+def _new_key(raw: object, field: str) -> str:
+    """Validate a new link's key, which must be URL-safe and too long to guess."""
+    key = string(raw, field)
+    if _LINK_KEY.fullmatch(key) is None:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
+    return key
+
+
+_KEY: Final = Field("chave key", validation.secret)
+_SPACE: Final = Field("espaco space", validation.name, "")
+_PASSWORD: Final = Field("senha password", validation.secret)
+_DEVICE: Final = Field("aparelho device", validation.name, "")
+
+
+# The board and its people.
+
+
+@operation("sobre", "about", result=About, budget=budgets.LOOKUP)
+@value
+class ShowAbout(Query):
+    """A request for the board's name and policy (over HTTP also in English, as ``access``). It needs no login, even on an invite-only board."""
+
+    tariff = Tariff.FREE
+
+
+@operation("listar pessoas", "people", result=People, budget=budgets.NAMES)
+@value
+class ListPeople(Query):
+    """A request for the users with their details: only ``which``, or one page after the name ``after``."""
+
+    user: Annotated[str, OPTIONAL_USER] = ""
+    which: Annotated[str, WHICH] = ""
+    after: Annotated[str | None, Field("desde since", validation.name, None)] = None
+
+
+@operation("abrir grupo", "group", result=GroupOpened, budget=budgets.WRITE)
+@value
+class OpenGroup(Write):
+    """A request for the group conversation of the user and these others. It is created unless it exists."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    members: Annotated[tuple[str, ...], Field("membros members", list_of(validation.name))]
+
+    def draft(self) -> Draft:
+        return group_conversations.OPEN_GROUP.draft(
+            "", group_conversations.GroupMembers(sorted(set(self.members)))
+        )
+
+    def result(self, answer: Answer, board: BoardState) -> Reply:
+        group = InChannel.of(answer)
+        return GroupOpened(group.name(board), group.existed)
+
+
+@operation("apagar recentes", "delete_recent", result=PostsDeleted, budget=budgets.BATCH)
+@value
+class DeleteRecent(Write):
+    """A request to delete the next batch of somebody's channel posts and reactions of the last day. ``everything`` adds their private messages and new channels."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    author: Annotated[str, Field("qual which", validation.name)]
+    everything: Annotated[bool, Field("tudo everything", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return 19 if self.everything else self.operation.first_level
+
+    def draft(self) -> Draft:
+        return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
+
+    def result(self, answer: Answer, _board: BoardState) -> Reply:
+        batch = Batch.of(answer)
+        return PostsDeleted(batch.count, batch.has_more)
+
+    def changed_posts(self, outcome: Outcome, board: BoardState) -> Sequence[tuple[str, int]]:
+        return board.edited_posts(outcome.rows)
+
+    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
+        return []
+
+
+# Links.
+
+
+def _read_new_link(fields: Fields) -> "CreateLink":
+    request = from_fields(CreateLink, fields)
+    if request.kind is LinkKind.RESET and not request.which:
+        WHICH.refuse_missing(fields)
+    if request.kind is LinkKind.JOIN and not request.space:
+        _SPACE.refuse_missing(fields)
+    if request.for_teacher and request.kind is not LinkKind.INVITE:
+        raise Refusal(Code.INVALID_FIELD, "professor", Reason.UNKNOWN_VALUE)
+    return request
+
+
+@operation("criar link", "create_link", result=LinkCreated, budget=budgets.WRITE, read=_read_new_link)
+@value
+class CreateLink(Write):
+    """A request to create a setup, invitation, reset or join link.
+
+    :param key: the link's secret. The client chooses it, so that a retry creates no second link.
+    :param which: the user whose password a reset link resets.
+    :param days: for how long the link is valid; None for the default of its kind.
+    :param space: the space that a join link joins.
+    :param replaces: whether that space's other links are revoked.
+    :param for_teacher: whether an invitation makes one person a teacher; see ``accept_invitation``.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    kind: Annotated[LinkKind, Field("tipo kind", OneOf(LinkKind), pack=str)]
+    key: Annotated[str, Field("chave key", _new_key)]
+    which: Annotated[str, WHICH] = ""
+    days: Annotated[int | None, number_field("dias days", 1, LINK_DAYS_MAX)] = None
+    space: Annotated[str, _SPACE] = ""
+    replaces: Annotated[bool, Field("substitui replace", is_true, default=False)] = False
+    for_teacher: Annotated[bool, Field("professor teacher", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        if self.for_teacher:
+            return RULES[TEACHER_LINK].first_level
+        return RULES[JOIN_LINK].first_level if self.kind is LinkKind.JOIN else self.operation.first_level
+
+    def result(self, _answer: Answer, _board: BoardState) -> Reply:
+        return LinkCreated(token_id(self.key))
+
+    def draft(self) -> Draft:
+        user, days = self.which if self.kind is LinkKind.RESET else "", self.days or DEFAULT_DAYS[self.kind]
+        if self.kind is LinkKind.JOIN:
+            change = joining.JoinLinkChange(token_id(self.key), days, self.replaces)
+            return joining.CHANGE_JOIN_LINK.draft(self.space, change)
+        return accounts.CHANGE_LINK.draft(
+            "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days, self.for_teacher)
+        )
+
+    def names(self) -> Sequence[NameUse]:
+        if self.space:
+            return [ChannelName(self.space, "espaco")]
+        return [UserName(self.which, "qual")] if self.which else []
+
+
+@operation("listar links", "links", result=LinkList, budget=budgets.NAMES)
+@value
+class ListLinks(Query):
+    """A request for the board's valid links, or for a space's unexpired join links."""
+
+    user: Annotated[str, OPTIONAL_USER] = ""
+    space: Annotated[str, _SPACE] = ""
+
+
+@operation("revogar link", "revoke_link", result=Noted, budget=budgets.WRITE)
+@value
+class RevokeLink(Write):
+    """A request to revoke a link by its id. A join link needs its ``space``."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    link: Annotated[str, Field("link", validation.name)]
+    space: Annotated[str, _SPACE] = ""
+
+    def first_level(self) -> int:
+        return RULES[JOIN_LINK].first_level if self.space else self.operation.first_level
+
+    def draft(self) -> Draft:
+        if self.space:
+            return joining.CHANGE_JOIN_LINK.draft(self.space, joining.JoinLinkChange(self.link))
+        return accounts.CHANGE_LINK.draft("", accounts.LinkChange(self.link))
+
+
+@operation("ver link", "check_link", result=LinkChecked, budget=budgets.LOOKUP, safe=False)
+@value
+class CheckLink(Query):
+    """A request for what a link does, without using it. It needs no login."""
+
+    tariff = Tariff.FREE
+
+    key: Annotated[str, _KEY]
+
+
+@value
+class LinkLogin(Write):
+    """Base class of the password logins that use up a link."""
+
+    credential = Credential.LINK
+
+    user: Annotated[str, USER]
+    key: Annotated[str, _KEY]
+    password: Annotated[str, _PASSWORD]
+    device: Annotated[str, _DEVICE]
+
+    def check_texts(self, _board: BoardState) -> Refusal | None:
+        return check_label(self.device, "aparelho")
+
+
+@operation("redefinir senha", "reset_password", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
+@value
+class ResetPassword(LinkLogin):
+    """A request to replace a forgotten password with ``password``, which ends all other logins."""
+
+    shared: Annotated[bool, SHARED] = False
+
+
+@operation("configurar", "setup", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
+@value
+class SetUp(LinkLogin):
+    """A request to become the board's founder. If the name has a password, ``password`` must be that one.
+
+    :param channel: the channel that the founder will own. It is created unless it exists.
+    :param channel_policy: the public channels that members may create, or empty to leave that as it is.
+    """
+
+    board_name: Annotated[str, Field("nome board_name", RULES[BOARD_NAME].values.check)]
+    policy: Annotated[str, Field("politica policy", RULES[POLICY].values.check)]
+    channel: Annotated[str, Field("canal channel", validation.writable_name, FIRST_CHANNEL)] = FIRST_CHANNEL
+    careful: Annotated[bool, CAREFUL] = False
+    channel_policy: Annotated[
+        str, Field("criar_canais channel_policy", RULES[CHANNEL_POLICY].values.check, "")
+    ] = ""
+    shared: Annotated[bool, SHARED] = False
+
+    def names(self) -> Sequence[NameUse]:
+        return [
+            UserName(self.user, "user", may_create=True),
+            ChannelName(self.channel, "canal", may_create=True),
+        ]

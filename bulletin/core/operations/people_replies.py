@@ -1,0 +1,185 @@
+"""The results of the operations in :mod:`bulletin.core.operations.people`."""
+
+from typing import Annotated, Any, Final
+
+from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.text import validation
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.operations.replies import Reply
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import (
+    FLAG,
+    Field,
+    Integer,
+    OneOf,
+    Real,
+    list_of,
+    object_of,
+    string,
+    to_fields,
+)
+
+ENGLISH_POLICIES: Final = {"aberto": "open", "contas": "accounts", "convite": "invite"}
+
+_COUNT: Final = Integer(0, CLOCK_MAX)
+_TIME: Final = Real(-1e18, 1e18)
+_KIND: Final = Field("tipo kind", OneOf(LinkKind), pack=str)
+_CREATES_ACCOUNTS: Final = Field("cria_contas creates_accounts", FLAG, default=False)
+_FOR_TEACHER: Final = Field("professor teacher", FLAG, default=False)
+_EXPIRES: Final = Field("ate expires", _TIME)
+
+
+def _optional_name(names: str) -> Field:
+    return Field(names, validation.name, "", always=True)
+
+
+def objects_field(names: str, cls: type, **options: Any) -> Field:
+    return Field(
+        names,
+        list_of(object_of(cls)),
+        pack=lambda items: [to_fields(item, aliases=True) for item in items],
+        **options,
+    )
+
+
+@value
+class About(Reply):
+    """The public metadata of a board. ``name`` is empty until an administrator sets it.
+
+    :param sso: the name of its single sign-on provider, or empty.
+    :param page_url: the URL of its web UI, or empty if that is not set or the server is older than 1.1.
+    :param has_mail: whether e-mail is switched on.
+    :param privacy_url: the URL of the institution's privacy notice, or empty.
+    """
+
+    name: Annotated[str, _optional_name("nome name")]
+    policy: Annotated[str, Field("politica policy", validation.name)]
+    has_administrator: Annotated[bool, Field("administrado has_administrator", FLAG)]
+    sso: Annotated[str, Field("sso", validation.name, "")] = ""
+    is_sso_required: Annotated[bool, Field("sso_required", FLAG, default=False)] = False
+    page_url: Annotated[str, Field("pagina page_url", string, "")] = ""
+    privacy_url: Annotated[str, Field("privacidade privacy_url", string, "")] = ""
+    has_mail: Annotated[bool, Field("correio mail", FLAG, default=False)] = False
+
+    @property
+    def access(self) -> str:
+        """The policy in English: ``open``, ``accounts`` or ``invite``."""
+        return ENGLISH_POLICIES.get(self.policy, self.policy)
+
+
+@value
+class Person:
+    """One user in a list of people.
+
+    :param display_name: empty if the user has not chosen one.
+    :param muted_until: when the user's mute on the whole board ends, in seconds since the epoch; or 0.
+    :param owner: the owner of a bot, or empty for a person.
+    :param may_invite: whether an administrator has made the user a teacher, whose join links create accounts.
+    """
+
+    name: Annotated[str, Field("nome name", validation.name)]
+    display_name: Annotated[str, _optional_name("apelido display_name")]
+    has_password: Annotated[bool, Field("senha has_password", FLAG)]
+    is_administrator: Annotated[bool, Field("administrador administrator", FLAG)]
+    is_removed: Annotated[bool, Field("banido removed", FLAG)]
+    muted_until: Annotated[float, Field("silenciado muted_until", _TIME)]
+    owner: Annotated[str, Field("dono owner", validation.name, "")] = ""
+    may_invite: Annotated[bool, Field("convida may_invite", FLAG, default=False)] = False
+
+
+@value
+class ClaimedName:
+    """A user, and the value of their name claim at the identity provider."""
+
+    user: Annotated[str, Field("user", validation.name)]
+    name: Annotated[str, Field("name", validation.name)]
+
+
+@value
+class People(Reply):
+    """One page of people, in order of registration.
+
+    :param unverified: for administrators, those whom the provider's name claim does not identify.
+    :param claimed: for administrators, those whom it identifies by another name than their user name.
+    :param sso_only: for administrators, those who have no usable password despite ``has_password``.
+    """
+
+    people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]
+    more: Annotated[bool, Field("mais more", FLAG)] = False
+    unverified: Annotated[tuple[str, ...], Field("unverified", list_of(validation.name), ())] = ()
+    claimed: Annotated[tuple[ClaimedName, ...], objects_field("claimed", ClaimedName, default=())] = ()
+    sso_only: Annotated[tuple[str, ...], Field("sso_only", list_of(validation.name), ())] = ()
+
+
+@value
+class GroupOpened(Reply):
+    """The channel of a group conversation, and whether it already existed."""
+
+    channel: Annotated[str, Field("canal channel", validation.name)]
+    existing: Annotated[bool, Field("existente", FLAG)]
+
+
+@value
+class PostsDeleted(Reply):
+    """The number of posts that a request has deleted, and whether to repeat it even if that is 0."""
+
+    count: Annotated[int, Field("apagadas deleted", _COUNT)]
+    more: Annotated[bool, Field("mais more", FLAG, default=False)] = False
+
+
+@value
+class LinkCreated(Reply):
+    """The result of creating a link: the id by which it is listed and revoked.
+
+    :param days_behind: how far the board's date is behind that of its machines, after a jump of theirs.
+        If the board adopts their date, the link expires this much earlier.
+    """
+
+    id: Annotated[str, Field("link", validation.name)]
+    days_behind: Annotated[int, Field("days_behind", Integer(0, CLOCK_MAX), 0)] = 0
+
+
+@value
+class LinkChecked(Reply):
+    """What a valid link does.
+
+    :param which: the user whose password it resets, the space that it joins, or empty.
+    :param expires: when it expires, in seconds since the epoch.
+    :param title: the title or name of that space.
+    :param creates_accounts: whether a join link also works for somebody without an account.
+    :param is_mailed: whether it is a reset link from a mail, which cannot link an identity.
+    :param for_teacher: whether it is a teacher's invitation.
+    """
+
+    kind: Annotated[LinkKind, _KIND]
+    which: Annotated[str, _optional_name("qual which")]
+    expires: Annotated[float, _EXPIRES]
+    title: Annotated[str, Field("titulo title", validation.name, "")] = ""
+    creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
+    for_teacher: Annotated[bool, _FOR_TEACHER] = False
+    is_mailed: Annotated[bool, Field("mailed", FLAG, default=False)] = False
+
+
+@value
+class Link:
+    """One link in a list. Its key is not stored, so it cannot be listed.
+
+    :param creator: the user who issued it; empty if it was issued on a server's machine.
+    :param uses: how often somebody has joined a space with it.
+    """
+
+    id: Annotated[str, Field("id", validation.name)]
+    kind: Annotated[LinkKind, _KIND]
+    which: Annotated[str, _optional_name("qual which")]
+    creator: Annotated[str, _optional_name("criador creator")]
+    expires: Annotated[float, _EXPIRES]
+    uses: Annotated[int, Field("usos uses", _COUNT, 0)] = 0
+    creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
+    for_teacher: Annotated[bool, _FOR_TEACHER] = False
+
+
+@value
+class LinkList(Reply):
+    """The valid links, in order of expiry."""
+
+    links: Annotated[tuple[Link, ...], objects_field("links", Link)]
