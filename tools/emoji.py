@@ -7,7 +7,7 @@ from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-from bulletin.core.board.text.chosen_text import is_emoji
+from bulletin.core.input_checks.chosen_text import is_emoji
 from bulletin.roles.web.service import PAGE_DIRECTORY
 
 TARGET = PAGE_DIRECTORY / "widgets/emoji"

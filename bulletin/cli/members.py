@@ -17,7 +17,7 @@ from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, MODERATOR, ROLE
-from bulletin.core.board.text.class_lists.table import SEPARATOR, ColumnUse
+from bulletin.core.class_lists.table import SEPARATOR, ColumnUse
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.directory import ClassListEntry

@@ -13,10 +13,10 @@ from bulletin.client.arguments import wrong_type
 from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import closest_match
-from bulletin.core.board.text.class_lists.people import ListTooLong
-from bulletin.core.board.text.class_lists.reader import Entry, read_class_list
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.people import ListTooLong
+from bulletin.core.class_lists.reader import Entry, read_class_list
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import USERS_MAX
 from bulletin.core.operations.directory import (

@@ -10,6 +10,9 @@ replayed exactly. Each layer imports only the layers below it::
     wire                                   the protocol: envelopes, and the messages between the roles
     formatting                             the formatting of posts
     etcd  store                            the log in etcd; the store's interface and row formats
+    class_lists  close_matches             reads lists of people; ranks the posts that resemble a search
+    input_checks  notifications            refuses deceptive names; whom a post notifies, and when
+    repairs                                what a recovery may drop
     raft  board                            the log by Raft; the replicated state machine
     log                                    the log's interface, its entries, and the cluster membership
     clocks                                 instants, the Lamport clock and the corrected clock

@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from bulletin.core.board.quiet_hours import find_zone
+from bulletin.core.notifications.quiet_hours import find_zone
 
 
 def local_zone() -> str:

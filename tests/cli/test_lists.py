@@ -15,9 +15,9 @@ from bulletin.cli.lists.exports import read_enrolments
 from bulletin.cli.lists.leavers import read_leavers
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, WORDS, Words
 from bulletin.core.board.settings import MEMBER, OWNER
-from bulletin.core.board.text.class_lists.reader import read_class_list
-from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.reader import read_class_list
+from bulletin.core.class_lists.status import Status
 from bulletin.i18n import Language, UserError
 from tests.support.properties import given, settings
 

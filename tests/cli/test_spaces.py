@@ -12,7 +12,7 @@ from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.spaces import clearing
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
-from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.directory import ReadClassList
 from bulletin.core.operations.trash import ListTrash

@@ -13,8 +13,8 @@ from bulletin.cli.parser import command
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import TEACHER_INVITATION, LinkKind
 from bulletin.core.board.handlers.logins import GRANTS_REVOKED
-from bulletin.core.board.repairs import LOG_CUT, ROWS_DROPPED
 from bulletin.core.errors import N_
+from bulletin.core.repairs.dropping import LOG_CUT, ROWS_DROPPED
 from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
 

@@ -26,7 +26,7 @@ from bulletin.cli.progress import with_progress
 from bulletin.cli.signs_of_use import SignsOfUse, format_date, name_with_title, say_doubtful
 from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import BANNED
-from bulletin.core.board.text.class_lists.headings import Column
+from bulletin.core.class_lists.headings import Column
 from bulletin.core.errors import N_
 from bulletin.core.operations.accounts import Account
 from bulletin.core.operations.erasure import EraseUser, ListUserPosts

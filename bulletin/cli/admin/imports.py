@@ -26,9 +26,9 @@ from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.archive import Archive
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument, command
 from bulletin.cli.progress import Progress
-from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL, VALUES_PER_SETTING_MAX
 from bulletin.core.errors import N_
+from bulletin.core.notifications.quiet_hours import find_zone
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FILE, FLAG, NAME, Option, OptionType, choice

@@ -7,11 +7,11 @@ from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, Argument, command, subcommand
-from bulletin.core.board.mail_schedule import normalize_times
-from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.settings import PAGE_URL
-from bulletin.core.board.text.email_addresses import normalize_address
 from bulletin.core.errors import N_
+from bulletin.core.input_checks.email_addresses import normalize_address
+from bulletin.core.notifications.mail_schedule import normalize_times
+from bulletin.core.notifications.quiet_hours import find_zone
 from bulletin.core.operations.mail import (
     TEST_PENDING,
     ConfigureMail,

@@ -7,9 +7,9 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import Argument, command
 from bulletin.core.board import settings
-from bulletin.core.board.text.invitation_codes import new_invitation_code
 from bulletin.core.errors import N_
 from bulletin.core.operations.settings import SetSetting
+from bulletin.core.server.auth.invitation_codes import new_invitation_code
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
 

@@ -34,9 +34,9 @@ from bulletin.cli.admin.restore_checks import (
     warn_of_other_board,
 )
 from bulletin.cli.parser import YES, Argument, command
-from bulletin.core.board.repairs import Cut
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
+from bulletin.core.repairs.dropping import Cut
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster, update_roster
 from bulletin.roles.supervisor.layout import LAYOUT_FILE

@@ -7,10 +7,10 @@ import attrs
 from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.core.board.command_names import summarise_command
 from bulletin.core.board.failures import CommandFailure, format_position, parse_position
-from bulletin.core.board.repairs import Cut
 from bulletin.core.errors import N_
+from bulletin.core.repairs.command_names import summarise_command
+from bulletin.core.repairs.dropping import Cut
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, OptionType

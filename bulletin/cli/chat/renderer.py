@@ -26,12 +26,12 @@ from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
 from bulletin.core.board.attention import UNFOLLOWED, Viewer
 from bulletin.core.board.model import StreamKind, post_key
-from bulletin.core.board.quiet_hours import covers
 from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_HOURS
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
 from bulletin.core.formatting.names import delimited
+from bulletin.core.notifications.quiet_hours import covers
 from bulletin.core.operations.basics import CreateChannel, Send
 from bulletin.core.wire.publications import Published
 from bulletin.i18n import UserError

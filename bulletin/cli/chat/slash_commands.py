@@ -44,8 +44,8 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
-from bulletin.core.board.text.class_lists.table import SEPARATOR
 from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.class_lists.table import SEPARATOR
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal

@@ -1,4 +1,4 @@
-"""Reads the files of people that commands take, on top of :mod:`bulletin.core.board.text.class_lists`.
+"""Reads the files of people that commands take, on top of :mod:`bulletin.core.class_lists`.
 
 ::
 

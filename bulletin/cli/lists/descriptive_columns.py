@@ -5,9 +5,9 @@ from collections import Counter
 from collections.abc import Container, Sequence
 from typing import Final
 
-from bulletin.core.board.text.class_lists.headings import Column, Header
-from bulletin.core.board.text.class_lists.rows import keyword
-from bulletin.core.board.text.class_lists.status import is_likely_status
+from bulletin.core.class_lists.headings import Column, Header
+from bulletin.core.class_lists.rows import keyword
+from bulletin.core.class_lists.status import is_likely_status
 
 _KINDS: Final = {
     *(Column.NAME, Column.SURNAME, Column.EMAIL),

@@ -15,12 +15,12 @@ import attrs
 from bulletin.cli.lists.files import check_shape
 from bulletin.cli.lists.options import ROLES, Words, as_argument
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.class_lists.end_dates import has_passed
-from bulletin.core.board.text.class_lists.headings import NO_COLUMN, Column, Header
-from bulletin.core.board.text.class_lists.roles import OUTSIDER, ROLE_OF_MOODLE_TYPE, role_of
-from bulletin.core.board.text.class_lists.rows import Row, keyword
-from bulletin.core.board.text.class_lists.status import Status
-from bulletin.core.board.text.class_lists.table import ColumnUse, Table, Verdict, split_table
+from bulletin.core.class_lists.end_dates import has_passed
+from bulletin.core.class_lists.headings import NO_COLUMN, Column, Header
+from bulletin.core.class_lists.roles import OUTSIDER, ROLE_OF_MOODLE_TYPE, role_of
+from bulletin.core.class_lists.rows import Row, keyword
+from bulletin.core.class_lists.status import Status
+from bulletin.core.class_lists.table import ColumnUse, Table, Verdict, split_table
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX

@@ -12,10 +12,10 @@ import attrs
 from bulletin.cli.archive import Archive
 from bulletin.cli.lists.enrolments import EnrolmentReader, Enrolments, Record, tidy
 from bulletin.cli.lists.files import check_shape, open_list, read_member
-from bulletin.core.board.text.class_lists.headings import NO_COLUMN, Column, Header
-from bulletin.core.board.text.class_lists.rows import keyword
-from bulletin.core.board.text.class_lists.status import Status
-from bulletin.core.board.text.class_lists.table import Table, split_table
+from bulletin.core.class_lists.headings import NO_COLUMN, Column, Header
+from bulletin.core.class_lists.rows import keyword
+from bulletin.core.class_lists.status import Status
+from bulletin.core.class_lists.table import Table, split_table
 from bulletin.core.errors import N_
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.escape import escape_controls

@@ -5,8 +5,8 @@ from pathlib import Path
 from typing import IO, Final
 
 from bulletin.cli.archive import ZIP_SIGNATURES, Archive
-from bulletin.core.board.text.class_lists.rows import Row
-from bulletin.core.board.text.class_lists.table import Table
+from bulletin.core.class_lists.rows import Row
+from bulletin.core.class_lists.table import Table
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.i18n import UserError

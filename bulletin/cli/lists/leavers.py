@@ -11,10 +11,10 @@ from bulletin.cli.lists.descriptive_columns import (
 )
 from bulletin.cli.lists.files import check_shape
 from bulletin.cli.lists.options import Words, as_argument
-from bulletin.core.board.text.class_lists.headings import FLAGS, Column, Header
-from bulletin.core.board.text.class_lists.rows import Row, keyword, split_rows
-from bulletin.core.board.text.class_lists.status import Scope, Status
-from bulletin.core.board.text.class_lists.table import ColumnUse, Table, split_table
+from bulletin.core.class_lists.headings import FLAGS, Column, Header
+from bulletin.core.class_lists.rows import Row, keyword, split_rows
+from bulletin.core.class_lists.status import Scope, Status
+from bulletin.core.class_lists.table import ColumnUse, Table, split_table
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError

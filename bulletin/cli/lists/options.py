@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
-from bulletin.core.board.text.class_lists.headings import Column
-from bulletin.core.board.text.class_lists.roles import OUTSIDER
-from bulletin.core.board.text.class_lists.rows import keyword
-from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.class_lists.headings import Column
+from bulletin.core.class_lists.roles import OUTSIDER
+from bulletin.core.class_lists.rows import keyword
+from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import OptionType

@@ -1,7 +1,7 @@
 """Says how a table's columns were read."""
 
 from bulletin.cli.output import Printer
-from bulletin.core.board.text.class_lists.table import ColumnUse
+from bulletin.core.class_lists.table import ColumnUse
 from bulletin.core.errors import N_
 
 

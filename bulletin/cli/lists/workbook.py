@@ -15,8 +15,8 @@ from openpyxl.utils import range_boundaries
 
 from bulletin.cli.archive import Archive, damage_error
 from bulletin.cli.lists import sheet_xml
-from bulletin.core.board.text.class_lists.rows import CELL_LENGTH_MAX
-from bulletin.core.board.text.class_lists.table import TITLE_ROWS_MAX, split_table
+from bulletin.core.class_lists.rows import CELL_LENGTH_MAX
+from bulletin.core.class_lists.table import TITLE_ROWS_MAX, split_table
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.i18n import UserError

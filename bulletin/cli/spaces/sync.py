@@ -39,8 +39,8 @@ from bulletin.core.board.settings import (
     PURPOSE,
     PURPOSES_WITH_TEACHERS,
 )
-from bulletin.core.board.text.class_lists.headings import Column
-from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.class_lists.headings import Column
+from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.operations.people import ListPeople

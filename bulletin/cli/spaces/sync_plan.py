@@ -11,8 +11,8 @@ from bulletin.cli.lists.enrolments import Cause, Enrolment
 from bulletin.client.space_names import folded
 from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
-from bulletin.core.board.text.class_lists.status import Status
 from bulletin.core.board.text.confusables import skeleton
+from bulletin.core.class_lists.status import Status
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.space_replies import Space

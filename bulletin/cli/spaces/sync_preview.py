@@ -17,7 +17,7 @@ from bulletin.cli.signs_of_use import (
 )
 from bulletin.cli.spaces.sync_plan import Removal, SpacePlan
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER, ROLE
-from bulletin.core.board.text.class_lists.status import Status
+from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_
 from bulletin.core.operations.english import VALUES
 

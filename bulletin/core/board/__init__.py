@@ -6,8 +6,7 @@
     state_machine, gates        applies commands; the changes of its rules, by revision
     command_checks              what every command must pass before its handler runs
     contact_checks              applies the rule for who may write privately
-    failures, command_names     a command that raises; how operators see commands
-    repairs                     what a recovery may drop, and its audit entries
+    failures                    a command that raises
     state, streams, model       users, channels and posts
     settings                    declares everything else that is stored
     setting_rules, _values      the terms of a declaration; the compound values
@@ -19,11 +18,11 @@
     post_completion             adds reactions, attachments and the like to a stored post
     staff_posts                 records who wrote as a channel's staff
     personal_data               finds the settings that name a user, for export and erasure
-    capacity, imitations        the board-wide limits; refuses names that imitate others
+    capacity                    the board-wide limits
     dedup, retries              make requests idempotent
     actor, results              who issued a command; what its handler returns
     outcome, rows               its stored answer; what it writes to the database
-    attention, notifications    whether a post is for a user and notifies them; the settings behind that
+    attention                   whether a post is for a user, and notifies them
     legacy_mentions             the mentions of old posts, which store none
     legacy_reasons              the reasons of old refusals, which record none
     subjects/                   the lookups and indexes of the settings, with one module per subject
@@ -35,6 +34,13 @@
 
 The state depends only on the log: not on a clock, dictionary order, the database, or this Python version's Unicode tables
 (``isprintable``, ``casefold``). It holds names, stream heads, settings and the deduplication window. Posts are only in the database.
+
+Some code here is not replicated, because no command's result depends on it. It may change without a level:
+
+- the index of similar names (``text/names``, with ``lookalikes``, ``confusables`` and ``name_words``), which the
+  state keeps current for :mod:`bulletin.core.input_checks`. Only ``has_everyone_word`` is replicated;
+- the rule in ``attention``, which the state machine shares only constants with;
+- the queries in ``reading/``. The state uses only ``seq_ranges``, ``staff_history`` and the size of a page.
 
 Pitfalls:
 

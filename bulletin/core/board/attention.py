@@ -1,7 +1,7 @@
 """The rule that decides whether a post is for a user, and whether it notifies them.
 
 Push, the change feed, the unread counts, the list of mentions and the terminal chat all apply it. It reads no
-settings, so the search thread can use it too; :mod:`bulletin.core.board.notifications` looks its inputs up.
+settings, so the search thread can use it too; :mod:`bulletin.core.notifications.recipients` looks its inputs up.
 """
 
 from collections.abc import Container, Mapping

@@ -602,7 +602,7 @@ MUTED_CONVERSATION: Final = declare("conversa_silenciada", Scope.OWN, Key.USER, 
 QUIET_HOURS: Final = declare("sossego", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
     personal=[Personal(Place.SUBJECT, export=True)])
-"""See :mod:`bulletin.core.board.quiet_hours`."""
+"""See :mod:`bulletin.core.notifications.quiet_hours`."""
 
 PAUSE: Final = declare("pausa", Scope.OWN, Key.NONE, SECONDS,
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,

@@ -3,8 +3,8 @@
 import re
 from typing import Final
 
-from bulletin.core.board.text.chosen_text import SHIELD
 from bulletin.core.board.text.confusables import skeleton
+from bulletin.core.input_checks.chosen_text import SHIELD
 
 _SEPARATOR: Final = re.compile(rf"[:,()\[\]<>·↩{SHIELD}]|''|(?:^| )[#@]")
 """Matches, in a name's skeleton, what separates a name from its surroundings in a terminal or a push."""

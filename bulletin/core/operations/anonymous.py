@@ -9,12 +9,12 @@ from typing import Annotated, Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import anonymous_posts
-from bulletin.core.board.imitations import ChannelName, NameUse
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.formatting.captions import split_attachment_lines
+from bulletin.core.input_checks.imitations import ChannelName, NameUse
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import REPLY
 from bulletin.core.operations.files import FILES, Attachment, hex_id

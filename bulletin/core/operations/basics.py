@@ -8,7 +8,6 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.handlers import accounts, marks, posts
-from bulletin.core.board.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.history import PageQuery
@@ -16,8 +15,9 @@ from bulletin.core.board.results import AtPost
 from bulletin.core.board.settings import ROLE
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.chosen_text import check_label, is_emoji
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.chosen_text import check_label, is_emoji
+from bulletin.core.input_checks.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.limits import (
     CLOCK_MAX,
     TOKEN_DAYS_MAX,

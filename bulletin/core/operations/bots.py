@@ -8,9 +8,9 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import bots
-from bulletin.core.board.imitations import NameUse, UserName
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import NameUse, UserName
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.people_replies import objects_field

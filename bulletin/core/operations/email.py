@@ -4,8 +4,8 @@ from typing import Annotated, Final
 
 from bulletin.core.board.mail_values import MAIL_LEVEL
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.email_addresses import ADDRESS_LENGTH_MAX, normalize_address
 from bulletin.core.errors import ENGLISH, PORTUGUESE, Code, Reason, Refusal
+from bulletin.core.input_checks.email_addresses import ADDRESS_LENGTH_MAX, normalize_address
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import Noted, Reply
 from bulletin.core.operations.request_fields import OPTIONAL_USER, is_true

@@ -5,13 +5,13 @@ from enum import StrEnum
 from typing import Annotated, Final
 
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.mail_schedule import normalize_times
 from bulletin.core.board.mail_values import MAIL_LEVEL, VERIFIED_BY_PROVIDER
-from bulletin.core.board.quiet_hours import find_zone
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.email_addresses import DOMAIN
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.email_addresses import DOMAIN
 from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.notifications.mail_schedule import normalize_times
+from bulletin.core.notifications.quiet_hours import find_zone
 from bulletin.core.operations import budgets
 from bulletin.core.operations.email import ADDRESS, MAIL_LANGUAGE
 from bulletin.core.operations.replies import Noted, Reply

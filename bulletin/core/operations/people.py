@@ -9,14 +9,14 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversations, joining
-from bulletin.core.board.imitations import ChannelName, NameUse, UserName
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import Batch, InChannel
 from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, JOIN_LINK, POLICY, RULES, TEACHER_LINK
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.chosen_text import check_label
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.chosen_text import check_label
+from bulletin.core.input_checks.imitations import ChannelName, NameUse, UserName
 from bulletin.core.operations import budgets
 from bulletin.core.operations.people_replies import (
     About,

@@ -12,12 +12,12 @@ from bulletin.core.board.content.polls import (
     poll_text,
 )
 from bulletin.core.board.handlers import marks, posts
-from bulletin.core.board.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal, Subject
+from bulletin.core.input_checks.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import REPLY, SECRET, secret_of

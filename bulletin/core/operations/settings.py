@@ -7,16 +7,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import Value, invite_hash
 from bulletin.core.board.handlers import setting_changes
-from bulletin.core.board.imitations import (
-    ChannelName,
-    NameUse,
-    UserName,
-    check_display_name,
-    check_moved_title,
-    check_title,
-)
 from bulletin.core.board.outcome import Outcome
-from bulletin.core.board.quiet_hours import normalize_quiet_hours
 from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import (
     ARCHIVED,
@@ -39,8 +30,17 @@ from bulletin.core.board.settings import (
     TOPIC,
 )
 from bulletin.core.board.state import BoardState
-from bulletin.core.board.text.chosen_text import check_label
 from bulletin.core.errors import Code, Reason, Refusal, Subject
+from bulletin.core.input_checks.chosen_text import check_label
+from bulletin.core.input_checks.imitations import (
+    ChannelName,
+    NameUse,
+    UserName,
+    check_display_name,
+    check_moved_title,
+    check_title,
+)
+from bulletin.core.notifications.quiet_hours import normalize_quiet_hours
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import (
     Noted,

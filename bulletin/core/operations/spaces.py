@@ -9,13 +9,13 @@ from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import joining, spaces
 from bulletin.core.board.handlers.spaces import GENERIC_SLUG, member_error
-from bulletin.core.board.imitations import ChannelName, NameUse, check_space_channels, with_suggestion
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import Batch, InChannel
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER, RULES, TITLE
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import ChannelName, NameUse, check_space_channels, with_suggestion
 from bulletin.core.limits import NAME_BYTES_MAX, SPACE_CHANNELS_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import Reply

@@ -13,11 +13,11 @@ import attrs
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.imitations import NameUse, check_names, with_suggestion
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import AtPost, Registered
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Refusal
+from bulletin.core.input_checks.imitations import NameUse, check_names, with_suggestion
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import (

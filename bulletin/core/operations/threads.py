@@ -5,11 +5,11 @@ from typing import Annotated, Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import threads
-from bulletin.core.board.imitations import ChannelName, NameUse
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
+from bulletin.core.input_checks.imitations import ChannelName, NameUse
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import SUMMARY_FOR, VOTER

@@ -8,11 +8,11 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import posts, webhooks
-from bulletin.core.board.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import (
     TOKEN_PREFIX,

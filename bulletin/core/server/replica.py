@@ -8,7 +8,6 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from bulletin.core.board.command_names import summarise_command
 from bulletin.core.board.failures import CommandFailed, CommandFailure, describe_cause
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.search import SearchQuery
@@ -30,6 +29,7 @@ from bulletin.core.log.interface import (
 )
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, RECOVERED_EPOCH, Membership
 from bulletin.core.raft.node import Node
+from bulletin.core.repairs.command_names import summarise_command
 from bulletin.core.server.cluster.digests import DIGEST_INTERVAL_ENTRIES
 from bulletin.core.server.cluster.membership import MembershipManager, describe_changes
 from bulletin.core.server.cluster.peers import Peers

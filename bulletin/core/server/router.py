@@ -6,7 +6,6 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.command_names import is_of_kind
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.settings import RATE_LIMITED
 from bulletin.core.clocks import Instant
@@ -15,6 +14,7 @@ from bulletin.core.group_commit import CallLater, GroupCommit
 from bulletin.core.operations.replies import Reply, Result
 from bulletin.core.operations.request_codec import read as read_request
 from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.repairs.command_names import is_of_kind
 from bulletin.core.server.admission.cleanup import full_disk_refusal, reserve_share
 from bulletin.core.server.admission.rate_limit import RateLimit
 from bulletin.core.server.admission.traffic import HANDOVER_LEVEL, Traffic, sender_of

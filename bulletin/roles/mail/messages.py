@@ -10,8 +10,8 @@ from functools import partial
 from typing import Final, assert_never
 from urllib.parse import quote
 
-from bulletin.core.board.text.chosen_text import LAYOUT_CONTROLS
 from bulletin.core.errors import N_
+from bulletin.core.input_checks.chosen_text import LAYOUT_CONTROLS
 from bulletin.core.server.mail.gateway import Confirmation, Mail, ResetOffer, Section, Summary, Trial
 from bulletin.i18n import Language
 from bulletin.roles.mail.options import Sender

@@ -8,7 +8,7 @@ from urllib.parse import quote, unquote
 
 import attrs
 
-from bulletin.core.board.text.email_addresses import normalize_address
+from bulletin.core.input_checks.email_addresses import normalize_address
 from bulletin.core.server.push.services import Origin, split_url
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import UsageError

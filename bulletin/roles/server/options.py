@@ -9,8 +9,8 @@ from urllib.parse import parse_qsl, unquote, urlencode
 
 import attrs
 
-from bulletin.core.board.command_names import is_kind_name, kind_names
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
+from bulletin.core.repairs.command_names import is_kind_name, kind_names
 from bulletin.core.server.settings import JOIN_ONLY, JOIN_ONLY_WORD
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES

@@ -7,12 +7,12 @@ from twisted.internet.defer import Deferred
 from twisted.internet.threads import deferToThread
 
 from bulletin.core.board.access.reviewers import neglected_reports
-from bulletin.core.board.access.staffing import classes_without_teacher
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.handlers.dates import is_date_doubtful
 from bulletin.core.board.settings import TRUSTED_DATE
 from bulletin.core.server.admission.capacity import measure_limits
 from bulletin.core.server.cluster.membership_messages import ServerList
+from bulletin.core.server.reading.staffing import classes_without_teacher
 from bulletin.core.server.server import ServerCore
 from bulletin.core.store.blobs import BlobsUnavailable
 from bulletin.storage.blobs.s3_bucket import Bucket

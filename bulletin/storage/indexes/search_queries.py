@@ -17,7 +17,6 @@ import attrs
 
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.reading import close_matches
 from bulletin.core.board.reading.file_kinds import FileKind, file_kind
 from bulletin.core.board.reading.history import (
     QUOTES_MAX,
@@ -58,6 +57,7 @@ from bulletin.core.board.reading.selections import (
     WithFiles,
 )
 from bulletin.core.board.reading.seq_ranges import gaps
+from bulletin.core.close_matches import ranking
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage.indexes import question_queries, recipient_index, thread_index
@@ -236,10 +236,10 @@ def _search(
 def _close_matches(
     index: SearchIndex, tables: apsw.Connection, query: SearchQuery, readable: frozenset[int]
 ) -> HistoryPage:
-    required, candidates = close_matches.quotations(query.text), dict[int, Post]()
+    required, candidates = ranking.quotations(query.text), dict[int, Post]()
     weights: dict[int, float] = {}
-    lookup = attrs.evolve(query, limit=close_matches.CANDIDATES_PER_WORD)
-    search = close_matches.CloseSearch(query.text)
+    lookup = attrs.evolve(query, limit=ranking.CANDIDATES_PER_WORD)
+    search = ranking.CloseSearch(query.text)
     sought = [] if query.only_respelled else [(lookup, required, words) for words in search.sought_words()]
     # A file is older than the posts that mention it, and there may be more of those than candidates.
     with_files = attrs.evolve(query.filters, contents=query.filters.contents | {FILES_TERM})
@@ -258,7 +258,7 @@ def _close_matches(
         matches = _matching_posts(index, tables, lookup, readable, required, corrections)
         page = build_search_page(islice(matches, lookup.limit), query)
         return HistoryPage(page.posts, query.omits_channels)
-    likeliest = heapq.nlargest(close_matches.RANKED_MAX, weights, key=weights.__getitem__)
+    likeliest = heapq.nlargest(ranking.RANKED_MAX, weights, key=weights.__getitem__)
     posts = [candidates[clock] for clock in sorted(likeliest, reverse=True)]
     texts = [read_searchable_text(tables, post) for post in posts]
     file_names = [" ".join(file.name for file in read_attachments(tables, post).values()) for post in posts]

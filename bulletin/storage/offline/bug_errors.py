@@ -3,10 +3,10 @@
 from pathlib import Path
 from typing import Final
 
-from bulletin.core.board.command_names import summarise_command
 from bulletin.core.board.failures import CommandFailed, CommandFailure, format_position
-from bulletin.core.board.repairs import DISPOSABLE
 from bulletin.core.errors import N_
+from bulletin.core.repairs.command_names import summarise_command
+from bulletin.core.repairs.dropping import DISPOSABLE
 from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 

@@ -10,11 +10,11 @@ import attrs
 
 from bulletin.core.board.failures import CommandFailed
 from bulletin.core.board.handlers.dates import restart_grace
-from bulletin.core.board.repairs import DISPOSABLE, Cut, audit_cut, audit_dropped_rows
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.settings import TRASHED
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry
+from bulletin.core.repairs.dropping import DISPOSABLE, Cut, audit_cut, audit_dropped_rows
 from bulletin.core.store.records import RowUnreadable
 from bulletin.storage.sql.load_check import find_unreadable_rows
 from bulletin.storage.sql.log_replay import commands_of, load_state_machine, replay

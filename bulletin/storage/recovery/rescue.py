@@ -6,13 +6,13 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.command_names import summarise_command
 from bulletin.core.board.failures import CommandFailed, CommandFailure, format_position
-from bulletin.core.board.repairs import Cut, is_disposable_command
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import BootstrapDocument, Membership
+from bulletin.core.repairs.command_names import summarise_command
+from bulletin.core.repairs.dropping import Cut, is_disposable_command
 from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 from bulletin.storage.blobs.blob_directory import BlobDirectory

@@ -8,11 +8,11 @@ import attrs
 from bulletin.core.board.failures import CommandFailure, describe_cause
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.outcome import Outcome
-from bulletin.core.board.repairs import Cut, leave_deleted_post
 from bulletin.core.board.rows import PostRow
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
+from bulletin.core.repairs.dropping import Cut, leave_deleted_post
 from bulletin.core.store.records import RowDamaged, RowUnreadable, decode_post, post_key
 from bulletin.storage.sql.load_check import find_unreadable_rows
 from bulletin.storage.sql.tables import (

@@ -5,10 +5,10 @@ from typing import Any, Final
 
 import apsw
 
-from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
-from bulletin.core.board.text.class_lists.people import ListTooLong, ListTooSlow
-from bulletin.core.board.text.class_lists.reader import read_class_list
+from bulletin.core.class_lists.people import ListTooLong, ListTooSlow
+from bulletin.core.class_lists.reader import read_class_list
+from bulletin.core.store.people_pages import ClassListPage, PartnerPage
 
 CLASS_LIST_CPU_SECONDS_MAX: Final = 1.5
 """About twice what 5,000 ordinary rows need."""

@@ -8,11 +8,11 @@ from bulletin.cli import foreground_job
 from bulletin.cli.admin.diagnosis.classes import check_classes
 from bulletin.cli.admin.diagnosis.erasures import check_erasures
 from bulletin.core.board import settings
-from bulletin.core.board.access.staffing import classes_without_teacher
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import bulk_deletion, erasure
 from bulletin.core.board.setting_rules import TRUE, Audit, Ends, Key, Personal, Reader, Scope, Writer, record
 from bulletin.core.server.reading import author_queries
+from bulletin.core.server.reading.staffing import classes_without_teacher
 from bulletin.i18n import UserError
 from bulletin.roles.server.probes import probe
 from bulletin.storage.sql import author_scans

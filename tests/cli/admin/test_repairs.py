@@ -19,7 +19,6 @@ from bulletin.core.board.handlers.dates import GRACE_SECONDS, remaining_grace
 from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.handlers.trash import TRASH, TrashScope
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.repairs import DISPOSABLE, LOG_CUT, ROWS_DROPPED
 from bulletin.core.board.settings import (
     AUDIT_LOG,
     BANNED,
@@ -37,6 +36,7 @@ from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code
 from bulletin.core.log.interface import position_of
 from bulletin.core.log.membership import Membership
+from bulletin.core.repairs.dropping import DISPOSABLE, LOG_CUT, ROWS_DROPPED
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import decode_post, encode_row
 from bulletin.i18n import Language

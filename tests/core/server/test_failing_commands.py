@@ -2,11 +2,11 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.command_names import kind_names
 from bulletin.core.board.command_rules import COMMAND_RULES
 from bulletin.core.board.failures import format_position
 from bulletin.core.errors import Reason
 from bulletin.core.log.interface import index_of
+from bulletin.core.repairs.command_names import kind_names
 from bulletin.simulation.store import SimulatedStore
 from tests.processes.shared_bugs import FAILING_COMMAND
 from tests.support.memory_cluster import MemoryCluster, MemoryServer

@@ -10,12 +10,12 @@ from bulletin.cli.admin.importer.model import Person
 from bulletin.cli.admin.importer.names_file import NamesFile
 from bulletin.cli.admin.importer.phone_numbers import is_phone_number
 from bulletin.cli.archive import LISTED_MAX
-from bulletin.core.board.text.chosen_text import check_name, is_board_voice
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.board.text.names import EVERYONE_NAMES
 from bulletin.core.board.text.validation import CONTROL, RESERVED_NAMES, visible_form
 from bulletin.core.errors import N_, PORTUGUESE
+from bulletin.core.input_checks.chosen_text import check_name, is_board_voice
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.i18n import Language, UserError
 

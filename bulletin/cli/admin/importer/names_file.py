@@ -6,11 +6,11 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from bulletin.cli.admin.importer.phone_numbers import has_phone_number
-from bulletin.core.board.text.class_lists.headings import Column, Header
-from bulletin.core.board.text.class_lists.rows import Row
-from bulletin.core.board.text.class_lists.table import TITLE_ROWS_MAX, split_table
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import visible_form, writable_name
+from bulletin.core.class_lists.headings import Column, Header
+from bulletin.core.class_lists.rows import Row
+from bulletin.core.class_lists.table import TITLE_ROWS_MAX, split_table
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.limits import MIB, NAME_BYTES_MAX
 from bulletin.i18n import UserError

@@ -108,7 +108,7 @@ class SearchQuery:
     :param filters: unlike ``channel``, they select posts even if the text has no words.
     :param selection: selects the posts in another way than by their words; or None.
     :param extra_posts: the stream's number and the ``seq`` of posts that are found although they don't match.
-    :param is_close: whether to rank close matches instead (:mod:`bulletin.core.board.reading.close_matches`).
+    :param is_close: whether to rank close matches instead (:mod:`bulletin.core.close_matches.ranking`).
     :param only_respelled: see :class:`bulletin.core.operations.basics.SearchCloseMatches`.
     :param omits_channels: whether ``readable`` was cut to `CLOSE_CHANNELS_MAX`.
     """

@@ -16,7 +16,6 @@ from bulletin.core.board.handlers.joining import new_account_refusal
 from bulletin.core.board.handlers.logins import END_LOGINS, RENEWAL_LEVEL, Revocation, token_expiry
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.text.invitation_codes import looks_generated
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
@@ -27,6 +26,7 @@ from bulletin.core.operations.logins import EndLogins
 from bulletin.core.operations.people import LinkLogin, ResetPassword, SetUp
 from bulletin.core.operations.replies import LoggedIn, Result
 from bulletin.core.operations.texts import normalize_secret
+from bulletin.core.server.auth.invitation_codes import looks_generated
 from bulletin.core.server.auth.passwords import (
     SALT_BYTES,
     device_key_of,

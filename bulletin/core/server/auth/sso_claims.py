@@ -13,9 +13,9 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import DISPLAY_NAME, IDENTITY_OWNER, LINKED_IDENTITY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text import validation
-from bulletin.core.board.text.chosen_text import check_name, is_board_voice
-from bulletin.core.board.text.email_addresses import normalize_address
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.chosen_text import check_name, is_board_voice
+from bulletin.core.input_checks.email_addresses import normalize_address
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.basics import Login
 from bulletin.core.operations.settings import SetSetting

@@ -24,8 +24,8 @@ from bulletin.core.board.handlers.logins import token_expiry
 from bulletin.core.board.handlers.sso import SSO_LOGIN, IdentityLogin
 from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.settings import INVITE_ONLY, MAY_INVITE
-from bulletin.core.board.text.chosen_text import check_label
 from bulletin.core.errors import ENGLISH, Code, Reason, Refusal
+from bulletin.core.input_checks.chosen_text import check_label
 from bulletin.core.operations.basics import PasswordLogin
 from bulletin.core.operations.replies import TOKEN_PREFIX
 from bulletin.core.operations.sso import SsoLogin, SsoResult, derive

@@ -15,14 +15,14 @@ from typing import Any, Final
 from bulletin.core.board.attention import ANYBODY, NOTIFIES, UNFOLLOWED
 from bulletin.core.board.handlers.threads import thread_followers
 from bulletin.core.board.model import Post, StreamKind, post_key
-from bulletin.core.board.notifications import (
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.notifications.recipients import (
     attention_of,
     custom_levels,
     default_level,
     quiet_users,
     singled_out,
 )
-from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.feed.audience import Audience, Listeners
 
 _NOBODY: Final[frozenset[str]] = frozenset()

@@ -5,8 +5,8 @@ from functools import partial
 
 from bulletin.core.board.access.permissions import check_permission
 from bulletin.core.board.handlers.accounts import LOGIN
-from bulletin.core.board.imitations import check_shown_name
 from bulletin.core.errors import Refusal
+from bulletin.core.input_checks.imitations import check_shown_name
 from bulletin.core.operations.basics import Present
 from bulletin.core.operations.bots import ListUpdates
 from bulletin.core.operations.feed import ListChanges

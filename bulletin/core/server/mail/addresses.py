@@ -19,8 +19,8 @@ from bulletin.core.board.handlers.email_addresses import (
 )
 from bulletin.core.board.settings import BOT
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.text.email_addresses import mailbox_of
 from bulletin.core.errors import ENGLISH, Code, Reason, Refusal
+from bulletin.core.input_checks.email_addresses import mailbox_of
 from bulletin.core.operations.basics import PasswordLogin
 from bulletin.core.operations.email import (
     ChangeEmailOptions,

@@ -6,10 +6,10 @@ from typing import Final
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.mail_rounds import CONFIGURE_MAIL, OPEN_MAIL_ROUND, MailChange, NewRound
-from bulletin.core.board.mail_schedule import next_time
 from bulletin.core.board.settings import EMAIL, MAIL_OWED, MAIL_ROUND, PAGE_URL
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.notifications.mail_schedule import next_time
 from bulletin.core.operations.mail import (
     TEST_PENDING,
     ConfigureMail,

@@ -5,10 +5,10 @@ from typing import Final
 from bulletin.core.board.access.mailed_links import find_mailed_link, next_link_expiry
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.email_addresses import ISSUE_MAILED_LINK, NewMailedLink
-from bulletin.core.board.imitations import UserName, check_names
 from bulletin.core.board.settings import MAILED_LINK
 from bulletin.core.board.state import BoardState
-from bulletin.core.board.text.email_addresses import normalize_address
+from bulletin.core.input_checks.email_addresses import normalize_address
+from bulletin.core.input_checks.imitations import UserName, check_names
 from bulletin.core.operations.email import RequestReset
 from bulletin.core.operations.mail import MailState
 from bulletin.core.operations.replies import Noted, Result

@@ -17,9 +17,9 @@ import attrs
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.email_addresses import UNSUBSCRIBE, Unsubscription
 from bulletin.core.board.handlers.mail_rounds import OPEN_MAIL_ROUND, NewRound
-from bulletin.core.board.mail_schedule import next_time
 from bulletin.core.board.mail_values import MailRound
 from bulletin.core.board.settings import MAIL_OWED, MAIL_ROUND
+from bulletin.core.notifications.mail_schedule import next_time
 from bulletin.core.operations.mail import MailState
 from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.dates import stable_time

@@ -10,11 +10,11 @@ from typing import Final, NamedTuple
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.mail_values import MailRound
 from bulletin.core.board.model import Post, StreamHead, StreamKind
-from bulletin.core.board.notifications import CANDIDATES_PER_TURN, possible_recipients, recipients
 from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClockRange, Listed
 from bulletin.core.board.settings import EMAIL
+from bulletin.core.notifications.recipients import CANDIDATES_PER_TURN, possible_recipients, recipients
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.mail.context import MailContext
 from bulletin.core.server.mail.marks import Marks

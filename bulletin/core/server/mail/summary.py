@@ -13,10 +13,10 @@ from typing import Final
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.quiet_hours import load_zone
 from bulletin.core.board.settings import TITLE
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.formatting.plain import plain_excerpt
+from bulletin.core.notifications.quiet_hours import load_zone
 from bulletin.core.server.mail.gateway import Quote, Section
 from bulletin.core.server.mail.selection import POSTS_PER_STREAM_MAX
 

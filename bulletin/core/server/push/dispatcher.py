@@ -7,10 +7,10 @@ from math import inf
 from typing import Final
 
 from bulletin.core.board.access.reviewers import reports_for
-from bulletin.core.board.notifications import StoredSubscription, is_quiet, recipients, subscriptions
 from bulletin.core.board.settings import PAGE_URL, TOKEN, VAPID_KEY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.notifications.recipients import StoredSubscription, is_quiet, recipients, subscriptions
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.push.contact import vapid_contact
 from bulletin.core.server.push.gateway import PushGateway, PushRequest, PushResponse

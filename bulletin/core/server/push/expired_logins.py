@@ -7,9 +7,9 @@ from math import inf
 from typing import Final
 
 from bulletin.core.board.handlers.setting_changes import draft_change
-from bulletin.core.board.notifications import StoredSubscription, expired_subscriptions, is_quiet
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.notifications.recipients import StoredSubscription, expired_subscriptions, is_quiet
 from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.dates import trusted_time
 from bulletin.core.server.push.dispatcher import Dispatcher

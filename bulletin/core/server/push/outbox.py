@@ -13,7 +13,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.model import Post
-from bulletin.core.board.notifications import StoredSubscription
+from bulletin.core.notifications.recipients import StoredSubscription
 from bulletin.core.server.push.gateway import PushResponse
 from bulletin.core.server.push.payload import EXPIRY_TAG, REPORTS_TAG, conversation_of
 from bulletin.core.server.push.services import Endpoint

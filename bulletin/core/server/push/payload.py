@@ -11,11 +11,11 @@ from bulletin.core.board.access.blocking import blocked_authors
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.settings import TITLE
-from bulletin.core.board.text.chosen_text import LAYOUT_CONTROLS, SHIELD
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.formatting.names import delimited, quoted
 from bulletin.core.formatting.plain import plain_preview
+from bulletin.core.input_checks.chosen_text import LAYOUT_CONTROLS, SHIELD
 
 PAYLOAD_BYTES_MAX: Final = 1900
 """Keeps the encrypted message below 2 KiB. RFC 8030 promises 4 KiB, but Firefox on Android refuses about 3."""

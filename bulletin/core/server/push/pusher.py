@@ -19,12 +19,17 @@ from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.notifications import CANDIDATES_PER_TURN, is_quiet, possible_recipients, recipients
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Refusal
+from bulletin.core.notifications.recipients import (
+    CANDIDATES_PER_TURN,
+    is_quiet,
+    possible_recipients,
+    recipients,
+)
 from bulletin.core.operations.basics import History
 from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.operations.table import Query, ReadLevel

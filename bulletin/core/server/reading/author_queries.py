@@ -7,13 +7,13 @@ import attrs
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
-from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.personal_data import exported_values
 from bulletin.core.board.reading.history import HistoryPage, ScanPage, post_bytes, take_within_size
 from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import ByAuthors
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.operations.channels import ListLeftPosts
 from bulletin.core.operations.erasure import ListUserData, ListUserPosts, UserData, UserPosts

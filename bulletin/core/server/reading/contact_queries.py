@@ -4,11 +4,11 @@ from typing import Final
 
 from bulletin.core.board.access import contact
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CONTACT_EVERYBODY, PRIVATE, SPACE_TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.contact import (
     CheckContact,
     ContactChecked,

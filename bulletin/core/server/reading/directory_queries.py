@@ -8,18 +8,17 @@ from typing import Final
 from bulletin.core.board.access.contact import contacts_of
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
 from bulletin.core.board.settings import ADMINISTRATOR, MAY_INVITE, PASSWORD, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.text.class_lists.reader import Entry
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.class_lists.reader import Entry
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.directory import (
     CLASS_LIST_BYTES_MAX,
     ClassListEntry,
@@ -37,6 +36,7 @@ from bulletin.core.server.reading.erased_conversation import (
 from bulletin.core.server.reading.people_queries import describe_person
 from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
 from bulletin.core.server.request_steps import Request
+from bulletin.core.store.people_pages import ClassListPage, PartnerPage
 
 NEIGHBOURS_MAX: Final = 2000
 """Completion prefers at most this many of the people near a user."""

@@ -4,7 +4,6 @@ from typing import Any
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.notifications import notification_level
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.reading.history import HomePage, as_quote
 from bulletin.core.board.reading.search import SearchQuery
@@ -13,6 +12,7 @@ from bulletin.core.board.settings import MEMBER, NOTIFY_NONE, THREADED
 from bulletin.core.board.staff_posts import staff_history
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.notifications.recipients import notification_level
 from bulletin.core.operations.home import Home, Question, QuestionChannel, ShowHome
 from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
 from bulletin.core.server.reading.thread_queries import (

@@ -10,7 +10,6 @@ from bulletin.core.board.access.permissions import has_admin_rights, is_moderato
 from bulletin.core.board.access.quotas import bytes_used
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.space_settings import check_space
-from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -29,6 +28,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.limits import KIB
 from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
 from bulletin.core.operations.people import CheckLink, ListLinks, ListPeople, ShowAbout

@@ -33,9 +33,7 @@ from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.handlers.threads import thread_values
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK
-from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamHead, StreamKind, post_key
-from bulletin.core.board.notifications import is_quiet, watches_new_threads
 from bulletin.core.board.reading.history import PageQuery, conversation_sides, take_within_size
 from bulletin.core.board.reading.search import CLOSE_CHANNELS_MAX, SearchQuery
 from bulletin.core.board.setting_rules import Key, Reader, Scope
@@ -76,7 +74,9 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.streams import NAME_OVERHEAD_BYTES
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.limits import KIB, LIST_BYTES_MAX, NAME_BYTES_MAX
+from bulletin.core.notifications.recipients import is_quiet, watches_new_threads
 from bulletin.core.operations.basics import History, ListChannels, ListUsers, Search, SearchCloseMatches
 from bulletin.core.operations.files import Download
 from bulletin.core.operations.replies import (

@@ -6,13 +6,13 @@ from typing import Any, Final, TypeVar
 
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.replies import Result
 from bulletin.core.operations.table import Query
 from bulletin.core.server.request_steps import Request

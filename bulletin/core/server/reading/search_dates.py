@@ -7,7 +7,7 @@ from math import inf
 from typing import Final
 from zoneinfo import ZoneInfo
 
-from bulletin.core.board.quiet_hours import find_zone
+from bulletin.core.notifications.quiet_hours import find_zone
 
 _DAYS_AGO: Final = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1, "anteontem": 2}
 _YEAR_FIRST: Final = re.compile(r"(\d{4})[-/.](\d\d?)[-/.](\d\d?)")

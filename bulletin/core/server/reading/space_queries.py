@@ -5,14 +5,13 @@ from heapq import nsmallest
 from typing import Final
 from unicodedata import combining, normalize
 
-from bulletin.core.board.access import contact, staffing
+from bulletin.core.board.access import contact
 from bulletin.core.board.access.permissions import has_admin_rights, role_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.space_settings import carried_mutes, check_move, check_space
-from bulletin.core.board.imitations import check_moved_title, unknown_name_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     APPROVED,
@@ -28,6 +27,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.input_checks.imitations import check_moved_title, unknown_name_refusal
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.operations.english import VALUES
 from bulletin.core.operations.space_replies import (
@@ -43,6 +43,7 @@ from bulletin.core.operations.spaces import (
     ListSpaces,
     channels_in,
 )
+from bulletin.core.server.reading import staffing
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 

@@ -5,7 +5,6 @@ from itertools import compress
 from math import ceil
 
 from bulletin.core.board.access.permissions import has_admin_rights
-from bulletin.core.board.access.staffing import lacks_teacher_once_restored
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.dates import DAY, remaining_grace
 from bulletin.core.board.handlers.trash import TRASH_SECONDS, owns_trashed
@@ -14,6 +13,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.operations.trash import TRASHED_PER_PAGE, ListTrash, TrashedItem, TrashList
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.reading.staffing import lacks_teacher_once_restored
 from bulletin.core.server.request_steps import Request
 
 

@@ -13,9 +13,7 @@ from bulletin.core.board.handlers.arrivals import arrivals_in, newcomer_backlog,
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.handlers.threads import THREAD_LIST, thread_value, thread_values
-from bulletin.core.board.imitations import unknown_name_refusal
 from bulletin.core.board.model import StreamHead, StreamKind, post_key, split_post_key
-from bulletin.core.board.notifications import is_quiet, notification_level, viewer_of
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.reading.history import PostCounts, UnreadPage, UnreadPosts, as_quote
 from bulletin.core.board.reading.search import SearchQuery
@@ -43,6 +41,8 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.input_checks.imitations import unknown_name_refusal
+from bulletin.core.notifications.recipients import is_quiet, notification_level, viewer_of
 from bulletin.core.operations.channel_replies import ConversationState, ReplyCounts, Unread, UnreadChannels
 from bulletin.core.operations.channels import POSITION_LINE, CountReplies, CountUnread, ListMentions
 from bulletin.core.operations.replies import Reply

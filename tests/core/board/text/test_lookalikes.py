@@ -6,10 +6,10 @@ from itertools import combinations
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.text.chosen_text import check_name, is_emoji
 from bulletin.core.board.text.confusables import load_prototypes, skeleton
 from bulletin.core.board.text.lookalikes import LookalikeIndex, imitates
 from bulletin.core.formatting.names import delimited
+from bulletin.core.input_checks.chosen_text import check_name, is_emoji
 from tests.support.properties import given, settings
 
 COMMON_NAMES = [

@@ -1,8 +1,8 @@
 """Anonymous questions: classmates learn nothing about the asker, who keeps an author's rights and duties."""
 
 from bulletin.core.board.settings import ASKER
-from bulletin.core.board.text import chosen_text
 from bulletin.core.errors import Reason
+from bulletin.core.input_checks import chosen_text
 from tests.core.server.questions_case import HERE, QuestionsTestCase
 
 FILE = "f" * 32

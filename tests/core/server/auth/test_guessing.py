@@ -2,7 +2,7 @@
 
 from random import Random
 
-from bulletin.core.board.text.invitation_codes import new_invitation_code
+from bulletin.core.server.auth.invitation_codes import new_invitation_code
 from bulletin.core.server.auth.key_derivation import PENDING_DERIVATIONS_MAX
 from bulletin.core.server.auth.login import FAILED_INVITATIONS_MAX
 from bulletin.core.server.auth.passwords import derive_at_once

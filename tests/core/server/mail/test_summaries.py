@@ -4,10 +4,10 @@ from collections import Counter
 from datetime import UTC, datetime
 from unittest.mock import ANY
 
-from bulletin.core.board.mail_schedule import next_time, normalize_times
 from bulletin.core.board.mail_values import MailRound
 from bulletin.core.board.settings import MAIL_ROUND, TRUSTED_DATE
 from bulletin.core.errors import Reason
+from bulletin.core.notifications.mail_schedule import next_time, normalize_times
 from bulletin.core.server import dates
 from bulletin.core.server.mail.gateway import Quote, ResetOffer, Section, Status
 from bulletin.monitoring.checks.mail import check_mail

@@ -1,9 +1,9 @@
 """Tests for the list of mentions, unread counts, notification levels, and the storage of push subscriptions."""
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.notifications import possible_recipients, recipients, subscriptions
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.limits import MENTIONS_MAX
+from bulletin.core.notifications.recipients import possible_recipients, recipients, subscriptions
 from bulletin.core.server.reading import unread_queries
 from bulletin.storage.indexes import recipient_index
 from bulletin.storage.sql.history import read_page

@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.attention import FOR_USER
-from bulletin.core.board.notifications import quiet_users
-from bulletin.core.board.quiet_hours import covers, normalize_quiet_hours
 from bulletin.core.errors import Refusal
+from bulletin.core.notifications.quiet_hours import covers, normalize_quiet_hours
+from bulletin.core.notifications.recipients import quiet_users
 from bulletin.core.server.push.gateway import PushResponse
 from tests.core.server.push.test_push import PushCase
 

@@ -1,6 +1,6 @@
 """The queue of unanswered questions, accepted answers, threads marked as unread, and close matches."""
 
-from bulletin.core.board.reading import close_matches
+from bulletin.core.close_matches import ranking
 from bulletin.core.server.feed import query as feed_query
 from bulletin.core.server.reading import queries, thread_queries
 from tests.core.server.questions_case import HERE, QuestionsTestCase
@@ -232,7 +232,7 @@ class CloseMatchTests(QuestionsTestCase):
             self.assertEqual(self.respelled(text), [], text)
 
     def test_a_file_comes_before_the_many_posts_that_mention_it(self):
-        self.patch(close_matches, "CANDIDATES_PER_WORD", 3)
+        self.patch(ranking, "CANDIDATES_PER_WORD", 3)
         self.done("upload", **self.marta, **HERE, file="f" * 32, size=0, part=1)
         self.write(self.marta, "Segue a lista 3", files=[{"id": "f" * 32, "name": "lista3.pdf"}])
         for text in ["lista 3", "lista3"] * 5:

@@ -23,17 +23,17 @@ from bulletin.core.board.settings import (
     TITLE,
 )
 from bulletin.core.board.state import BoardState
-from bulletin.core.board.text.chosen_text import (
-    check_name,
-    claims_authority,
-    imitates_teacher_badge,
-    is_board_voice,
-)
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import COMPARED_NAMES_MAX, LookalikeIndex, Named, imitates
 from bulletin.core.board.text.names import EVERYONE_NAMES
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.errors import Code, Reason, Refusal, Subject
+from bulletin.core.input_checks.chosen_text import (
+    check_name,
+    claims_authority,
+    imitates_teacher_badge,
+    is_board_voice,
+)
 from bulletin.core.value_class import value
 
 

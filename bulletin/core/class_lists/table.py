@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import islice
 from typing import Final, NamedTuple
 
-from bulletin.core.board.text.class_lists.headings import FLAGS, Column, Header
-from bulletin.core.board.text.class_lists.rows import (
+from bulletin.core.class_lists.headings import FLAGS, Column, Header
+from bulletin.core.class_lists.rows import (
     Row,
     keyword,
     likely_delimiters,
@@ -15,7 +15,7 @@ from bulletin.core.board.text.class_lists.rows import (
     split_line,
     split_rows,
 )
-from bulletin.core.board.text.class_lists.status import (
+from bulletin.core.class_lists.status import (
     FLAG_WORDS,
     WORDS_BY_SCOPE,
     Scope,

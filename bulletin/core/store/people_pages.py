@@ -1,7 +1,7 @@
 """The results of the search thread's queries about people. They have no posts."""
 
 from bulletin.core.board.reading.history import HistoryPage
-from bulletin.core.board.text.class_lists.reader import Reading
+from bulletin.core.class_lists.reader import Reading
 from bulletin.core.value_class import value
 
 

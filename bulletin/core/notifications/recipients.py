@@ -12,7 +12,6 @@ from bulletin.core.board.handlers.arrivals import arrival_of, arrivals_in
 from bulletin.core.board.handlers.threads import is_read_in_thread, thread_followers, thread_value
 from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.model import Post, StreamKind, post_key
-from bulletin.core.board.quiet_hours import covers
 from bulletin.core.board.settings import (
     ARRIVAL,
     BLOCKED,
@@ -31,6 +30,7 @@ from bulletin.core.board.settings import (
     THREADED,
 )
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.notifications.quiet_hours import covers
 from bulletin.core.value_class import value
 
 CANDIDATES_PER_TURN: Final = 250

@@ -5,21 +5,21 @@ from collections.abc import Callable, Iterator
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
-from bulletin.core.board.text.class_lists.end_dates import has_passed
-from bulletin.core.board.text.class_lists.headings import Column
-from bulletin.core.board.text.class_lists.people import CANDIDATES_MAX, ListTooLong, People, unique
-from bulletin.core.board.text.class_lists.roles import ROLE_COLUMNS, withheld_roles
-from bulletin.core.board.text.class_lists.rows import CELL_LENGTH_MAX, bare
-from bulletin.core.board.text.class_lists.status import Status
-from bulletin.core.board.text.class_lists.table import (
+from bulletin.core.board.text.name_words import words_of
+from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.end_dates import has_passed
+from bulletin.core.class_lists.headings import Column
+from bulletin.core.class_lists.people import CANDIDATES_MAX, ListTooLong, People, unique
+from bulletin.core.class_lists.roles import ROLE_COLUMNS, withheld_roles
+from bulletin.core.class_lists.rows import CELL_LENGTH_MAX, bare
+from bulletin.core.class_lists.status import Status
+from bulletin.core.class_lists.table import (
     SEPARATOR,
     TITLE_ROWS_MAX,
     ColumnUse,
     Table,
     split_table,
 )
-from bulletin.core.board.text.name_words import words_of
-from bulletin.core.board.text.names import NameIndex
 
 ENTRIES_MAX: Final = 5000
 UNLABELLED_CELLS_MAX: Final = 4 * ENTRIES_MAX

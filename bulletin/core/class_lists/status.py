@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from enum import Enum, IntEnum, auto
 from typing import Final
 
-from bulletin.core.board.text.class_lists.headings import Column
+from bulletin.core.class_lists.headings import Column
 
 
 class Status(IntEnum):

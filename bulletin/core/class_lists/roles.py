@@ -5,8 +5,8 @@ from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Final
 
-from bulletin.core.board.text.class_lists.headings import Column, Header
-from bulletin.core.board.text.class_lists.rows import Row, keyword
+from bulletin.core.class_lists.headings import Column, Header
+from bulletin.core.class_lists.rows import Row, keyword
 
 OUTSIDER: Final = "none"
 """Stands for the roles of people who are not in the class."""

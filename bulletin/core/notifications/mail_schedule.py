@@ -6,7 +6,7 @@ from functools import lru_cache
 from math import inf
 from typing import Final
 
-from bulletin.core.board.quiet_hours import TIME_PATTERN, load_zone
+from bulletin.core.notifications.quiet_hours import TIME_PATTERN, load_zone
 
 TIMES_MAX: Final = 24
 

@@ -2,9 +2,9 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.text.class_lists.people import ListTooLong
-from bulletin.core.board.text.class_lists.reader import ENTRIES_MAX, Entry, read_class_list
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.people import ListTooLong
+from bulletin.core.class_lists.reader import ENTRIES_MAX, Entry, read_class_list
 
 CLASS = {
     "pa": "Pedro Alves", "beatriz": "Beatriz Lima", "mv": "Marcos Vieira", "am": "Ana Maria",

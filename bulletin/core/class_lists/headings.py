@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 from enum import StrEnum, auto
 from typing import Final
 
-from bulletin.core.board.text.class_lists.rows import Row, keyword
+from bulletin.core.class_lists.rows import Row, keyword
 
 
 class Column(StrEnum):

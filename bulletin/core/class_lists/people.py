@@ -6,10 +6,10 @@ from itertools import islice
 from typing import Final
 from unicodedata import category, normalize
 
-from bulletin.core.board.text.class_lists.rows import bare
 from bulletin.core.board.text.lookalikes import COMPARED_NAMES_MAX
 from bulletin.core.board.text.name_words import unaccented, words_of
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.rows import bare
 
 CANDIDATES_MAX: Final = 10
 """The maximum number of users that an ambiguous entry lists."""

@@ -12,7 +12,6 @@ from collections.abc import Sequence
 from math import log
 from typing import Final
 
-from bulletin.core.board.reading.greetings import topic_words
 from bulletin.core.board.reading.search import (
     QUERY_WORDS_MAX,
     Phrase,
@@ -21,7 +20,8 @@ from bulletin.core.board.reading.search import (
     split_words,
     text_matches,
 )
-from bulletin.core.board.reading.spellings import (
+from bulletin.core.close_matches.greetings import topic_words
+from bulletin.core.close_matches.spellings import (
     corrections,
     other_spellings,
     respell,
