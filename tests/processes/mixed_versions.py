@@ -15,9 +15,16 @@ from bulletin.torture.waiting import until
 from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
 from tests.support.optional import commit, require
 
-RELEASE_OF_LEVEL = {18: "b3dc2e5d", 19: "2b77133f", 20: "9b068ec7", 21: "258365a5", 22: "d6c2f866"}
+RELEASE_OF_LEVEL = {
+    18: "b3dc2e5d",
+    19: "2b77133f",
+    20: "9b068ec7",
+    21: "258365a5",
+    22: "d6c2f866",
+    23: "2f96ab17",
+}
 PREVIOUS_LEVEL = NEWEST_LEVEL - 1
-PREVIOUS_VERSION = "1.2.0"
+PREVIOUS_VERSION = "1.3.0"
 PASSWORD = "a long password"
 
 

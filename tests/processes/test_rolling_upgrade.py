@@ -34,10 +34,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {
-    "1.has_fixed_expiry": "a login sets it only from level 23",
-    "96.marks": "the leader keeps the marks in memory below level 23",
-}
+LOG_ADDITIONS = {}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 
