@@ -7,7 +7,7 @@ requests are queued fairly between client connections.
 If a server is lost or replies ``RETRY_ELSEWHERE``, another server gets the request.
 Two servers may therefore work on the same request, but deduplication by id lets it take effect only once.
 
-The broker does not know what a request is. Servers *claim* those that they are working on, and it retries the
+The broker does not know what a request is. Servers report those that they are working on, and it retries the
 others. Requests that have queued for too long are refused.
 """
 
@@ -33,7 +33,7 @@ REQUEST_TIMEOUT_SECONDS: Final = 4.5
 """The broker refuses a request that is unanswered for this long, just before its client times out at 5 s."""
 
 RETRY_AFTER_SECONDS: Final = 1.0
-"""A request that has reached a server is retried after this long, as soon as no server claims it.
+"""A request that has reached a server is retried after this long, as soon as no server reports it as in progress.
 
 Its server may have forwarded it to a dead leader, or may have a hung disk.
 """
@@ -101,7 +101,7 @@ class ServerConnection:
     :param size: the total bytes of these requests.
     :param term: the term in which it is the leader, or 0.
     :param waiting_reason: why it has no board yet.
-    :param claims: the ids in its last `Claims`.
+    :param in_progress: the ids in its last `InProgress`.
     :param received: the clock of the last batch that it had received by then.
     """
 
@@ -114,7 +114,7 @@ class ServerConnection:
     size: int = 0
     term: int = 0
     waiting_reason: Reason | None = None
-    claims: frozenset[bytes] = frozenset()
+    in_progress: frozenset[bytes] = frozenset()
     received: int = 0
 
 
@@ -339,7 +339,7 @@ class Dispatcher:
         if isinstance(message, wire.ServerHeartbeat) and not self.fence.admits(message, now.monotonic):
             self._turn_away(identity)
             return
-        if server is None and isinstance(message, wire.Claims):
+        if server is None and isinstance(message, wire.InProgress):
             return  # it may be from another cluster, whose clock must not be adopted
         self.clock.join(message.clock)
         if isinstance(message, wire.Replies):
@@ -348,7 +348,7 @@ class Dispatcher:
         elif isinstance(message, wire.ServerHeartbeat):
             server = self._handle_heartbeat(identity, message)
         elif server is not None:
-            server.claims, server.received = frozenset(message.ids), message.received
+            server.in_progress, server.received = frozenset(message.ids), message.received
         if server is not None:
             server.heard_at = now.monotonic
 
@@ -495,7 +495,9 @@ class Dispatcher:
 
     def _is_retry_due(self, request: PendingRequest, now: float) -> bool:
         waited = now - request.dispatched_at
-        if request.server is None or any(request.id in server.claims for server in self.servers.values()):
+        if request.server is None or any(
+            request.id in server.in_progress for server in self.servers.values()
+        ):
             return False
         has_arrived = request.server.received >= request.clock
         return waited >= (RETRY_AFTER_SECONDS if has_arrived else UNREPORTED_RETRY_SECONDS)

@@ -15,8 +15,8 @@ from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, write_mac
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.roles.machine.options import MACHINES
-from bulletin.roles.machine.roster import Port, Roster
-from bulletin.roles.machine.roster_file import watch_roster
+from bulletin.roles.machine.topology import Port, Topology
+from bulletin.roles.machine.topology_file import watch_topology
 from bulletin.runtime.allocator import reuse_large_buffers
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
@@ -136,7 +136,7 @@ class Broker(Role):
         self._clients: Router = self.watch("clients", clients)
         if options["encrypted"]:
             clients.listen_encrypted(options["encrypted"])
-        watch_roster(self, options["machines"], self._roster_changed)
+        watch_topology(self, options["machines"], self._topology_changed)
         self.every(TICK_SECONDS, self._tick)
 
     def drain(self) -> Deferred[None] | None:
@@ -191,14 +191,14 @@ class Broker(Role):
         yield counter("broker_undelivered_total", undelivered, self._undelivered)
         yield counter("broker_crowded_total", "Always 0. Earlier versions limited the number of servers.", 0)
 
-    def _roster_changed(self, roster: Roster) -> None:
+    def _topology_changed(self, topology: Topology) -> None:
         fence = self._dispatcher.fence
-        fence.cluster = roster.cluster or fence.cluster
-        own, *others = (machine.endpoint(Port.CLIENTS) for machine in (roster.own, *roster.peers))
-        if len(roster.records) == 1:
+        fence.cluster = topology.cluster or fence.cluster
+        own, *others = (machine.endpoint(Port.CLIENTS) for machine in (topology.own, *topology.peers))
+        if len(topology.records) == 1:
             own = ""  # until a machine has joined, clients must not take this for the board's last one
         # A machine without peers may be a clone, or have moved, so its recorded address may lead elsewhere.
-        self._machines = MachineList(roster.board, own, tuple(sorted((own, *others))) if others else ())
+        self._machines = MachineList(topology.board, own, tuple(sorted((own, *others))) if others else ())
 
     def _from_client(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
         if body == [MACHINES_REQUEST]:

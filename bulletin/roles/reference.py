@@ -13,7 +13,7 @@ from bulletin.core.store.errors import StoreError
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.roles.machine.options import MACHINES
-from bulletin.roles.machine.roster_file import watch_roster
+from bulletin.roles.machine.topology_file import watch_topology
 from bulletin.roles.reference_relay import ReferenceRelay
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
@@ -73,7 +73,7 @@ class Reference(Role):
     def __init__(self, options: Mapping[str, Any], **arguments: Any) -> None:
         super().__init__(http=options["http"], keys=options["keys"], **arguments)
         self._listen = options["listen"]
-        self._roster_file = options["machines"]
+        self._topology_file = options["machines"]
         self._store = ReferenceStore(options["data"])
         self._event_log = RateLimitedLog(
             _log, lambda: self.now().monotonic, burst=LOG_LINES_PER_MINUTE, period=60.0
@@ -102,7 +102,7 @@ class Reference(Role):
         self._router = self.watch("requests", router)
         # A reference on standby forgets the servers and its clock, which would be stale when it takes over.
         self._relay = ReferenceRelay(self, router.send_to, stand_by=self._reset_coordinator)
-        watch_roster(self, self._roster_file, self._relay.roster_changed)
+        watch_topology(self, self._topology_file, self._relay.topology_changed)
         self.every(TICK_SECONDS, self._tick)
 
     def _reset_coordinator(self) -> None:
@@ -203,13 +203,13 @@ class Reference(Role):
     def _save(self) -> bool:
         """Store the record, and return whether the reference may go on.
 
-        With a roster it creates no cluster, and the servers supply its record again, as after a failover. So it
+        With a topology it creates no cluster, and the servers supply its record again, as after a failover. So it
         goes on from memory: if it exited, it would be restarted too soon for another machine to take over.
         """
         try:
             self._store.write(self._record)
         except StoreError as error:
-            if self._roster_file is None:
+            if self._topology_file is None:
                 shutdown.fail(self.reactor, f"reference service: {error}")
                 return False
             self._problem = f"Cannot save the state ({error.__cause__}). Check the disk and its free space."

@@ -19,7 +19,7 @@ from twisted.logger import Logger
 from bulletin.core.codec import pack, unpack
 from bulletin.core.limits import KIB
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ClockRequest, ReferenceMessage, encode
-from bulletin.roles.machine.roster import Port, Roster
+from bulletin.roles.machine.topology import Port, Topology
 from bulletin.transport.bounds import QueueFull
 
 if TYPE_CHECKING:
@@ -56,10 +56,12 @@ class ReferenceRelay:
         self.active: str | None = None
         """The endpoint of the active reference, or None if it is the local one."""
 
-    def roster_changed(self, roster: Roster) -> None:
+    def topology_changed(self, topology: Topology) -> None:
         role, before = self._role, self._older
-        self._tag, self._has_peers = _RELAYED + roster.cluster, bool(roster.peers)
-        older = [each.endpoint(Port.REFERENCE) for each in roster.peers if each.number < roster.own.number]
+        self._tag, self._has_peers = _RELAYED + topology.cluster, bool(topology.peers)
+        older = [
+            each.endpoint(Port.REFERENCE) for each in topology.peers if each.number < topology.own.number
+        ]
         self._older = {
             endpoint: before.pop(endpoint)
             if endpoint in before
@@ -82,7 +84,7 @@ class ReferenceRelay:
     def forward(self, envelope: Envelope, body: list[bytes]) -> bool:
         """Relay a message to the active reference, or drop it. Return False if the local one must handle it."""
         if len(envelope) > 1 and envelope[1].startswith(_RELAYED):
-            # A tag without an id is from a roster that hasn't learned it yet.
+            # A tag without an id is from a topology that hasn't learned it yet.
             return not (self._has_peers and len({envelope[1], self._tag} - {_RELAYED}) <= 1)
         if self.active is None:
             return False

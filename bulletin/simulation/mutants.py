@@ -401,8 +401,8 @@ def _without_settings(
     begin(settings, (), *rest)
 
 
-def _store_without_pinning(_: object, local: LocalBlobs, hashes: Iterable[bytes]) -> None:
-    local._pinned_until.update(dict.fromkeys(hashes, 0.0))
+def _store_without_reserving(_: object, local: LocalBlobs, hashes: Iterable[bytes]) -> None:
+    local._reserved_until.update(dict.fromkeys(hashes, 0.0))
 
 
 def _collect_without_barrier(begin: Callable[..., None], collector: Collector, *arguments: Any) -> None:
@@ -495,8 +495,8 @@ BOARD_BUGS: Final = (
         "F2",
         "a blob is removed while its upload is in flight",
         LocalBlobs,
-        "_pin",
-        _store_without_pinning,
+        "_reserve",
+        _store_without_reserving,
         "board",
     ),
     Bug(

@@ -10,10 +10,10 @@ This lets any number of servers start with the same command line. ::
 
 A process prefers the directories that were last used on its host, so a restarted container keeps its server.
 Then voters come first, followed by learners, servers waiting to join, and empty directories. A new directory
-is created only if none is free. A process that claims a dead server's directory *becomes* that server,
+is created only if none is free. A process that acquires a dead server's directory *becomes* that server,
 wherever it runs. `Vacancies` finds the voters that are left without a process.
 
-Ties go to the least recently claimed directory. Otherwise every restart might choose the same damaged
+Ties go to the least recently acquired directory. Otherwise every restart might choose the same damaged
 directory while intact ones stay unused. A directory that cannot be opened (for example after a start as root)
 is skipped. If no other is free, the start fails with that error, because a new directory would hide that a
 server is missing.
@@ -57,8 +57,8 @@ DIRECTORY_PREFIX: Final = "servidor-"
 DIRECTORIES_MAX: Final = 1024
 """A pool holds at most this many directories, because the reference cannot rank more servers."""
 
-CLAIM_TIME_STEP_NANOSECONDS: Final = 1_000_000
-"""The minimum difference between lock files' modification times, which record the order of claims."""
+ACQUISITION_TIME_STEP_NANOSECONDS: Final = 1_000_000
+"""The minimum difference between lock files' modification times, which record the order of acquisitions."""
 
 STOPPING_WAIT_SECONDS: Final = 15.0
 """How long to wait for a stopping server's directory. A quick restart would otherwise add a new server."""
@@ -72,7 +72,7 @@ _FAILED: Final = b"(failed)"
 
 
 class _Priority(IntEnum):
-    """The order in which free directories are claimed."""
+    """The order in which free directories are acquired."""
 
     VOTER = 0
     LEARNER = 1
@@ -82,7 +82,7 @@ class _Priority(IntEnum):
 
 @attrs.frozen
 class PoolSlot:
-    """Holds this process's claim on one directory of a pool.
+    """Holds this process's lock on one directory of a pool.
 
     :param directory: the server's data directory.
     :param lock: the lock file's descriptor, which the kernel closes when the process exits.
@@ -119,8 +119,8 @@ class PoolSlot:
         os.close(self.lock)
 
 
-def claim_slot(pool: Path) -> PoolSlot:
-    """Claim a free directory of the pool. Two processes never get the same one.
+def acquire_slot(pool: Path) -> PoolSlot:
+    """Acquire a free directory of the pool. Two processes never get the same one.
 
     :param pool: the pool's directory, created if necessary.
     :raises StoreError: the pool is unusable or full.
@@ -146,10 +146,12 @@ class Vacancies:
     def __init__(self, pool: Path) -> None:
         self._pool = pool
         self._since: dict[tuple[Path, int], float] = {}
-        """The key includes the time of the last claim, so a restart between two checks counts too."""
+        """The key includes the time of the last acquisition, so a restart between two checks counts too."""
 
-    def claim_voter(self, now: float, grace_seconds: float, membership: Membership | None) -> PoolSlot | None:
-        """Claim an intact voter's directory that has been vacant for the grace period. This blocks.
+    def acquire_voter(
+        self, now: float, grace_seconds: float, membership: Membership | None
+    ) -> PoolSlot | None:
+        """Acquire an intact voter's directory that has been vacant for the grace period. This blocks.
 
         :param membership: the current one, if known. A server that was retired while it was down still takes
             itself for a voter.
@@ -160,13 +162,15 @@ class Vacancies:
             return None
         try:
             known = _directories(self._pool)
-            vacant = [(each, _last_claim_time(each)) for each in known if _is_vacant(each)]
+            vacant = [(each, _last_acquisition_time(each)) for each in known if _is_vacant(each)]
             self._since = {key: self._since.get(key, now) for key in vacant}
-            for directory, claimed in vacant:
-                if now - self._since[directory, claimed] >= grace_seconds:
-                    self._since[directory, claimed] = now  # don't read a spare learner's tables at each check
+            for directory, acquired in vacant:
+                if now - self._since[directory, acquired] >= grace_seconds:
+                    self._since[directory, acquired] = (
+                        now  # don't read a spare learner's tables at each check
+                    )
                     if _is_intact_voter(directory, membership):
-                        return _try_claim(directory, _next_claim_time(known))
+                        return _try_acquire(directory, _next_acquisition_time(known))
             return None
         finally:
             os.close(pool_lock)
@@ -206,14 +210,17 @@ def _directories(pool: Path) -> list[Path]:
     return [path for _, path in sorted(_entries(pool).items()) if is_directory(path)]
 
 
-def _next_claim_time(known: list[Path]) -> int:
-    """Return a timestamp after all claims, even within one clock tick or after the clock was set back."""
+def _next_acquisition_time(known: list[Path]) -> int:
+    """Return a timestamp after all acquisitions, even within one clock tick or after the clock was set back."""
     return max(
-        [time.time_ns(), *(_last_claim_time(directory) + CLAIM_TIME_STEP_NANOSECONDS for directory in known)]
+        [
+            time.time_ns(),
+            *(_last_acquisition_time(directory) + ACQUISITION_TIME_STEP_NANOSECONDS for directory in known),
+        ]
     )
 
 
-def _claim_order(directories: list[Path]) -> list[Path]:
+def _acquisition_order(directories: list[Path]) -> list[Path]:
     holders = {directory: _read_holder(directory) for directory in directories}
     # On a single host, a voter that has failed or was restored must still come before the learners.
     has_other_hosts = not {*holders.values()} <= {_host(), _FAILED, b""}
@@ -222,18 +229,18 @@ def _claim_order(directories: list[Path]) -> list[Path]:
         if (priority := _priority(directory)) is None:
             priority = _Priority.VOTER  # a damaged directory may be a voter's
         is_own = has_other_hosts and holders[directory] == _host() and priority is not _Priority.EMPTY
-        return not is_own, priority, _last_claim_time(directory)
+        return not is_own, priority, _last_acquisition_time(directory)
 
     return sorted(directories, key=rank)
 
 
 def _choose(pool: Path) -> PoolSlot:
     existing, known = _entries(pool), _directories(pool)
-    claim_time = _next_claim_time(known)
+    acquisition_time = _next_acquisition_time(known)
     unusable: Exception | None = None
-    for directory in _claim_order(known):
+    for directory in _acquisition_order(known):
         try:
-            slot = _try_claim(directory, claim_time)
+            slot = _try_acquire(directory, acquisition_time)
         except (StoreError, OSError) as error:
             unusable = unusable or error
             continue
@@ -244,7 +251,7 @@ def _choose(pool: Path) -> PoolSlot:
     for number in range(1, DIRECTORIES_MAX + 1):
         if number in existing:
             continue
-        slot = _try_claim(pool / f"{DIRECTORY_PREFIX}{number}", claim_time)
+        slot = _try_acquire(pool / f"{DIRECTORY_PREFIX}{number}", acquisition_time)
         if slot is not None:
             make_directory(slot.directory, 0o700)
             return slot
@@ -253,10 +260,10 @@ def _choose(pool: Path) -> PoolSlot:
     )
 
 
-def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
-    """Claim a directory, or return None if another process is using it.
+def _try_acquire(directory: Path, acquisition_time: int) -> PoolSlot | None:
+    """Acquire a directory, or return None if another process is using it.
 
-    That process may have claimed it from the pool, or been given it with ``--data``.
+    That process may have acquired it from the pool, or been given it with ``--data``.
     """
     descriptor = _lock_slot(_lock_path(directory))
     if descriptor is None:
@@ -264,7 +271,7 @@ def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
     try:
         # Update the timestamp before anything can fail, so that the next process tries another directory
         # first.
-        os.utime(descriptor, ns=(claim_time, claim_time))
+        os.utime(descriptor, ns=(acquisition_time, acquisition_time))
         if not exists(directory) or _is_free(directory):
             _write_holder(descriptor, _host())
             return PoolSlot(directory, descriptor)
@@ -297,7 +304,7 @@ def _is_locked_exclusively(path: Path) -> bool:
 
 
 def _is_vacant(directory: Path) -> bool:
-    """Return whether a slot can be claimed at once. The caller must hold the pool's lock."""
+    """Return whether a slot can be acquired at once. The caller must hold the pool's lock."""
     try:
         os.close(lock_file(_lock_path(directory)))
     except StoreError:  # in use, or another user's
@@ -321,12 +328,12 @@ def _read_holder(directory: Path) -> bytes:
 
 
 def _write_holder(lock: int, holder: bytes) -> None:
-    """Replace a lock file's contents, and keep its time of claim."""
-    claim_time = os.fstat(lock).st_mtime_ns
+    """Replace a lock file's contents, and keep its time of acquisition."""
+    acquisition_time = os.fstat(lock).st_mtime_ns
     with suppress(OSError):  # it is only a hint, and a server must start on a full disk too
         os.ftruncate(lock, 0)
         os.pwrite(lock, holder, 0)
-        os.utime(lock, ns=(claim_time, claim_time))
+        os.utime(lock, ns=(acquisition_time, acquisition_time))
 
 
 def _is_free(directory: Path) -> bool:
@@ -340,7 +347,7 @@ def _is_free(directory: Path) -> bool:
 
 
 def _priority(directory: Path, membership: Membership | None = None) -> _Priority | None:
-    """Return a directory's priority for being claimed, or None if it is damaged."""
+    """Return a directory's priority for being acquired, or None if it is damaged."""
     if not exists(directory / DATABASE_FILE):
         return _Priority.EMPTY
     try:
@@ -356,7 +363,7 @@ def _priority(directory: Path, membership: Membership | None = None) -> _Priorit
         return None
 
 
-def _last_claim_time(directory: Path) -> int:
+def _last_acquisition_time(directory: Path) -> int:
     try:
         return _lock_path(directory).stat().st_mtime_ns
     except OSError:

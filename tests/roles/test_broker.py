@@ -15,8 +15,8 @@ from bulletin.core.limits import BATCH_BYTES_MAX, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, read_machines
 from bulletin.roles.broker import TICK_SECONDS, Broker, Options
-from bulletin.roles.machine.roster import Machine, Roster
-from bulletin.roles.machine.roster_file import ROSTER_FILE, save_roster
+from bulletin.roles.machine.topology import Machine, Topology
+from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, save_topology
 from bulletin.runtime.service import StartError
 from tests.support.fake_broker_peers import outer_map_of, refusal_of, request_body
 from tests.support.memory_sockets import Sockets
@@ -33,11 +33,11 @@ def parse(*arguments):
 
 
 class MachineListTests(SynchronousTestCase):
-    def announced(self, roster):
+    def announced(self, topology):
         directory, sockets = Path(self.mktemp()), Sockets()
         directory.mkdir()
-        save_roster(directory, roster)
-        broker = Broker(parse("--machines", str(directory / ROSTER_FILE)), sockets=sockets, reactor=Clock())
+        save_topology(directory, topology)
+        broker = Broker(parse("--machines", str(directory / TOPOLOGY_FILE)), sockets=sockets, reactor=Clock())
         broker.startService()
         _, clients = sockets.routers
         clients.deliver(((b"c", b""), [MACHINES_REQUEST]))
@@ -46,8 +46,8 @@ class MachineListTests(SynchronousTestCase):
     def test_machine_that_nobody_has_joined_does_not_pass_for_the_last_of_a_board(self):
         """A rolled-back first machine is in that state after ``add-machine``."""
         one, two = Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,))
-        self.assertEqual(self.announced(Roster("board", "1", (one,))), MachineList("board"))
-        last = Roster("board", "1", (one, two)).without(["4"])
+        self.assertEqual(self.announced(Topology("board", "1", (one,))), MachineList("board"))
+        last = Topology("board", "1", (one, two)).without(["4"])
         self.assertEqual(self.announced(last), MachineList("board", "tcp://one:5555"))
 
 

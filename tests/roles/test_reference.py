@@ -20,8 +20,8 @@ from bulletin.core.wire.reference import (
     decode_reply,
     encode,
 )
-from bulletin.roles.machine.roster import Machine, Roster
-from bulletin.roles.machine.roster_file import ROSTER_FILE, save_roster
+from bulletin.roles.machine.topology import Machine, Topology
+from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, save_topology
 from bulletin.roles.reference import LOG_LINES_PER_MINUTE, Options, Reference
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
@@ -142,8 +142,8 @@ class ReferenceTests(SynchronousTestCase):
     def test_reference_of_a_machine_answers_on_a_full_disk_and_saves_once_there_is_room(self):
         self.stop(self.service)
         self.directory.mkdir(exist_ok=True)
-        save_roster(self.directory, Roster("board", "1", (Machine("1", 1, "127.0.0.1", 5555, (1,)),)))
-        self.options["machines"] = self.directory / ROSTER_FILE
+        save_topology(self.directory, Topology("board", "1", (Machine("1", 1, "127.0.0.1", 5555, (1,)),)))
+        self.options["machines"] = self.directory / TOPOLOGY_FILE
         service = self.start_reference()
         with mock.patch.object(ReferenceStore, "write", side_effect=StoreError("the disk is full.")):
             self.deliver((b"1", rank_request("a")))
@@ -160,8 +160,8 @@ class ReferenceTests(SynchronousTestCase):
         self.stop(self.service)
         self.directory.mkdir(exist_ok=True)
         machines = tuple(Machine(str(n), n, f"127.0.0.{n}", 5555, (n,)) for n in (1, 2))
-        save_roster(self.directory, Roster("board", "2", machines))
-        self.options["machines"] = self.directory / ROSTER_FILE
+        save_topology(self.directory, Topology("board", "2", machines))
+        self.options["machines"] = self.directory / TOPOLOGY_FILE
         service = self.start_reference()
         active = self.sockets.connected_to("tcp://127.0.0.1:5560")
         active.deliver(b"relayed", pack([]), b"", b"pong")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.server.settings import JOIN_ONLY
+from bulletin.core.server.config import JOIN_ONLY
 from bulletin.roles.server import Options
 from bulletin.storage.disk.filesystem import SYSTEM_FILES
 from bulletin.storage.disk.server_directory import DATABASE_FILE

@@ -38,7 +38,7 @@ class DispatcherHarness:
 
     :ivar dispatched: for each server, the requests sent to it that ``pop_requests`` has not returned yet.
     :ivar answers: the replies to clients, in order, as ``(envelope, body)``.
-    :ivar claims: the ids that each server claims with its heartbeats; None if it reports nothing.
+    :ivar in_progress: the ids that each server reports with its heartbeats; None if it reports nothing.
     :ivar disconnected: the servers whose connections accept no messages.
     """
 
@@ -46,7 +46,7 @@ class DispatcherHarness:
         self.now = Instant(100.0, WALL)
         self.dispatched = {}
         self.sessions = {}
-        self.claims = {}
+        self.in_progress = {}
         self.answers = []
         self.messages = []
         self.disconnected = set()
@@ -98,8 +98,10 @@ class DispatcherHarness:
             identity.decode(), self.sessions[identity], accepts, term, 1, self.now.wall
         )
         self.send_from_server(identity, beat)
-        if (ids := self.claims.get(identity, ())) is not None:
-            self.send_from_server(identity, wire.Claims(ids, self.dispatcher.clock.value, 1, self.now.wall))
+        if (ids := self.in_progress.get(identity, ())) is not None:
+            self.send_from_server(
+                identity, wire.InProgress(ids, self.dispatcher.clock.value, 1, self.now.wall)
+            )
 
     def pop_requests(self, identity):
         """Return the requests dispatched to a server since the last call."""

@@ -20,9 +20,9 @@ from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.server.auth.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.auth.provider_keys import without_network
+from bulletin.core.server.config import ServerConfig
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.server import ServerCore as Core
-from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
@@ -41,7 +41,7 @@ class MemoryServer:
         self.endpoint = f"tcp://127.0.0.1:{5560 + number}"
         self.disk = SimulatedDisk(cluster.rng.randbytes(16))
         self.settings: dict[str, Any] = {}
-        """Further `ServerSettings` for its next start."""
+        """Further `ServerConfig` for its next start."""
         self.life = 0
         self.running = False
         self.paused = False
@@ -75,7 +75,7 @@ class MemoryServer:
         self.events.extend(opened.notes)
         self.peer_endpoints = {}
         self.core = Core(
-            ServerSettings(
+            ServerConfig(
                 self.name,
                 self.endpoint,
                 expect,

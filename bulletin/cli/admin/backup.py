@@ -18,7 +18,7 @@ from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument, com
 from bulletin.core.errors import N_
 from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
-from bulletin.roles.machine.roster_file import load_roster
+from bulletin.roles.machine.topology_file import load_topology
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, integer
@@ -199,14 +199,14 @@ def _may_be_superseded(admin: Admin, server: Path) -> bool:
     A machine that was moved, replaced or removed while it was stopped has no record of that.
     """
     try:
-        roster = load_roster(server.parent)
+        topology = load_topology(server.parent)
     except UserError as error:
         admin.show.notice(error.template, **error.values)
         return True
-    if roster is not None and roster.own_id in roster.removed:
+    if topology is not None and topology.own_id in topology.removed:
         admin.show.notice(N_("This machine was removed from the board. Make the backups on another one."))
         return True
-    if not (_has_quorum_elsewhere(server) if roster is None else roster.peers):
+    if not (_has_quorum_elsewhere(server) if topology is None else topology.peers):
         return False
     admin.show.notice(N_("The board is stopped here, but may have gone on at its other machines."))
     return True

@@ -16,7 +16,7 @@ from bulletin.core.errors import N_
 from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.backups import STATUS_FILE, BackupStatus, read_record
-from bulletin.roles.machine.roster_file import write_private
+from bulletin.roles.machine.topology_file import write_private
 from bulletin.storage.disk.failure_records import ROW_FILE, FailureRecords, encode_row_record
 from bulletin.storage.offline.bug_errors import Bug
 from bulletin.storage.offline.offline_errors import report_io_errors

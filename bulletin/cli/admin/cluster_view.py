@@ -14,8 +14,8 @@ from bulletin.core.errors import N_
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ClocksReply, MemberRow
 from bulletin.i18n import Language, UserError
-from bulletin.roles.machine.roster import Roster
-from bulletin.roles.machine.roster_file import load_roster
+from bulletin.roles.machine.topology import Topology
+from bulletin.roles.machine.topology_file import load_topology
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime import key_options
 from bulletin.runtime.version import version
@@ -78,7 +78,7 @@ class ClusterView:
     :param reference: the reference's endpoint.
     :param clocks: the reference's clock report, or None if it does not answer.
     :param directory: the data directory of ``bulletin-board``, if that runs the servers.
-    :param roster: the board's machines, or None if none was ever added.
+    :param topology: the board's machines, or None if none was ever added.
     :param reference_knows_levels: whether the reference passes on the levels that the servers report.
     :param commits: the commit index in the last heartbeat of each live server, by name.
     :param pooled: the names of the intact voters in the data pool, if ``directory`` is one.
@@ -89,7 +89,7 @@ class ClusterView:
     clocks: ClocksReply | None
     servers: list[ServerRow]
     directory: Path = Path()
-    roster: Roster | None = None
+    topology: Topology | None = None
     reference_knows_levels: bool = True
     commits: Mapping[str, int] = attrs.Factory(dict)
     pooled: frozenset[str] = frozenset()
@@ -109,8 +109,8 @@ class ClusterView:
         return max(state.get("board_level") or FIRST_LEVEL for state in self.local_servers)
 
     def machine_name(self, server: ServerRow) -> str:
-        """Return the address of a server's machine. Without a roster, servers on one host share a machine."""
-        machine = None if self.roster is None else self.roster.machine_of(server.name)
+        """Return the address of a server's machine. Without a topology, servers on one host share a machine."""
+        machine = None if self.topology is None else self.topology.machine_of(server.name)
         if machine is not None:
             return machine.address
         return host_name(server.address)
@@ -124,7 +124,7 @@ class ClusterView:
     def is_membership_outdated(self) -> bool:
         """Whether ``servers`` comes from a server that has yet to join, and may know only the founding members."""
         names = {server.name for server in self.servers}
-        retired = frozenset() if self.roster is None else self.roster.retired_servers
+        retired = frozenset() if self.topology is None else self.topology.retired_servers
         return bool(self.local_servers) and all(
             (state["name"] not in names or not names.isdisjoint(retired))
             and not state["ready"]
@@ -175,16 +175,16 @@ async def inspect_cluster(admin: Admin) -> ClusterView:
     servers = [_server_row(entry, local_servers, rows) for entry in state["servers"]]
     data: Path = admin.options["data"]
     directory = data.parent if (data.parent / LAYOUT_FILE).exists() and data.name == name else data
-    roster = load_roster(directory)
+    topology = load_topology(directory)
     # The leader lists a stopped learner for another minute.
-    retired = frozenset() if roster is None else roster.retired_servers
+    retired = frozenset() if topology is None else topology.retired_servers
     servers = [server for server in servers if server.votes or server.name not in retired]
     servers.sort(key=lambda server: (server.name, not server.votes))
     knows_levels = any(row.condition and row.condition.level for row in rows)
     commits = {row.name: row.log.commit for row in rows if row.alive and row.log is not None}
     pooled = intact_voters(directory)
     return ClusterView(
-        local_servers, reference, clocks, servers, directory, roster, knows_levels, commits, pooled
+        local_servers, reference, clocks, servers, directory, topology, knows_levels, commits, pooled
     )
 
 

@@ -189,7 +189,7 @@ def _say_unchecked(admin: Admin, evidence: Evidence, unchecked: Sequence[Uncheck
     for template in dict.fromkeys(each.template for each in unchecked):
         servers = ", ".join(each.about for each in unchecked if each.template == template)
         say(N_("Could not check {what}."), what=show.translate(template, server=servers))
-    has_peers = cluster.roster is not None and bool(cluster.roster.peers)
+    has_peers = cluster.topology is not None and bool(cluster.topology.peers)
     out_of_reach = (
         (N_("a reverse proxy and its certificate"), True),
         (N_("damage to old posts ('backup' finds it)"), True),

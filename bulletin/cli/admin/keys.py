@@ -6,7 +6,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.parser import Argument, command
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
-from bulletin.roles.machine.roster_file import give_to_owner
+from bulletin.roles.machine.topology_file import give_to_owner
 from bulletin.roles.supervisor.layout import DEFAULT_DATA, KEYS_FILE
 from bulletin.runtime import key_options as board_keys
 from bulletin.system.paths import exists

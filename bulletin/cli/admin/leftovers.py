@@ -8,7 +8,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import request_leftovers
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
-from bulletin.roles.machine.roster_file import write_private
+from bulletin.roles.machine.topology_file import write_private
 from bulletin.roles.server.leftovers import PrefixState
 from bulletin.roles.server.options import LOG
 from bulletin.storage.blobs.s3_address import S3Address

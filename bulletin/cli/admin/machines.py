@@ -33,14 +33,14 @@ from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS
 from bulletin.i18n import Language, UserError
 from bulletin.roles.machine import invitations
 from bulletin.roles.machine.options import ADVERTISE, MACHINE_ADDRESS
-from bulletin.roles.machine.roster import Machine, Roster, Stage
-from bulletin.roles.machine.roster_file import (
+from bulletin.roles.machine.topology import Machine, Stage, Topology
+from bulletin.roles.machine.topology_file import (
     give_to_owner,
-    load_roster,
     load_shared_options,
+    load_topology,
     locked,
-    save_roster,
-    update_roster,
+    save_topology,
+    update_topology,
 )
 from bulletin.roles.server.options import LOG, EtcdAddress
 from bulletin.roles.supervisor import banner, identity, layout
@@ -67,26 +67,26 @@ RESTART_TIMEOUT_SECONDS: Final = 300.0
 )
 async def add_machine(admin: Admin, minutes: int, advertise: str | None) -> None:
     show, cluster = admin.show, await _inspect_after_restart(admin)
-    data, roster = cluster.directory, cluster.roster
-    if roster is None:
+    data, topology = cluster.directory, cluster.topology
+    if topology is None:
         await _wait_until_ready(admin)  # or it would not come back from the restart
-        roster = _create_roster(cluster, advertise)
+        topology = _create_topology(cluster, advertise)
         show.notice(
             N_(
                 "The board restarts its services once, to switch on encryption between machines. This takes "
                 "a few seconds, and clients reconnect by themselves."
             )
         )
-    elif len(roster.machines) == 1:
-        if advertise is not None or not identity.has_address(roster.own.host):
+    elif len(topology.machines) == 1:
+        if advertise is not None or not identity.has_address(topology.own.host):
             host = _choose_host(data, advertise)
-            roster = update_roster(data, lambda latest: latest.with_own(host=host))
-    elif advertise not in {None, roster.own.host}:
+            topology = update_topology(data, lambda latest: latest.with_own(host=host))
+    elif advertise not in {None, topology.own.host}:
         template = N_("This machine's address is {host}. To change it, restart the board with --advertise.")
-        raise UserError(template, host=roster.own.host)
-    state = await _wait_until_ready(admin, roster.own.host, restarts=roster != cluster.roster)
+        raise UserError(template, host=topology.own.host)
+    state = await _wait_until_ready(admin, topology.own.host, restarts=topology != cluster.topology)
     keys = key_options.read_key_file(Path(state["keys"]))
-    names = {*(name for each in roster.records for name in each.server_names), *roster.retired_servers}
+    names = {*(name for each in topology.records for name in each.server_names), *topology.retired_servers}
     numbered = (
         re.fullmatch(r"server(\d{1,9})", name, re.ASCII)
         for name in names | {each.name for each in cluster.servers}
@@ -94,7 +94,7 @@ async def add_machine(admin: Admin, minutes: int, advertise: str | None) -> None
     number = await reserve_server_number(admin, above=max(int(match[1]) for match in numbered if match))
     expires = admin.now().wall + 60 * minutes
     secret = invitations.invite(data, keys.public, number, expires).encode()
-    line = shlex.join(("bulletin", "start", "--join", roster.own.address, "--secret", secret))
+    line = shlex.join(("bulletin", "start", "--join", topology.own.address, "--secret", secret))
     show.line(
         show.language.count(
             "Run this on the new machine within {number} minute. The secret works once:",
@@ -102,9 +102,9 @@ async def add_machine(admin: Admin, minutes: int, advertise: str | None) -> None
             minutes,
         )
     )
-    show.result([f"  {line}"], join=roster.own.address, secret=secret, expires=expires, command=line)
+    show.result([f"  {line}"], join=topology.own.address, secret=secret, expires=expires, command=line)
     if log := load_shared_options(data).get("log"):
-        _explain_inherited_log(admin, LOG.parse(log), roster.own)
+        _explain_inherited_log(admin, LOG.parse(log), topology.own)
 
 
 def _explain_inherited_log(admin: Admin, log: EtcdAddress, own: Machine) -> None:
@@ -121,7 +121,7 @@ def _explain_inherited_log(admin: Admin, log: EtcdAddress, own: Machine) -> None
 async def _inspect_after_restart(admin: Admin) -> ClusterView:
     """Inspect the cluster. An interrupted ``add-machine`` may have left the supervisor restarting its servers."""
     data, wait = admin.options["data"], Wait(admin, RESTART_TIMEOUT_SECONDS, N_("the servers"))
-    while load_roster(data) is not None and is_in_use(data):
+    while load_topology(data) is not None and is_in_use(data):
         try:
             return await inspect_cluster(admin)
         except UserError as error:
@@ -142,8 +142,8 @@ def _choose_host(data: Path, advertise: str | None) -> str:
     return host
 
 
-def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
-    """Store the keys, and then a roster with only this machine. The supervisor reacts to the roster."""
+def _create_topology(cluster: ClusterView, advertise: str | None) -> Topology:
+    """Store the keys, and then a topology with only this machine. The supervisor reacts to the topology."""
     data = cluster.directory
     stored = layout.load_layout(data)
     if stored is None:
@@ -179,9 +179,9 @@ def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
     with locked(data):
         _store_keys(data / layout.KEYS_FILE, key_file)
         id_ = cluster.local_servers[0]["cluster"]
-        roster = load_roster(data) or Roster(id_, own.id, (own,), cluster=bytes.fromhex(id_))
-        save_roster(data, roster)
-    return roster
+        topology = load_topology(data) or Topology(id_, own.id, (own,), cluster=bytes.fromhex(id_))
+        save_topology(data, topology)
+    return topology
 
 
 def _store_keys(path: Path, in_use: str | None) -> None:
@@ -234,12 +234,12 @@ async def _wait_until_ready(admin: Admin, host: str | None = None, *, restarts: 
 async def remove_machine(admin: Admin, address: str) -> None:
     admin.require_unambiguous_board()
     cluster = await inspect_cluster(admin)
-    roster = cluster.roster
-    leaving = None if roster is None else find_machine(cluster, address)
-    if roster is None or leaving is None or roster.machines == (leaving,):
+    topology = cluster.topology
+    leaving = None if topology is None else find_machine(cluster, address)
+    if topology is None or leaving is None or topology.machines == (leaving,):
         raise UserError(N_("This board has only one machine, so none can be removed."))
     template = N_("The machine {machine} is no longer part of this board. If it is still running, stop it.")
-    if leaving.id not in roster.removed:
+    if leaving.id not in topology.removed:
         template = N_("The machine {machine} was removed. If it is running, it stops.")
         # A program that captures the output may still pass its terminal on as standard input.
         is_attended = can_prompt() and os.isatty(2) and not admin.options["json"]
@@ -252,12 +252,12 @@ async def remove_machine(admin: Admin, address: str) -> None:
             cluster = await inspect_cluster(admin)  # the answer may have taken long
         if cluster.uses_etcd:
             _require_complete_copy_elsewhere(cluster, leaving, admin.show.language)
-        elif (spare := _plan_removal(cluster, roster, leaving)) is not None:
+        elif (spare := _plan_removal(cluster, topology, leaving)) is not None:
             await change_vote(admin, spare, votes=True, pins=False)
         for server in cluster.servers:
             if server.name in leaving.server_names and not cluster.uses_etcd:
                 await change_vote(admin, server, votes=False, pins=True)
-        update_roster(cluster.directory, lambda latest: latest.without([leaving.id]))
+        update_topology(cluster.directory, lambda latest: latest.without([leaving.id]))
         cluster = await _inspect_after_removal(admin, leaving)
     admin.show.say(template, machine=leaving.address)
     say_tolerance(admin, cluster)
@@ -308,7 +308,7 @@ def _require_complete_copy_elsewhere(cluster: ClusterView, leaving: Machine, lan
         )
 
 
-def _plan_removal(cluster: ClusterView, roster: Roster, leaving: Machine) -> ServerRow | None:
+def _plan_removal(cluster: ClusterView, topology: Topology, leaving: Machine) -> ServerRow | None:
     """Return the server that gets the leaving machine's vote, if any.
 
     :raises UserError: a later step would be refused, so none may be taken.
@@ -316,12 +316,12 @@ def _plan_removal(cluster: ClusterView, roster: Roster, leaving: Machine) -> Ser
     """
     voters = [server for server in cluster.servers if server.votes]
     staying = [server for server in voters if server.name not in leaving.server_names]
-    taken = {None, leaving, *(roster.machine_of(server.name) for server in staying)}
+    taken = {None, leaving, *(topology.machine_of(server.name) for server in staying)}
     spares = [
         server
         for server in cluster.servers
         if server.answers
-        and roster.machine_of(server.name) not in taken
+        and topology.machine_of(server.name) not in taken
         and server.name not in cluster.local_servers[0]["pinned"]
     ]
     # With an even number of voters, an interrupted run has promoted one already.
@@ -338,15 +338,15 @@ def _plan_removal(cluster: ClusterView, roster: Roster, leaving: Machine) -> Ser
 
 def find_machine(cluster: ClusterView, text: str) -> Machine:
     """Return the machine with this address. Of several, prefer a current one, a silent one, and the oldest."""
-    roster, address = cluster.roster, MACHINE_ADDRESS.parse(text)
-    assert roster is not None
-    found = [each for each in roster.records if (each.host, each.base_port) == attrs.astuple(address)]
+    topology, address = cluster.topology, MACHINE_ADDRESS.parse(text)
+    assert topology is not None
+    found = [each for each in topology.records if (each.host, each.base_port) == attrs.astuple(address)]
     if not found:
-        machines = ", ".join(machine.address for machine in roster.machines)
+        machines = ", ".join(machine.address for machine in topology.machines)
         raise UserError(
             N_("There is no machine {name}. The board has {machines}."), name=text, machines=machines
         )
     answering = {server.name for server in cluster.servers if server.answers}
     return min(
-        found, key=lambda each: (each.id in roster.removed, not answering.isdisjoint(each.server_names))
+        found, key=lambda each: (each.id in topology.removed, not answering.isdisjoint(each.server_names))
     )

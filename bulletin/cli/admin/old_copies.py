@@ -10,7 +10,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.backups import read_record
-from bulletin.roles.machine.roster_file import write_private
+from bulletin.roles.machine.topology_file import write_private
 from bulletin.runtime.escape import escape_controls
 from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
 from bulletin.storage.offline.backup_file import reading_backup

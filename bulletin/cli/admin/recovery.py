@@ -38,7 +38,7 @@ from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.repairs.dropping import Cut
 from bulletin.i18n import UserError
-from bulletin.roles.machine.roster_file import load_roster, update_roster
+from bulletin.roles.machine.topology_file import load_topology, update_topology
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
 from bulletin.runtime.option_types import DIRECTORY, FLAG, NAME, Option, OptionType
 from bulletin.storage.blobs.s3_address import S3Address
@@ -209,8 +209,8 @@ def _restore_target(
         require_one_board({server: board for server in old if (board := find_board_id([server]))})
     home = old[0].parent if old and old[0] != data else data
     if exists(home / LAYOUT_FILE):
-        roster = load_roster(home)
-        expected = FIRST_SERVER_NAME if roster is None else roster.own.server_names[0]
+        topology = load_topology(home)
+        expected = FIRST_SERVER_NAME if topology is None else topology.own.server_names[0]
     elif into_pool or home.name == DEFAULT_POOL or any(home.glob(f"{DIRECTORY_PREFIX}*.lock")):
         expected = f"{DIRECTORY_PREFIX}1"
     elif not old:
@@ -427,9 +427,9 @@ def _prepare_target(
 
 
 def _record_old_cluster(machine: Path, cluster: bytes) -> None:
-    """Let the next start see that the cluster has changed. A roster of format 11 doesn't name the old one."""
-    if (roster := load_roster(machine)) is not None and not roster.cluster:
-        update_roster(machine, lambda latest: attrs.evolve(latest, cluster=cluster))
+    """Let the next start see that the cluster has changed. A topology of format 11 doesn't name the old one."""
+    if (topology := load_topology(machine)) is not None and not topology.cluster:
+        update_topology(machine, lambda latest: attrs.evolve(latest, cluster=cluster))
 
 
 def _report_rescue(

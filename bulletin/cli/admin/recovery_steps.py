@@ -9,10 +9,10 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
+from bulletin.core.server.config import JOIN_ONLY_WORD
 from bulletin.core.server.push.services import split_url
-from bulletin.core.server.settings import JOIN_ONLY_WORD
-from bulletin.roles.machine.roster import server_name
-from bulletin.roles.machine.roster_file import ROSTER_FILE
+from bulletin.roles.machine.topology import server_name
+from bulletin.roles.machine.topology_file import TOPOLOGY_FILE
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.data_pool import DEFAULT_POOL, DIRECTORY_PREFIX
@@ -86,7 +86,7 @@ def _print_board_steps(admin: Admin, data: Path, files: S3Address | None) -> Non
         options = () if files is None else ("--files", shlex.quote(str(files)))
         show.say(N_("Start it, with the options that the old board had. For a rehearsal, add --no-push:"))
         show.line("  " + invocation.command(invocation.BOARD, *options, data=data))
-    was_alone = (data / LAYOUT_FILE).exists() and not (data / ROSTER_FILE).exists()
+    was_alone = (data / LAYOUT_FILE).exists() and not (data / TOPOLOGY_FILE).exists()
     if not was_alone:
         show.say(
             N_(

@@ -196,7 +196,7 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
 
 def _has_several_machines(cluster: ClusterView) -> bool:
     """Return whether to pin a new voter. On a single machine that would keep its vote from ever spreading."""
-    return cluster.roster is not None and len(cluster.roster.machines) > 1
+    return cluster.topology is not None and len(cluster.topology.machines) > 1
 
 
 def _servers_named(cluster: ClusterView, name: str) -> list[ServerRow]:

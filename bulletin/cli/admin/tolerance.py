@@ -100,9 +100,9 @@ def _tolerated_losses(voters: Sequence[ServerRow], unit_of: Callable[[ServerRow]
 
 
 def _broker_machines(cluster: ClusterView) -> set[str]:
-    """Return one address for each machine with a working broker. With a roster, each broker has its own machine."""
+    """Return one address for each machine with a working broker. With a topology, each broker has its own machine."""
     return {
-        host_name(role["address"]) if cluster.roster is None else role["address"]
+        host_name(role["address"]) if cluster.topology is None else role["address"]
         for state in cluster.local_servers
         for role in state["roles"]
         if role["role"] == "broker" and role["connected"]

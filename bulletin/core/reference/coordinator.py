@@ -408,7 +408,9 @@ class Coordinator:
         try:
             self._membership, self._membership_version = Membership.decode(request.membership), version
         except ValueError:
-            self._log("roster", "The list of servers cannot be read. Run the same version of all services.")
+            self._log(
+                "server list", "The list of servers cannot be read. Run the same version of all services."
+            )
 
     def _learn_document(self, name: str, data: bytes) -> None:
         """Adopt a server's bootstrap document if none is known yet. Refuse one that differs from the known one."""

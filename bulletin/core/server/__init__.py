@@ -3,7 +3,7 @@
 ::
 
     server, replica, context    inputs and turns; applying and storing the log; what they share
-    settings, interfaces        the configuration; what the host process provides
+    config, interfaces          the configuration; what the host process provides
     router, request*            a request from its arrival to its reply
     features, refusals          how a feature adds steps to a request; what a refusal may reveal
     file_requests               the steps of uploads and downloads

@@ -10,11 +10,11 @@ from bulletin.core.group_commit import CallLater
 from bulletin.core.server.admission.disk_space import DiskSpace
 from bulletin.core.server.cluster.addresses import Addresses
 from bulletin.core.server.cluster.brokers import Brokers
+from bulletin.core.server.config import ServerConfig
 from bulletin.core.server.reporting.counters import ServerCounters
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import Request
-from bulletin.core.server.settings import ServerSettings
 from bulletin.core.server.writing.proposals import Proposals
 from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.store.interface import Store
@@ -37,7 +37,7 @@ class ServerContext:
     :param trace: None unless the server runs with ``--trace``.
     """
 
-    settings: ServerSettings
+    config: ServerConfig
     member: bytes
     store: Store
     rng: "Random"

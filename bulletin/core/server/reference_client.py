@@ -93,14 +93,14 @@ class ReferenceClient:
         """
         context, bootstrap = self._context, self._bootstrap
         condition = ServerHealth(
-            context.settings.version,
+            context.config.version,
             unready,
             context.disk.free,
             context.disk.used,
             context.addresses.unreachable_names(),
             self.installed_version,
-            context.settings.newest_level,
-            context.settings.holds_upgrade,
+            context.config.newest_level,
+            context.config.holds_upgrade,
             self.backup_problem,
         )
         if replica is not None:

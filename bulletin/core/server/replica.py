@@ -198,7 +198,7 @@ class Replica:
 
     def _open_log(self, opened: OpenedStore, etcd: "EtcdBackend | None") -> Log:
         context, send = self._context, self.peers.send
-        member, retain = context.member, context.settings.retain_seconds
+        member, retain = context.member, context.config.retain_seconds
         if etcd is not None:
             assert opened.document is not None
             return etcd.create_log(
@@ -478,7 +478,7 @@ class Replica:
         budget = LOG_BUDGET_BYTES if free is None else min(LOG_BUDGET_BYTES, (free + status.size) // 4)
         retains_none = status.first <= erased or status.size > min(RETAINED_BYTES, budget)
         if not retains_none:
-            index = min(index, status.last - self._context.settings.retained)
+            index = min(index, status.last - self._context.config.retained)
         self.log.trim(index, erased, budget)
 
     def send_snapshot(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
@@ -514,7 +514,7 @@ class Replica:
             )
         elif self.membership is not self._reported_membership:
             for message in describe_changes(
-                self._reported_membership, self.membership, context.settings.admin_command
+                self._reported_membership, self.membership, context.config.admin_command
             ):
                 context.notices.add(message)
             self._reported_membership = self.membership
@@ -531,7 +531,7 @@ class Replica:
             context.counters.events["elected"] += 1
             # Brokers resend their open requests when they learn of the new term, so don't wait for the next tick.
             context.brokers.advertise(context.brokers.is_accepting, log.term)
-            context.publisher.publish_election(context.settings.name, now)
+            context.publisher.publish_election(context.config.name, now)
 
     def is_leaderless(self, seconds: float, now: Instant) -> bool:
         """Return whether no leader has been known for at least ``seconds``, or a full etcd allows none."""

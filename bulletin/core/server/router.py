@@ -72,7 +72,7 @@ class RequestRouter:
         """The undecoded requests that must be forwarded to the leader, each with its deadline."""
         self.in_progress: Final[dict[bytes, Request]] = {}
         """The brokers' requests that this server is handling, by id."""
-        self._brokers.claimed = self._claimed
+        self._brokers.in_progress = self._in_progress
         self._traffic: Final = Traffic(lambda: len(self.replica.membership.members) if self.replica else 1)
         self._has_write_counts = False
         self._rate_limit: Final = RateLimit()
@@ -81,8 +81,8 @@ class RequestRouter:
         )
         self._traffic.register(requests.features)
 
-    def _claimed(self, now: Instant) -> list[bytes] | None:
-        if self.replica is None or self.replica.board.level < broker_wire.CLAIMS_LEVEL:
+    def _in_progress(self, now: Instant) -> list[bytes] | None:
+        if self.replica is None or self.replica.board.level < broker_wire.IN_PROGRESS_LEVEL:
             return None
         blocked = self.replica.reads.blocked()
         return [
@@ -247,7 +247,7 @@ class RequestRouter:
                 self._answer(request, step, now)
 
     def _queue_command(self, request: Request, command: bytes) -> None:
-        refused = self._context.settings.refused_commands
+        refused = self._context.config.refused_commands
         if refused and is_of_kind(command, refused):
             self._finished.append((request, Refusal(Code.FORBIDDEN, reason=Reason.COMMAND_REFUSED)))
         elif len(self._proposals.queued) < QUEUED_COMMANDS_MAX:

@@ -46,6 +46,7 @@ from bulletin.core.server.cluster.membership_messages import (
     VoterChangeReply,
 )
 from bulletin.core.server.cluster.placement import MachineLayout
+from bulletin.core.server.config import JOIN_ONLY, ServerConfig
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.dates import DateRecorder
 from bulletin.core.server.deletions import Deletions
@@ -67,7 +68,6 @@ from bulletin.core.server.request_steps import Request
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
-from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
 from bulletin.core.server.upgrades import Upgrades
 from bulletin.core.server.warnings import Warnings
@@ -142,7 +142,7 @@ class ServerCore:
 
     def __init__(
         self,
-        settings: ServerSettings,
+        config: ServerConfig,
         store: Store,
         opened: OpenedStore,
         *,
@@ -159,13 +159,13 @@ class ServerCore:
         fetch_keys: FetchKeys = without_network,
         suspended: Callable[[], float] = lambda: 0.0,
     ) -> None:
-        self.settings: Final = settings
+        self.config: Final = config
         self.member: Final = opened.member
         """This server's id, which was generated when its data directory was created."""
         self.transport = transport
         self.is_stopped = False
         self.layout = MachineLayout()
-        """The board's machines, if it has a roster. The caller keeps this attribute current."""
+        """The board's machines, if it has a topology. The caller keeps this attribute current."""
         self._store, self._call_soon, self._now, self._operator_log, self._etcd = (
             store,
             soon,
@@ -181,30 +181,30 @@ class ServerCore:
         self.notices: Final = Notices()
         self.security_log: Final = SecurityLog(self.notices)
         self.lamport: Final = LamportClock()
-        self._trace: Final = Trace(self.lamport, self.notices) if settings.trace else None
-        self.time: Final = CorrectedClock(self.now, settings.clock_offset, settings.clock_drift_ppm)
-        self.clock_sync: Final = ClockSync(settings.name, self.time, self.notices, self.now, self._trace)
-        self.publisher: Final = Publisher(self.lamport, flat_only=settings.flat_publications)
+        self._trace: Final = Trace(self.lamport, self.notices) if config.trace else None
+        self.time: Final = CorrectedClock(self.now, config.clock_offset, config.clock_drift_ppm)
+        self.clock_sync: Final = ClockSync(config.name, self.time, self.notices, self.now, self._trace)
+        self.publisher: Final = Publisher(self.lamport, flat_only=config.flat_publications)
         self.requests: Final = Requests(
             self.lamport, self.time, now, rng.randbytes, self.security_log, self._trace
         )
         password_salt = rng.randbytes(SALT_BYTES)
-        self.brokers: Final = Brokers(settings.name, settings.brokers)
+        self.brokers: Final = Brokers(config.name, config.brokers)
         self.bootstrap: Final = Bootstrap(
-            settings.name,
-            settings.endpoint,
+            config.name,
+            config.endpoint,
             opened.member,
-            settings.expect,
+            config.expect,
             opened.document,
             self.notices,
-            settings.admin_command,
+            config.admin_command,
         )
         self.addresses: Final = Addresses(opened.member, self.notices)
-        self.disk: Final = DiskSpace(settings.free_bytes_min, self.notices)
+        self.disk: Final = DiskSpace(config.free_bytes_min, self.notices)
         self._finished: Final[list[tuple[Request, Any]]] = []
         self._proposals: Final = Proposals(self.publisher, self._finished, self.security_log)
         self._context: Final = ServerContext(
-            settings=settings,
+            config=config,
             member=opened.member,
             store=store,
             rng=rng,
@@ -254,7 +254,7 @@ class ServerCore:
         self._jobs: Final[Sequence[Job]] = (
             lambda replica, _: provider_keys.tick(replica.board.settings.logins.provider),
             DateRecorder(self.requests, self.time, self.notices).tick,
-            Retention(self.requests, self.time, settings.retention_scan_seconds).tick,
+            Retention(self.requests, self.time, config.retention_scan_seconds).tick,
             self._deletions.tick,
             self._upgrades.tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),
@@ -514,7 +514,7 @@ class ServerCore:
             self._operator_log.log_exception()
             self.fail(
                 f"{error} This is a bug; please report the traceback in the server's log. The data is "
-                f"intact. For the remedies, run: {self.settings.admin_command} doctor"
+                f"intact. For the remedies, run: {self.config.admin_command} doctor"
             )
         except Exception:  # noqa: BLE001 - logged with its traceback
             self._operator_log.log_exception()
@@ -583,8 +583,8 @@ class ServerCore:
         self.reference.tick(self.replica, self.leader, self.not_ready_reason(), self.now)
 
     def _tick_etcd(self, etcd: "EtcdBackend") -> None:
-        member = Member(self.member, self.settings.name, self.bootstrap.endpoint, self.bootstrap.rank or 1)
-        etcd.tick(member, self.now, empty=self.replica is None, may_create=self.settings.expect != JOIN_ONLY)
+        member = Member(self.member, self.config.name, self.bootstrap.endpoint, self.bootstrap.rank or 1)
+        etcd.tick(member, self.now, empty=self.replica is None, may_create=self.config.expect != JOIN_ONLY)
         if self.replica is None and etcd.document is not None:
             self.bootstrap.accept_document(etcd.document, self.now, votes=False)
         problem = etcd.describe_problem(self.now)

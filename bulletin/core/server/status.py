@@ -87,7 +87,7 @@ class ServerStatus:
             (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_TOO_SLOW),
             (log.status().stalled, N_("The disk is not responding. Check it.")),
             (
-                self._context.settings.requires_policy and replica.board.settings.get(POLICY) is None,
+                self._context.config.requires_policy and replica.board.settings.get(POLICY) is None,
                 N_(
                     "The server is waiting for the leader to close the board. If that takes long, check that the "
                     "board has a leader with free disk space, and that all servers have --closed-until-setup."

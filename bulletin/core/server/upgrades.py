@@ -27,7 +27,7 @@ class Upgrades:
     """Tracks the levels that the servers support, and proposes the new level when it is safe."""
 
     def __init__(self, context: ServerContext, requests: Requests) -> None:
-        self._settings: Final = context.settings
+        self._settings: Final = context.config
         self._requests: Final = requests
         self._live: list[ListedServer] = []
         self._listed_at = self._proposed_at = -inf

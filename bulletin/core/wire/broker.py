@@ -34,7 +34,7 @@ HEARTBEAT_TIMEOUT_SECONDS: Final = 1.0
 A server that was stalled this long therefore drops its pending requests and announces a new session number.
 """
 
-CLAIMS_LEVEL: Final = 19
+IN_PROGRESS_LEVEL: Final = 19
 
 ID_BYTES: Final = 16
 BROKER_ID_BYTES: Final = 8
@@ -167,7 +167,7 @@ class Replies:
 
 
 @value
-class Claims:
+class InProgress:
     """The requests that a server is working on, which need no retry. It replaces the previous list.
 
     It follows each heartbeat from level 19 on. As a field, it would make an old broker drop the heartbeat.
@@ -215,8 +215,10 @@ class Requests:
     timestamp: Annotated[float, TIMESTAMP]
 
 
-ToBroker = ServerHeartbeat | Replies | Claims
+ToBroker = ServerHeartbeat | Replies | InProgress
 ToServer = BrokerHeartbeat | Requests
 
-TO_BROKER: Final = MessageCodec[ToBroker]({"heartbeat": ServerHeartbeat, "reply": Replies, "claims": Claims})
+TO_BROKER: Final = MessageCodec[ToBroker](
+    {"heartbeat": ServerHeartbeat, "reply": Replies, "claims": InProgress}
+)
 TO_SERVER: Final = MessageCodec[ToServer]({"heartbeat": BrokerHeartbeat, "request": Requests})

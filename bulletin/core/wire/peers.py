@@ -91,7 +91,7 @@ class TrafficHandover:
 
 @value
 class BlobOffer:
-    """The leader asks a server to fetch, pin and sync the blobs of an upload."""
+    """The leader asks a server to fetch, reserve and sync the blobs of an upload."""
 
     number: int
     hashes: list[bytes]

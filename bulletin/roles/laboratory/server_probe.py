@@ -234,7 +234,7 @@ class ServerProbe(Probe):
         ahead, fast = Fault.AHEAD in self.faults, Fault.FAST in self.faults
         if (ahead, fast) != (self._skew.is_ahead, self._skew.is_fast):
             jump = self._skew.change(self.session.now(), ahead=ahead, fast=fast)
-            core.time.disturb(now, jump, core.settings.clock_drift_ppm + 1e6 * FAST_RATE * fast)
+            core.time.disturb(now, jump, core.config.clock_drift_ppm + 1e6 * FAST_RATE * fast)
         offset = core.time.correction(now)
         if self._round["after"] is None and not core.time.remaining_correction(now):
             self._round["after"] = offset

@@ -1,11 +1,11 @@
 """The machine agent: the role that lets a board made by ``bulletin start`` span several machines.
 
-Every machine runs all roles under its own supervisor, and keeps a copy of the *roster*, the list of machines.
-The agents gossip the roster, so it needs no quorum and no machine is special. The other roles only read the
+Every machine runs all roles under its own supervisor, and keeps a copy of the *topology*, the list of machines.
+The agents gossip the topology, so it needs no quorum and no machine is special. The other roles only read the
 local copy: servers connect to every broker and proxy in it, brokers announce it to clients, references choose
 the active one among them, and the supervisor runs the servers that it assigns to this machine.
 
-- ``roster.py`` defines the roster and how copies merge, and ``roster_file.py`` stores it.
+- ``topology.py`` defines the topology and how copies merge, and ``topology_file.py`` stores it.
 - ``invitations.py`` creates and redeems the one-time secrets with which a machine joins.
 - ``following.py`` applies the leader's decisions to it; see :mod:`bulletin.core.server.cluster.placement`.
 - ``service.py`` is the agent, which does the I/O for all of these, and ``options.py`` has its options.
@@ -25,7 +25,7 @@ __all__ = ["Options", "makeService"]
 
 def makeService(options: Options) -> "Process":
     """Create the agent's service."""
-    # Commands import this package for the roster alone, and shouldn't wait for the service's imports.
+    # Commands import this package for the topology alone, and shouldn't wait for the service's imports.
     from bulletin.roles.machine.service import Agent  # noqa: PLC0415
     from bulletin.runtime.process import make_process_service  # noqa: PLC0415
 

@@ -38,20 +38,20 @@ from bulletin.core.wire.fields import (
     to_fields,
 )
 from bulletin.i18n import UserError
-from bulletin.roles.machine.roster import (
+from bulletin.roles.machine.topology import (
     BASE_PORT_MAX,
     MACHINES_MAX,
     RECORDS_MAX,
     Machine,
-    Roster,
+    Topology,
     check_host,
     decode_json,
 )
-from bulletin.roles.machine.roster_file import (
-    load_roster,
+from bulletin.roles.machine.topology_file import (
     load_shared_options,
+    load_topology,
     locked,
-    save_roster,
+    save_topology,
     write_private,
 )
 from bulletin.runtime.errors import UsageError
@@ -123,11 +123,11 @@ def version_with_levels() -> str:
 
 @attrs.frozen
 class Admitted:
-    """Everything that a new machine needs: its copy of the roster, the shared options and the secret key."""
+    """Everything that a new machine needs: its copy of the topology, the shared options and the secret key."""
 
-    roster: Annotated[
-        Roster,
-        Field("roster", lambda raw, field: Roster.decode(of_type(bytes, raw, field)), pack=Roster.encode),
+    topology: Annotated[
+        Topology,
+        Field("roster", lambda raw, field: Topology.decode(of_type(bytes, raw, field)), pack=Topology.encode),
     ]
     options: Annotated[dict[str, Any], Field("options", lambda raw, field: of_type(dict, raw, field))]
     secret_key: Annotated[bytes, Field("secret_key", Octets(40, 40))] = attrs.field(repr=False)
@@ -194,41 +194,46 @@ def was_issued_here(directory: Path, secret: Secret) -> bool:
 
 
 def admit(directory: Path, request: JoinRequest, keys: CurveKeys, now: float) -> Admitted | Rejected:
-    """Redeem an invitation, and add the new machine to the roster.
+    """Redeem an invitation, and add the new machine to the topology.
 
     :raises UserError: a file cannot be read or written.
     """
     with locked(directory):
-        roster, invitation = load_roster(directory), _load(directory).get(sha256(request.token).hexdigest())
-        if roster is None or invitation is None:
+        topology, invitation = (
+            load_topology(directory),
+            _load(directory).get(sha256(request.token).hexdigest()),
+        )
+        if topology is None or invitation is None:
             return Rejected(Rejection.WRONG)
         number = invitation.number
         # A machine that joined over the loopback interface is on the inviting machine's host.
-        host = roster.own.host if request.host == "127.0.0.1" else request.host
+        host = topology.own.host if request.host == "127.0.0.1" else request.host
         machine = Machine(
             request.machine, number, host, request.base_port, (number,), invitation=invitation.digest
         )
-        replaced = (each.id for each in roster.machines if each.address == machine.address)
+        replaced = (each.id for each in topology.machines if each.address == machine.address)
         machine = attrs.evolve(machine, replaces=tuple(id_ for id_ in replaced if id_ != machine.id))
-        if (reason := _reason_to_reject(roster, invitation, machine, now)) is not None:
+        if (reason := _reason_to_reject(topology, invitation, machine, now)) is not None:
             return Rejected(reason)
         if not request.supports(NEWEST_LEVEL):  # the board has that level, or may reach it at any moment
             return Rejected(Rejection.VERSION, version_with_levels())
         _store(directory, attrs.evolve(invitation, used_by=machine.id))
-        if all(each.id != machine.id for each in roster.records):  # unless the join is repeated
-            roster = roster.with_machine(machine)
-        save_roster(directory, roster)
+        if all(each.id != machine.id for each in topology.records):  # unless the join is repeated
+            topology = topology.with_machine(machine)
+        save_topology(directory, topology)
     assert keys.secret is not None
-    return Admitted(attrs.evolve(roster, own_id=machine.id), load_shared_options(directory), keys.secret)
+    return Admitted(attrs.evolve(topology, own_id=machine.id), load_shared_options(directory), keys.secret)
 
 
-def _reason_to_reject(roster: Roster, invitation: _Invitation, new: Machine, now: float) -> Rejection | None:
-    is_known = any(machine.id == new.id for machine in roster.records)
-    is_full = len(roster.machines) >= MACHINES_MAX or len(roster.records) >= RECORDS_MAX
+def _reason_to_reject(
+    topology: Topology, invitation: _Invitation, new: Machine, now: float
+) -> Rejection | None:
+    is_known = any(machine.id == new.id for machine in topology.records)
+    is_full = len(topology.machines) >= MACHINES_MAX or len(topology.records) >= RECORDS_MAX
     for applies, reason in (
-        (invitation.used_by not in {"", new.id} or new.id in roster.removed, Rejection.USED),
+        (invitation.used_by not in {"", new.id} or new.id in topology.removed, Rejection.USED),
         (now >= invitation.expires or not invitation.number, Rejection.EXPIRED),
-        (new.address == roster.own.address, Rejection.SAME_ADDRESS),
+        (new.address == topology.own.address, Rejection.SAME_ADDRESS),
         (is_full and not is_known, Rejection.FULL),
     ):
         if applies:

@@ -3,7 +3,7 @@
 from typing import ClassVar, Final
 
 from bulletin.core.errors import N_
-from bulletin.roles.machine.roster import BASE_PORT_MAX, DEFAULT_BASE_PORT
+from bulletin.roles.machine.topology import BASE_PORT_MAX, DEFAULT_BASE_PORT
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import FILE, HostPort, Option, OptionType, with_scheme_and_port

@@ -1,4 +1,4 @@
-"""The machine agent: it gossips the roster, admits new machines, and follows the leader's decisions."""
+"""The machine agent: it gossips the topology, admits new machines, and follows the leader's decisions."""
 
 import json
 from collections.abc import Callable, Mapping
@@ -20,8 +20,8 @@ from bulletin.monitoring import http_client
 from bulletin.monitoring.health import Health
 from bulletin.roles.machine import following, invitations
 from bulletin.roles.machine.invitations import JOIN_REPLIES, JOIN_REQUESTS, Rejected, Rejection
-from bulletin.roles.machine.roster import Port, Roster
-from bulletin.roles.machine.roster_file import load_roster, update_roster, watch_roster
+from bulletin.roles.machine.topology import Port, Topology
+from bulletin.roles.machine.topology_file import load_topology, update_topology, watch_topology
 from bulletin.runtime.service import Role, StartError
 from bulletin.transport.bounds import CLIENT_PORT_BOUNDS, INTERNAL_BOUNDS, QueueFull
 from bulletin.transport.endpoints import TCP
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from bulletin.transport.sockets import Dealer, Router
 
 GOSSIP_INTERVAL_SECONDS: Final = 1.0
-"""The roster is sent to every other machine this often, and also whenever it changes."""
+"""The topology is sent to every other machine this often, and also whenever it changes."""
 
 STEP_INTERVAL_SECONDS: Final = 0.5
 REQUEST_TIMEOUT_SECONDS: Final = 2.0
@@ -43,7 +43,7 @@ _log = Logger()
 
 
 class Agent(Role):
-    """Connects the roster's file to the other machines' agents and to this machine's server."""
+    """Connects the topology's file to the other machines' agents and to this machine's server."""
 
     label = "machine agent"
 
@@ -54,14 +54,14 @@ class Agent(Role):
         self._peers: dict[str, Dealer] = {}
         self._step: Deferred[None] | None = None
         self._problem: str | None = None
-        """Why the last change of the roster could not be stored, or None if it was."""
+        """Why the last change of the topology could not be stored, or None if it was."""
 
     def open(self) -> None:
         options, sockets = self._options, self.sockets
-        roster = load_roster(self._directory)
-        if roster is None:
+        topology = load_topology(self._directory)
+        if topology is None:
             raise StartError(f"{options['machines']} is missing")
-        self._roster = roster
+        self._topology = topology
         gossip = sockets.Router(
             self.transport, listen=options["gossip"], received=self._on_gossip, bounds=INTERNAL_BOUNDS
         )
@@ -69,35 +69,35 @@ class Agent(Role):
         joining = sockets.Router(self.transport, received=self._on_join_request, bounds=_JOINING_BOUNDS)
         joining.listen_encrypted(options["joining"])
         self._joining: Router = self.watch("joining", joining)
-        watch_roster(self, options["machines"], self._roster_changed)
-        self.every(GOSSIP_INTERVAL_SECONDS, self._send_roster)
+        watch_topology(self, options["machines"], self._topology_changed)
+        self.every(GOSSIP_INTERVAL_SECONDS, self._send_topology)
         self.every(STEP_INTERVAL_SECONDS, self._begin_step)
 
     def drain(self) -> None:
-        """Pass on the latest roster: a command may just have removed this very machine."""
-        self._update(lambda roster: roster)
-        self._send_roster()
+        """Pass on the latest topology: a command may just have removed this very machine."""
+        self._update(lambda topology: topology)
+        self._send_topology()
 
     def health(self) -> Health:
         return Health(self._problem is None, self._problem or "Ready.")
 
-    # The roster
+    # The topology
 
-    def _update(self, change: Callable[[Roster], Roster]) -> None:
+    def _update(self, change: Callable[[Topology], Topology]) -> None:
         try:
-            roster = update_roster(self._directory, change)
+            topology = update_topology(self._directory, change)
         except (UserError, StoreError) as error:
             self._problem = str(error)
-            self.rate_limited_log.warn("roster", "{problem}", problem=self._problem)
+            self.rate_limited_log.warn("topology", "{problem}", problem=self._problem)
             return
         self._problem = None
-        if roster != self._roster:
-            self._roster_changed(roster)
+        if topology != self._topology:
+            self._topology_changed(topology)
 
-    def _roster_changed(self, roster: Roster) -> None:
-        self._roster = roster
-        wanted = {machine.endpoint(Port.GOSSIP) for machine in roster.peers}
-        if (seed := self._options["seed"]) is not None and len(roster.machines) > 1:
+    def _topology_changed(self, topology: Topology) -> None:
+        self._topology = topology
+        wanted = {machine.endpoint(Port.GOSSIP) for machine in topology.peers}
+        if (seed := self._options["seed"]) is not None and len(topology.machines) > 1:
             wanted.add(f"{TCP}{seed.host}:{seed.port + Port.GOSSIP}")
         for endpoint in self._peers.keys() - wanted:
             self._peers.pop(endpoint).close()
@@ -105,10 +105,10 @@ class Agent(Role):
             self._peers[endpoint] = self.sockets.Dealer(
                 self.transport, connect=[endpoint], received=self._merge, max_backlog=1
             )
-        self._send_roster()
+        self._send_topology()
 
-    def _send_roster(self) -> None:
-        data = self._roster.encode()
+    def _send_topology(self) -> None:
+        data = self._topology.encode()
         for peer in self._peers.values():
             with suppress(QueueFull):  # the machine is down, and gets a later copy
                 peer.send(data)
@@ -116,20 +116,20 @@ class Agent(Role):
     def _on_gossip(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
         # The reply is how a removed machine learns of its removal: nobody connects to it any more.
         if self._merge(body):
-            self._gossip.send_to(envelope, self._roster.encode())
+            self._gossip.send_to(envelope, self._topology.encode())
 
     def _merge(self, body: list[bytes]) -> bool:
-        """Merge another machine's roster, and return whether it is a valid roster of this board."""
+        """Merge another machine's topology, and return whether it is a valid topology of this board."""
         try:
-            other = Roster.decode(b"".join(body))
+            other = Topology.decode(b"".join(body))
         except Refusal:
             other = None
-        if other is None or not self._roster.is_same_board(other):
+        if other is None or not self._topology.is_same_board(other):
             message = "Ignored a list of machines from another board or version. For details, run 'doctor'."
-            self.rate_limited_log.warn("foreign roster", message)
+            self.rate_limited_log.warn("foreign topology", message)
             return False
-        if self._roster.merge(other) != self._roster:
-            self._update(lambda roster: roster.merge(other))
+        if self._topology.merge(other) != self._topology:
+            self._update(lambda topology: topology.merge(other))
         return True
 
     # Admitting machines
@@ -147,20 +147,20 @@ class Agent(Role):
         if isinstance(reply, Rejected):
             self.rate_limited_log.warn("rejected", "A machine may not join: {why}.", why=reply.reason.value)
         else:
-            _log.info("The machine {address} was admitted.", address=reply.roster.own.address)
-            self._update(lambda roster: roster)
+            _log.info("The machine {address} was admitted.", address=reply.topology.own.address)
+            self._update(lambda topology: topology)
         self._joining.send_to(envelope, JOIN_REPLIES.encode(reply))
 
     # Following the leader
 
     def _begin_step(self) -> None:
-        if self._step is None and following.awaits_decisions(self._roster):
+        if self._step is None and following.awaits_decisions(self._topology):
             self._step = Deferred.fromCoroutine(self._take_step())
             self._step.addErrback(lambda failure: _log.failure("Internal error; please report it", failure))
             self._step.addBoth(lambda _: setattr(self, "_step", None))
 
     async def _take_step(self) -> None:
-        directory = self._directory / self._roster.own.server_names[0]
+        directory = self._directory / self._topology.own.server_names[0]
         try:
             response = await http_client.send_request(
                 self.reactor, directory, "GET /state", REQUEST_TIMEOUT_SECONDS, bytes_max=FRAME_BYTES_MAX
@@ -174,7 +174,7 @@ class Agent(Role):
             missing = {
                 row["name"]: reports[row["member"]] for row in state["servers"] if row["member"] in reports
             }
-            voters = {*following.needed_with_etcd(self._roster, missing)}
+            voters = {*following.needed_with_etcd(self._topology, missing)}
         follow = partial(following.follow, voters=voters, placed=state["placed"], pinned=state["pinned"])
-        if self.running and state["ready"] and follow(self._roster) != self._roster:
+        if self.running and state["ready"] and follow(self._topology) != self._topology:
             self._update(follow)

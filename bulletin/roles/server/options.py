@@ -11,7 +11,7 @@ import attrs
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
 from bulletin.core.repairs.command_names import is_kind_name, kind_names
-from bulletin.core.server.settings import JOIN_ONLY, JOIN_ONLY_WORD
+from bulletin.core.server.config import JOIN_ONLY, JOIN_ONLY_WORD
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES
 from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
@@ -38,7 +38,7 @@ from bulletin.runtime.shutdown import print_error
 from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.blobs.s3_bucket import check_requirements
-from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, claim_slot, has_board
+from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, acquire_slot, has_board
 from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.system.paths import exists
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port, quote_input
@@ -165,7 +165,7 @@ class Options(ProgramOptions):
     """The options of ``bulletin-server``."""
 
     place: PoolSlot | None = None
-    """The directory claimed from ``--data-pool``. It stays locked while its server runs."""
+    """The directory acquired from ``--data-pool``. It stays locked while its server runs."""
     _port_reservation: socket.socket | None = None
 
     purpose = (
@@ -291,9 +291,9 @@ class Options(ProgramOptions):
         elif self["data"] is not None:
             raise UsageError("--data needs --name (or BULLETIN_NAME)")
         elif self["data-pool"] is not None:
-            self._claim_slot(self["data-pool"])
+            self._acquire_slot(self["data-pool"])
         else:
-            self._claim_defaults()
+            self._acquire_defaults()
         if self["advertise"] in {None, "auto"}:
             self["advertise"] = detect_advertised_endpoint(self["listen"][0])
 
@@ -311,9 +311,9 @@ class Options(ProgramOptions):
             self.place.abandon()
         self.place, self["name"], self["data"] = place, place.name, place.directory
 
-    def _claim_slot(self, pool: Path) -> PoolSlot:
+    def _acquire_slot(self, pool: Path) -> PoolSlot:
         try:
-            place = claim_slot(pool)
+            place = acquire_slot(pool)
         except StoreError as error:
             raise UsageError(str(error).rstrip(".")) from None
         self.use_slot(place)
@@ -321,8 +321,8 @@ class Options(ProgramOptions):
             self["expect"] = JOIN_ONLY
         return place
 
-    def _claim_defaults(self) -> None:
-        """Claim a name, a directory and a port for a server that was given none."""
+    def _acquire_defaults(self) -> None:
+        """Acquire a name, a directory and a port for a server that was given none."""
         if "reference" not in self.explicit and is_port_reserved(REFERENCE_PORT):
             # The server would join that board, and this directory could then never start a board of its own.
             raise UsageError(
@@ -335,7 +335,7 @@ class Options(ProgramOptions):
                 "or use another "
                 "directory for a new board"
             )
-        place = self._claim_slot(DIRECTORY.parse(DEFAULT_POOL))
+        place = self._acquire_slot(DIRECTORY.parse(DEFAULT_POOL))
         if self.parent is not None and not exists(place.directory / DATABASE_FILE):
             print_error(f"{place.name} is a new server. Its data is in {place.directory}.")
         if self.explicit.isdisjoint({"listen", "advertise"}):

@@ -28,8 +28,8 @@ from bulletin.core.server.cluster.membership_messages import (
     VoterChangeOutcome,
     VoterChangeReply,
 )
+from bulletin.core.server.config import ServerConfig
 from bulletin.core.server.server import INTERNAL_ERROR, PUSH_GRACE_SECONDS
-from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire.refusals import refuse
@@ -230,7 +230,7 @@ class ServerRole(Role):
             self._unrecorded_etcd = etcd = EtcdBackend(
                 address.name, address.members, self._rng, self._etcd_client.send, admin_command
             )
-        settings = ServerSettings(
+        config = ServerConfig(
             name=options["name"],
             endpoint=options["advertise"],
             expect=options["expect"],
@@ -249,7 +249,7 @@ class ServerRole(Role):
             holds_upgrade=self.holds_upgrade,
             refused_commands=frozenset(options["refuse-commands"] or ()),
         )
-        if refused := ", ".join(sorted(settings.refused_commands)):
+        if refused := ", ".join(sorted(config.refused_commands)):
             _warn(f"These kinds of command are refused (--refuse-commands): {refused}")
         if not options["no-push"]:
             self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])
@@ -258,7 +258,7 @@ class ServerRole(Role):
 
             self._mail = SmtpGateway(self.reactor, options, options.environment)
         self.core = server = core.ServerCore(
-            settings,
+            config,
             store,
             opened,
             rng=self._rng,

@@ -15,8 +15,8 @@ from bulletin.core.wire import broker as broker_wire, peers as peer_wire, refere
 from bulletin.core.wire.broker import Replies, ToBroker
 from bulletin.core.wire.peers import Frame
 from bulletin.core.wire.reference import ReferenceMessage
-from bulletin.roles.machine.roster import Port, Roster
-from bulletin.roles.machine.roster_file import watch_roster
+from bulletin.roles.machine.topology import Port, Topology
+from bulletin.roles.machine.topology_file import watch_topology
 from bulletin.transport.bounds import INTERNAL_BOUNDS, SERVER_TO_BROKERS_BOUNDS, QueueFull
 from bulletin.transport.endpoints import TCP, EndpointError, is_port_above, parse_endpoint
 
@@ -37,7 +37,7 @@ class ServerSockets:
         self._options = options
         self._server = server
         self._peers: dict[bytes, Dealer] = {}
-        self._roster: Roster | None = None
+        self._topology: Topology | None = None
         sockets, transport, watch = role.sockets, role.transport, role.watch
         router = sockets.Router(
             transport,
@@ -59,7 +59,7 @@ class ServerSockets:
         self._broker_next_to: dict[str, int] = {}
         """The number of the broker on each proxy's machine, if there is one, by the proxy's endpoint."""
         self._connect_proxies({*options["proxy"]})
-        watch_roster(role, options["machines"], self._roster_changed)
+        watch_topology(role, options["machines"], self._topology_changed)
 
     def _connect_broker(self, number: int, endpoint: str) -> None:
         dealer = self._role.sockets.Dealer(
@@ -89,10 +89,10 @@ class ServerSockets:
             if is_port_above(proxy, broker, Port.PUBLISHERS - Port.SERVERS)
         }
 
-    def _roster_changed(self, roster: Roster) -> None:
+    def _topology_changed(self, topology: Topology) -> None:
         """Connect to the broker and the proxy of each new machine, and disconnect from those of removed ones."""
-        self._roster, self._server.layout = roster, roster.layout
-        brokers = {*self._options["broker"], *(machine.endpoint(Port.SERVERS) for machine in roster.peers)}
+        self._topology, self._server.layout = topology, topology.layout
+        brokers = {*self._options["broker"], *(machine.endpoint(Port.SERVERS) for machine in topology.peers)}
         for number, (endpoint, dealer) in [*self._brokers.items()]:
             if endpoint not in brokers:
                 del self._brokers[number]
@@ -100,7 +100,7 @@ class ServerSockets:
         for endpoint in brokers - {endpoint for endpoint, _ in self._brokers.values()}:
             self._connect_broker(self._server.brokers.add(), endpoint)
         self._connect_proxies(
-            {*self._options["proxy"], *(machine.endpoint(Port.PUBLISHERS) for machine in roster.peers)}
+            {*self._options["proxy"], *(machine.endpoint(Port.PUBLISHERS) for machine in topology.peers)}
         )
 
     def connections(self) -> list[dict[str, Any]]:
@@ -140,8 +140,8 @@ class ServerSockets:
         A board with one machine uses the loopback interface. Its recorded address may be outdated, or if this
         machine is a clone, lead to the original.
         """
-        endpoint, roster = parse_endpoint(peer.endpoint, listen=False), self._roster
-        if roster is not None and len(roster.machines) == 1 and peer.name in roster.own.server_names:
+        endpoint, topology = parse_endpoint(peer.endpoint, listen=False), self._topology
+        if topology is not None and len(topology.machines) == 1 and peer.name in topology.own.server_names:
             return f"{TCP}127.0.0.1:{endpoint.rpartition(':')[2]}"
         return endpoint
 

@@ -59,7 +59,7 @@ class VoterTakeover(Service):
 
     async def _check(self) -> None:
         try:
-            if (slot := await self._claim_voter()) is not None:
+            if (slot := await self._acquire_voter()) is not None:
                 await self._switch_to(slot)
         except StartError as error:
             shutdown.fail(self._server.reactor, str(error))
@@ -67,7 +67,7 @@ class VoterTakeover(Service):
             self._server.log_exception()
             shutdown.fail(self._server.reactor, INTERNAL_ERROR)
 
-    async def _claim_voter(self) -> PoolSlot | None:
+    async def _acquire_voter(self) -> PoolSlot | None:
         server, core = self._server, self._server.core
         if core is not None and core.replica is not None:  # there is none while a snapshot is installed
             self._membership = core.replica.membership
@@ -76,7 +76,7 @@ class VoterTakeover(Service):
         grace = OUTAGE_GRACE_SECONDS if core.leader is None else GRACE_SECONDS
         try:
             return await deferToThread(
-                self._vacancies.claim_voter, server.now().monotonic, grace, self._membership
+                self._vacancies.acquire_voter, server.now().monotonic, grace, self._membership
             )
         except (StoreError, OSError) as error:
             server.rate_limited_log.warn("pool", "Cannot check the data pool: {error}", error=error)

@@ -83,7 +83,7 @@ class WarningChecks:
         present = {core.member, *(each.member for each in listed if each.alive)}
         present.update(member for member, at in replica.peers.heard_at.items() if at > since)
         members = replica.membership.members
-        # The membership drops a silent learner, and with etcd any silent server. The roster keeps them.
+        # The membership drops a silent learner, and with etcd any silent server. The topology keeps them.
         absent = {name for names in core.layout.machines for name in names}
         if self._etcd is not None and not core.layout.machines:
             absent |= self._known_to_etcd
@@ -170,8 +170,8 @@ class WarningChecks:
     def _check_disks(self) -> list[Finding]:
         core = self._core
         disks = {each.name: (each.free, each.used) for each in core.reference.listed}
-        disks[core.settings.name] = core.disk.free, core.disk.used
-        check = partial(check_disk, uses_bucket=bool(core.settings.blob_location))
+        disks[core.config.name] = core.disk.free, core.disk.used
+        check = partial(check_disk, uses_bucket=bool(core.config.blob_location))
         before, self._low_disks = self._low_disks, {}
         for name, (free, used) in sorted(disks.items()):
             if free is None or used is None:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from bulletin import invocation
-from bulletin.roles.machine.roster import DEFAULT_BASE_PORT
+from bulletin.roles.machine.topology import DEFAULT_BASE_PORT
 from bulletin.roles.supervisor.layout import HOST
 
 PENDING_BYTES_MAX: Final = 64 * 1024

@@ -1,4 +1,4 @@
-"""Checks before a start that a directory's roster and reference fit its servers, and that it is no running machine's copy.
+"""Checks before a start that a directory's topology and reference fit its servers, and that it is no running machine's copy.
 
 This runs before any role is forked, so it may block.
 """
@@ -17,12 +17,12 @@ from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.roles.machine.invitations import INVITATIONS_FILE, Secret, was_issued_here
-from bulletin.roles.machine.roster import Port, Roster
-from bulletin.roles.machine.roster_file import (
-    ROSTER_FILE,
+from bulletin.roles.machine.topology import Port, Topology
+from bulletin.roles.machine.topology_file import (
+    TOPOLOGY_FILE,
     load_shared_options,
     save_shared_options,
-    update_roster,
+    update_topology,
     write_private,
 )
 from bulletin.runtime import shutdown
@@ -48,21 +48,21 @@ def has_address(host: str) -> bool:
     return False
 
 
-def has_joined_with(directory: Path, roster: Roster, secret: Secret) -> bool:
+def has_joined_with(directory: Path, topology: Topology, secret: Secret) -> bool:
     """Return whether a secret is the one with which this machine joined."""
-    own = roster.own
+    own = topology.own
     if own.invitation:
         return own.invitation == secret.digest
     # Storage format 11 didn't record it. The first machine has used none.
     return own.number > 1 and not was_issued_here(directory, secret)
 
 
-def adopt_cluster(directory: Path, roster: Roster, *, is_log_given: bool) -> Roster:
-    """Record the cluster of this machine's servers in its roster. A rescue changes it, as does undoing one."""
-    cluster = find_board_id(directory / name for name in roster.own.server_names)
-    if cluster is None or cluster == roster.cluster:
-        return roster
-    if roster.cluster:
+def adopt_cluster(directory: Path, topology: Topology, *, is_log_given: bool) -> Topology:
+    """Record the cluster of this machine's servers in its topology. A rescue changes it, as does undoing one."""
+    cluster = find_board_id(directory / name for name in topology.own.server_names)
+    if cluster is None or cluster == topology.cluster:
+        return topology
+    if topology.cluster:
         if not is_log_given and "log" in load_shared_options(directory):
             raise UsageError(
                 "the board in {data} was replaced, and the --log in its options.json belongs to the previous "
@@ -70,62 +70,62 @@ def adopt_cluster(directory: Path, roster: Roster, *, is_log_given: bool) -> Ros
                 "give --log='' or an empty BULLETIN_LOG",
                 data=directory,
             )
-        return _switch_roster(directory, roster, cluster)
+        return _switch_topology(directory, topology, cluster)
     try:
-        return update_roster(directory, lambda latest: attrs.evolve(latest, cluster=cluster))
+        return update_topology(directory, lambda latest: attrs.evolve(latest, cluster=cluster))
     except UserError as error:
         shutdown.print_error(f"{error}.")  # a board must also start on a full disk
-        return roster
+        return topology
 
 
-def _switch_roster(directory: Path, roster: Roster, cluster: bytes) -> Roster:
-    """Set a roster aside. Go back to the one that this machine had in the cluster, or else start alone."""
-    own_path, earlier_path = unused_retired_path(directory / ROSTER_FILE), None
-    replacement = roster.alone_in(token_hex(16), cluster)
-    for path in sorted(directory.glob(f"{ROSTER_FILE}*{RETIRED_SUFFIX}")):
+def _switch_topology(directory: Path, topology: Topology, cluster: bytes) -> Topology:
+    """Set a topology aside. Go back to the one that this machine had in the cluster, or else start alone."""
+    own_path, earlier_path = unused_retired_path(directory / TOPOLOGY_FILE), None
+    replacement = topology.alone_in(token_hex(16), cluster)
+    for path in sorted(directory.glob(f"{TOPOLOGY_FILE}*{RETIRED_SUFFIX}")):
         try:
-            earlier = Roster.decode(path.read_bytes())
+            earlier = Topology.decode(path.read_bytes())
         except (OSError, Refusal):
             shutdown.print_error(f"{path} cannot be read, so it is ignored.")
             continue
-        if earlier.cluster == roster.cluster:
+        if earlier.cluster == topology.cluster:
             own_path = path  # one file per cluster, so that no stale one comes back
-        elif (earlier.cluster, earlier.own_id) == (cluster, roster.own_id):
+        elif (earlier.cluster, earlier.own_id) == (cluster, topology.own_id):
             replacement, earlier_path = earlier, path
     options = load_shared_options(directory)
     if options.pop("log", None):  # that prefix in etcd belongs to the other cluster
         save_shared_options(directory, options)
-    write_private(own_path, roster.encode())
+    write_private(own_path, topology.encode())
     (directory / INVITATIONS_FILE).unlink(missing_ok=True)  # the old board reserved their server numbers
-    update_roster(directory, lambda _: replacement)
+    update_topology(directory, lambda _: replacement)
     if earlier_path is not None:
         earlier_path.unlink()
     return replacement
 
 
-def reset_foreign_reference(directory: Path, roster: Roster) -> None:
+def reset_foreign_reference(directory: Path, topology: Topology) -> None:
     """Replace the reference's record if it is of another cluster, as after an undone rescue.
 
     On standby that goes unnoticed, but after a failover the reference would refuse every server.
     """
     record = directory / REFERENCE_DIRECTORY / REFERENCE_FILE
     try:
-        if roster.cluster and exists(record):
+        if topology.cluster and exists(record):
             with closing(ReferenceStore(record.parent)) as store:
-                if store.open().cluster not in {None, roster.cluster}:
+                if store.open().cluster not in {None, topology.cluster}:
                     record.unlink()  # unlike the write, this works on a full disk
-                    store.write(ReferenceRecord(cluster=roster.cluster))
+                    store.write(ReferenceRecord(cluster=topology.cluster))
     except (OSError, StoreError) as error:
         shutdown.print_error(str(error))  # the other roles can start without the reference
 
 
-def refuse_copy_of_running_machine(directory: Path, roster: Roster, keys: CurveKeys) -> None:
+def refuse_copy_of_running_machine(directory: Path, topology: Topology, keys: CurveKeys) -> None:
     """Check that this machine isn't running at its recorded address, if that is elsewhere.
 
     :raises UsageError: it is. Two servers with one identity could each vote, and fork the board.
     """
-    own = roster.own
-    if len(roster.machines) == 1 or has_address(own.host):
+    own = topology.own
+    if len(topology.machines) == 1 or has_address(own.host):
         return
     context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
     try:
@@ -133,12 +133,12 @@ def refuse_copy_of_running_machine(directory: Path, roster: Roster, keys: CurveK
         for option, value in (*keys.connect_options(), (zmq.IPV6, ":" in own.host)):
             dealer.set(option, value)
         dealer.connect(own.endpoint(Port.GOSSIP))
-        dealer.send(roster.encode())
+        dealer.send(topology.encode())
         reply = dealer.recv() if dealer.poll(int(1000 * PROBE_TIMEOUT_SECONDS)) else b""
     finally:
         context.destroy(0)
     with suppress(Refusal):  # no agent of this board has answered
-        if Roster.decode(reply).own_id == own.id:
+        if Topology.decode(reply).own_id == own.id:
             raise UsageError(
                 "{data} is a copy of the machine {address}, which is running. To add this machine to the board, "
                 "delete the copy, and use a secret from 'add-machine'. To move that machine here, stop it, and "

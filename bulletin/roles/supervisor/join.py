@@ -28,8 +28,8 @@ from bulletin.roles.machine.invitations import (
     Secret,
     version_with_levels,
 )
-from bulletin.roles.machine.roster import MACHINES_MAX, Port
-from bulletin.roles.machine.roster_file import save_roster, save_shared_options, write_private
+from bulletin.roles.machine.topology import MACHINES_MAX, Port
+from bulletin.roles.machine.topology_file import save_shared_options, save_topology, write_private
 from bulletin.roles.supervisor import layout
 from bulletin.roles.supervisor.layout import SHARED_OPTIONS
 from bulletin.runtime.errors import UsageError
@@ -61,7 +61,7 @@ def is_join_unfinished(directory: Path) -> bool:
 
 
 def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, base_port: int) -> None:
-    """Join a board, and store its keys, roster and options in a locked data directory.
+    """Join a board, and store its keys, topology and options in a locked data directory.
 
     :param inviter: the host and the base port of the machine that made the secret.
     :param host: this machine's address, or None for the one from which it reaches the inviting machine.
@@ -84,7 +84,7 @@ def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, b
         write_key_file(CurveKeys(secret.board_key, reply.secret_key, directory / layout.KEYS_FILE))
         inherited = {name: text for name, text in reply.options.items() if name in SHARED_OPTIONS}
         save_shared_options(directory, inherited)
-        save_roster(directory, reply.roster.with_own(base_port=base_port))
+        save_topology(directory, reply.topology.with_own(base_port=base_port))
         layout.save_layout(directory, (1, base_port))
         marker.unlink()
         sync(directory)

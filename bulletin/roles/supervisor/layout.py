@@ -9,9 +9,9 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.server.settings import JOIN_ONLY
-from bulletin.roles.machine.roster import DEFAULT_BASE_PORT, Machine, Port, server_name
-from bulletin.roles.machine.roster_file import ROSTER_FILE
+from bulletin.core.server.config import JOIN_ONLY
+from bulletin.roles.machine.topology import DEFAULT_BASE_PORT, Machine, Port, server_name
+from bulletin.roles.machine.topology_file import TOPOLOGY_FILE
 from bulletin.runtime.errors import UsageError
 from bulletin.storage.disk.filesystem import replace_durably
 from bulletin.storage.offline.siblings import find_board_id
@@ -104,7 +104,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     """Return the roles of this machine, in the order in which their health ports are assigned.
 
     :param options: the parsed options of ``bulletin-board``.
-    :param machine: this machine's record in the roster, or None if the board has never had a second machine.
+    :param machine: this machine's record in the topology, or None if the board has never had a second machine.
     """
     base, data = options["base-port"], options["data"]
     public_host = "*" if options["open"] else HOST
@@ -122,7 +122,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
 
     log = {} if options["log"] is None else {"log": options["log"].url}
     keys = {} if options["keys"] is None else {"keys": str(options["keys"].file)}
-    common = keys if machine is None else keys | {"machines": str(data / ROSTER_FILE)}
+    common = keys if machine is None else keys | {"machines": str(data / TOPOLOGY_FILE)}
     serving = {"encrypted-only": ""} if options["encrypted-only"] else {}
     reference = {"reference": at(HOST, Port.REFERENCE)}
     numbers = machine.servers if machine else range(1, options["servers"] + 1)

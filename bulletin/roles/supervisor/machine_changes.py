@@ -3,17 +3,17 @@
 from collections.abc import Iterator
 from pathlib import Path
 
-from bulletin.roles.machine.roster import Roster, Stage
+from bulletin.roles.machine.topology import Stage, Topology
 from bulletin.storage.disk.server_directory import RETIRED_SUFFIX
 
 
-def has_moved_away(before: Roster | None, after: Roster) -> bool:
+def has_moved_away(before: Topology | None, after: Topology) -> bool:
     """Return whether gossip says that this machine has another address, which only a copy of it can have set."""
     return before is not None and len(before.machines) > 1 and before.own.host != after.own.host
 
 
-def describe(before: Roster | None, after: Roster) -> Iterator[str]:
-    """Yield a message about each difference between two versions of the roster."""
+def describe(before: Topology | None, after: Topology) -> Iterator[str]:
+    """Yield a message about each difference between two versions of the topology."""
     if before is None:
         yield "Restarting all services once, with encryption, so that other machines can join."
         return
@@ -36,12 +36,12 @@ def describe(before: Roster | None, after: Roster) -> Iterator[str]:
             yield f"The machine {machine.address} was removed from the board."
 
 
-def move_retired_servers_aside(data: Path, roster: Roster) -> Iterator[str]:
+def move_retired_servers_aside(data: Path, topology: Topology) -> Iterator[str]:
     """Rename the directories of this machine's retired servers, and yield a message about each.
 
     A backup or a rescue must not mistake their stale data for the board's.
     """
-    for name in sorted(roster.retired_servers - {*roster.own.server_names}):
+    for name in sorted(topology.retired_servers - {*topology.own.server_names}):
         directory = data / name
         if directory.is_dir():
             try:

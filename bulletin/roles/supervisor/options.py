@@ -14,12 +14,12 @@ from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.i18n import UserError
 from bulletin.roles.machine.invitations import Secret
 from bulletin.roles.machine.options import ADVERTISE, MACHINE_ADDRESS
-from bulletin.roles.machine.roster import BASE_PORT_MAX, DEFAULT_BASE_PORT, Roster, server_name
-from bulletin.roles.machine.roster_file import (
-    load_roster,
+from bulletin.roles.machine.topology import BASE_PORT_MAX, DEFAULT_BASE_PORT, Topology, server_name
+from bulletin.roles.machine.topology_file import (
     load_shared_options,
+    load_topology,
     save_shared_options,
-    update_roster,
+    update_topology,
 )
 from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
 from bulletin.roles.server.options import LOG, REFUSE_COMMANDS, Options as ServerOptions, check_certificates
@@ -159,7 +159,7 @@ class Options(ProgramOptions):
     reservations: tuple[socket.socket, ...] = ()
     """The sockets that reserve the board's ports. Like the lock, they are held until the process exits."""
 
-    roster: Roster | None = None
+    topology: Topology | None = None
     """The board's machines at startup, or None if it has never had a second one."""
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
@@ -183,7 +183,7 @@ class Options(ProgramOptions):
         if self._must_join():
             self._join()
         is_new = self._load_layout()
-        self._load_roster()
+        self._load_topology()
         shared = self._complete_shared_options()
         self._check_log()  # it may be a remembered one now
         self._check_files()
@@ -193,7 +193,7 @@ class Options(ProgramOptions):
         if self["encrypted-only"] and self["keys"] is None:
             create = invocation.command(invocation.ADMIN, "keys", data=directory)
             raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
-        numbers = range(1, self["servers"] + 1) if self.roster is None else self.roster.own.servers
+        numbers = range(1, self["servers"] + 1) if self.topology is None else self.topology.own.servers
         for number in {**(self["clock-offset"] or {}), **(self["clock-drift"] or {})}:
             if number not in numbers:
                 raise UsageError(
@@ -202,8 +202,8 @@ class Options(ProgramOptions):
                 )
         if not is_new:
             self._wait_for_old_roles()
-        if self.roster is not None:
-            identity.reset_foreign_reference(directory, self.roster)
+        if self.topology is not None:
+            identity.reset_foreign_reference(directory, self.topology)
         self._reserve_ports(is_new=is_new)
         if is_new:  # write nothing for an existing board, which must also start on a full disk
             layout.save_layout(directory, (self["servers"], self["base-port"]))
@@ -258,8 +258,8 @@ class Options(ProgramOptions):
                 data=directory,
             )
         if not is_unfinished and any(directory.glob("server*/")) | exists(directory / layout.LAYOUT_FILE):
-            roster = load_roster(directory)
-            if inviter is None or (roster is not None and self._names_own_board(roster)):
+            topology = load_topology(directory)
+            if inviter is None or (topology is not None and self._names_own_board(topology)):
                 return False
             raise UsageError(
                 "{data} already holds a board, or a copy of one, and only an empty directory can join. Delete it, or "
@@ -273,15 +273,15 @@ class Options(ProgramOptions):
             )
         return inviter is not None
 
-    def _names_own_board(self, roster: Roster) -> bool:
+    def _names_own_board(self, topology: Topology) -> bool:
         """Return whether ``--secret`` is this machine's, or without one, whether ``--join`` may be of its board."""
         if self["secret"] is None:
-            others = {(each.host, each.base_port) for each in roster.records if each.id != roster.own_id}
+            others = {(each.host, each.base_port) for each in topology.records if each.id != topology.own_id}
             is_listed = attrs.astuple(self["join"]) in others
-            return is_listed or len(roster.machines) > 1
+            return is_listed or len(topology.machines) > 1
         keys = self["keys"] or read_key_file(self["data"] / layout.KEYS_FILE)
         return self["secret"].board_key == keys.public and identity.has_joined_with(
-            self["data"], roster, self["secret"]
+            self["data"], topology, self["secret"]
         )
 
     def _join(self) -> None:
@@ -295,21 +295,23 @@ class Options(ProgramOptions):
         if self["log"] is not None and "log" not in load_shared_options(self["data"]):
             raise UsageError("that board does not use etcd. Repeat the command without --log")
 
-    def _load_roster(self) -> None:
+    def _load_topology(self) -> None:
         directory = self["data"]
-        self.roster = roster = load_roster(directory)
-        if roster is None:
+        self.topology = topology = load_topology(directory)
+        if topology is None:
             return
-        self.roster = roster = identity.adopt_cluster(directory, roster, is_log_given="log" in self._given)
-        if roster.own_id in roster.removed:
+        self.topology = topology = identity.adopt_cluster(
+            directory, topology, is_log_given="log" in self._given
+        )
+        if topology.own_id in topology.removed:
             raise UsageError(
                 "this machine was removed from its board. To join again, delete {data} and use a new secret",
                 data=directory,
             )
         self["keys"] = self["keys"] or read_key_file(directory / layout.KEYS_FILE)
-        identity.refuse_copy_of_running_machine(directory, roster, self["keys"])
-        if self["advertise"] not in {None, roster.own.host}:
-            self.roster = update_roster(directory, lambda latest: latest.with_own(host=self["advertise"]))
+        identity.refuse_copy_of_running_machine(directory, topology, self["keys"])
+        if self["advertise"] not in {None, topology.own.host}:
+            self.topology = update_topology(directory, lambda latest: latest.with_own(host=self["advertise"]))
 
     def _check_files(self) -> None:
         if self["files"] is not None:
@@ -320,11 +322,11 @@ class Options(ProgramOptions):
         given = self._given | {"advertise": self["advertise"]}  # for add-machine
         if self["log"] is not None:
             given["log"] = self["log"].absolute_url
-        if self.roster is None:
+        if self.topology is None:
             return {name: text for name, text in given.items() if text}
         stored = load_shared_options(self["data"])
         if self["log"] is not None and "log" not in stored:
-            self._check_move_to_etcd(self.roster)
+            self._check_move_to_etcd(self.topology)
         remembered = {name: text for name, text in stored.items() if name in REMEMBERED_OPTIONS}
         self["remembered"] = sorted(remembered.keys() - self._given.keys())
         for option in self.table:
@@ -332,9 +334,9 @@ class Options(ProgramOptions):
                 self[option.name] = option.parse(remembered[option.name])
         return {name: text for name, text in (remembered | given).items() if text}
 
-    def _check_move_to_etcd(self, roster: Roster) -> None:
+    def _check_move_to_etcd(self, topology: Topology) -> None:
         """Refuse a ``--log`` that the servers would refuse, before it is remembered."""
-        if (find_voter_count(self["data"] / name for name in roster.own.server_names) or 0) > 1:
+        if (find_voter_count(self["data"] / name for name in topology.own.server_names) or 0) > 1:
             raise UsageError(
                 "this board has several voters, so it cannot move to etcd directly. Leave out --log, or "
                 "restore a backup on one machine and start that with --log"
@@ -384,7 +386,7 @@ class Options(ProgramOptions):
             earlier.close()
         servers, base = self["servers"], self["base-port"]
         web, http = self["web-port"], self["http-base-port"]
-        has_agent = is_joining or self.roster is not None
+        has_agent = is_joining or self.topology is not None
         ports = required_ports(servers, base, with_keys=has_agent or self["keys"] is not None)
         wanted = [("base", port) for port in (*ports, *(layout.agent_ports(base) if has_agent else ()))]
         wanted += [] if web is None else [("web", web)]

@@ -7,18 +7,18 @@ from urllib.parse import urlsplit
 from bulletin.core.board.settings import CHOSEN, GUESSED, GUESSED_PAGE_URL, PAGE_URL, PAGE_URL_SOURCE
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.settings import SetSetting
-from bulletin.roles.machine.roster import Roster
+from bulletin.roles.machine.topology import Topology
 from bulletin.roles.supervisor import banner
 from bulletin.roles.supervisor.layout import HOST
 
 
-def own_addresses(options: Mapping[str, Any], roster: Roster | None) -> list[str]:
+def own_addresses(options: Mapping[str, Any], topology: Topology | None) -> list[str]:
     """Return the addresses at which other machines reach the page, best first."""
     if not options["open"]:
         return []
     # A machine without peers works at any address, so its recorded one may be outdated.
-    is_current = roster is not None and bool(roster.peers or options.get("advertise"))
-    advertised = [roster.own.host] if roster and is_current and roster.own.host != HOST else []
+    is_current = topology is not None and bool(topology.peers or options.get("advertise"))
+    advertised = [topology.own.host] if topology and is_current and topology.own.host != HOST else []
     return [*dict.fromkeys((*advertised, *banner.external_addresses()))]
 
 
@@ -46,7 +46,7 @@ class PageUrlGuesser:
         self._known_url: str | None = None
         """The URL that was stored at startup, or that this supervisor has stored since."""
 
-    async def update(self, stored: str, source: str | None, roster: Roster | None) -> str:
+    async def update(self, stored: str, source: str | None, topology: Topology | None) -> str:
         """Store a new guess if needed, given `PAGE_URL` and `PAGE_URL_SOURCE`. Return the resulting URL."""
         if self._known_url is None:
             self._known_url = stored
@@ -54,7 +54,7 @@ class PageUrlGuesser:
             return stored
         if stored and source is None and not (stored == self._known_url and _looks_guessed(stored)):
             return stored
-        if (guess := self._guess(stored, roster)) == stored:
+        if (guess := self._guess(stored, topology)) == stored:
             return stored
         if not await self._set(GUESSED_PAGE_URL, guess):
             await self._set(PAGE_URL, guess)
@@ -63,14 +63,14 @@ class PageUrlGuesser:
         self._known_url = guess
         return guess
 
-    def _guess(self, stored: str, roster: Roster | None) -> str:
-        addresses, host = own_addresses(self._options, roster), _host_of(stored)
+    def _guess(self, stored: str, topology: Topology | None) -> str:
+        addresses, host = own_addresses(self._options, topology), _host_of(stored)
         best = self._url_at((*addresses, HOST)[0])
         if not stored or (addresses and host in (HOST, "localhost")):
             return best
-        if roster is not None:
-            peers = {each.host.strip("[]") for each in roster.peers if each.host != roster.own.host}
-            if host in peers or not roster.is_oldest:
+        if topology is not None:
+            peers = {each.host.strip("[]") for each in topology.peers if each.host != topology.own.host}
+            if host in peers or not topology.is_oldest:
                 return stored
         if not self._options["open"] or self._options.get("advertise"):
             return best

@@ -30,8 +30,8 @@ from bulletin.monitoring import http_client
 from bulletin.monitoring.checks.verdicts import Finding
 from bulletin.monitoring.health import Health
 from bulletin.roles import journald
-from bulletin.roles.machine.roster import Roster
-from bulletin.roles.machine.roster_file import SHARED_OPTIONS_FILE, load_roster
+from bulletin.roles.machine.topology import Topology
+from bulletin.roles.machine.topology_file import SHARED_OPTIONS_FILE, load_topology
 from bulletin.roles.supervisor import banner, logs, machine_changes, setup_link
 from bulletin.roles.supervisor.child import REQUEST_TIMEOUT_SECONDS, Child, format_role_table
 from bulletin.roles.supervisor.fork import import_all, run_role
@@ -118,7 +118,7 @@ class Supervisor(Service):
             self._laboratory = laboratory.Laboratory(lambda: self._children)
             self._make_process = partial(make_process, kwargs={"instrument": self._laboratory.instrument})
         self._children: list[Child] = []
-        self._roster: Roster | None = None
+        self._topology: Topology | None = None
         self._readiness = ReadinessPrinter(self._warn, self.report)
         self._warnings = WarningPrinter(self._data, self._warn, self.report)
         self._guesser = PageUrlGuesser(self._options, self._request)
@@ -139,7 +139,7 @@ class Supervisor(Service):
         if remembered := self._options.get("remembered"):
             names = ", ".join(f"--{name}" for name in remembered)
             self.report(f"These options are remembered in {SHARED_OPTIONS_FILE}: {names}")
-        self._roster = load_roster(self._data)
+        self._topology = load_topology(self._data)
         if self._laboratory is not None:
             self._laboratory.start(self._reactor)
         self._apply_plan()
@@ -194,7 +194,7 @@ class Supervisor(Service):
         ready, roles = sum(child.health.ready for child in self._children), len(self._children)
         leader = next((child.role.name for child in self._children if child.health.is_leader), None)
         leads = "There is no leader yet." if leader is None else f"{leader} is the leader."
-        if leader is None and self._roster is not None and self._ready_server() is not None:
+        if leader is None and self._topology is not None and self._ready_server() is not None:
             leader, leads = "", "The leader is on another machine."
         if leader is not None and ready == roles:
             return Health(True, f"{leads} All roles are ready now.")
@@ -219,27 +219,27 @@ class Supervisor(Service):
     def _write(self, text: str, level: Any = LogLevel.info) -> None:
         self._print(journald.with_priority(text, level).rstrip("\n") if self._prints_to_journal else text)
 
-    def _follow_roster(self) -> None:
+    def _follow_topology(self) -> None:
         """Report changes of the board's machines, and adapt this machine's roles to them."""
         try:
-            roster = load_roster(self._data)
-            if roster is None or roster == self._roster:
+            topology = load_topology(self._data)
+            if topology is None or topology == self._topology:
                 return
             self._options["keys"] = self._options["keys"] or read_key_file(self._data / KEYS_FILE)
         except UserError as error:
             _log.error("{problem}", problem=str(error))
             return
-        before, self._roster = self._roster, roster
-        for line in machine_changes.describe(before, roster):
+        before, self._topology = self._topology, topology
+        for line in machine_changes.describe(before, topology):
             self.report(line)
-        if roster.own_id in roster.removed or machine_changes.has_moved_away(before, roster):
+        if topology.own_id in topology.removed or machine_changes.has_moved_away(before, topology):
             shutdown.stop(self._reactor)
         else:
             self._apply_plan()
 
     def _apply_plan(self) -> None:
         """Stop the roles that are no longer planned as they run. Once they have exited, start the missing ones."""
-        roles = plan_roles(self._options, None if self._roster is None else self._roster.own)
+        roles = plan_roles(self._options, None if self._topology is None else self._topology.own)
         if outdated := [
             child for child in self._children if child.role not in roles and not child.is_dismissed
         ]:
@@ -248,8 +248,8 @@ class Supervisor(Service):
             self._terminate(outdated)
         if any(child.is_dismissed and child.process is not None for child in self._children):
             return
-        if self._roster is not None:
-            for line in machine_changes.move_retired_servers_aside(self._data, self._roster):
+        if self._topology is not None:
+            for line in machine_changes.move_retired_servers_aside(self._data, self._topology):
                 self.report(line)
         kept = {child.role.name: child for child in self._children if not child.is_dismissed}
         first = self._options["http-base-port"]
@@ -333,7 +333,7 @@ class Supervisor(Service):
             return
         if self._metrics is not None:
             self._metrics.listen()
-        self._follow_roster()
+        self._follow_topology()
         self._readiness.update(self._children, now, is_starting=self._ready_at_banner is None)
         if (health.ready and not self._ready_at_banner) or (
             self._ready_at_banner is None and now - self._started_at >= BANNER_TIMEOUT_SECONDS
@@ -361,7 +361,7 @@ class Supervisor(Service):
                 self._warnings.update(check, findings, own)
             if self._ready_server() is None:
                 return
-            url = await self._guesser.update(state["page_url"], state["page_url_source"], self._roster)
+            url = await self._guesser.update(state["page_url"], state["page_url_source"], self._topology)
         except (ConnectError, ConnectionClosed, DeferredTimeoutError, Refusal) as error:
             _log.info("The check of warnings and the web UI's URL will be retried: {error!r}", error=error)
             return
@@ -388,14 +388,14 @@ class Supervisor(Service):
     async def _issue_setup_link(self) -> str:
         """Return the banner's lines with a new setup link, or "" if none is needed."""
         # A new link voids the previous one, so only the oldest machine issues one.
-        if self._ready_server() is None or not (self._roster is None or self._roster.is_oldest):
+        if self._ready_server() is None or not (self._topology is None or self._topology.is_oldest):
             return ""
         return await setup_link.announcement(self._request, self._page_url())
 
     def _page_url(self) -> str:
         return (
             self._options.get("address")
-            or f"http://{(*own_addresses(self._options, self._roster), HOST)[0]}:{self._options['web-port']}"
+            or f"http://{(*own_addresses(self._options, self._topology), HOST)[0]}:{self._options['web-port']}"
         )
 
     async def _fetch_summary(self) -> str:
@@ -417,7 +417,7 @@ class Supervisor(Service):
         if not self.running:
             return
         self._printed_url = self._page_url()
-        addresses, link = own_addresses(self._options, self._roster), f"{self._printed_url}/"
+        addresses, link = own_addresses(self._options, self._topology), f"{self._printed_url}/"
         table = "\n".join(["", *format_role_table(self._children)])
         if setup and banner.is_terminal():  # a newcomer must see the link, but scripts read the table
             _log.info("{text}", text=table)

@@ -67,12 +67,12 @@ class BoardFaults(MachineFaults):
         self._undo_later(partial(setattr, blobs, "is_full", False))
 
     def _lagging_holder(self) -> None:
-        """Let uploads depend on one follower, and then hold back its log, but not its blobs, until its pins expire."""
+        """Let uploads depend on one follower, and then hold back its log, but not its blobs, until its reservations expire."""
         cluster, time = self._cluster, self._cluster.time
         followers = [server for server in cluster.servers if not server.is_leader]
         if len(followers) == len(cluster.servers) - 1 == 2 and time.now >= self._lagging_until:
             holder, other = self._rng.sample(followers, 2)
-            self._lagging_until = until = time.now + holder.core.settings.blob_pin_seconds + 2.0
+            self._lagging_until = until = time.now + holder.core.config.blob_reservation_seconds + 2.0
             other.disk.blobs.is_full = True
             time.after(until - time.now, partial(setattr, other.disk.blobs, "is_full", False))
             holder.disk.later = lambda done: holder.later(max(0.0, until - time.now), holder.after_disk, done)

@@ -18,10 +18,10 @@ from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.raft.write_ahead_log import LogDamaged
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
+from bulletin.core.server.config import ServerConfig
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.server import ServerCore
-from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -165,7 +165,7 @@ class SimulatedServer(ServerMachine):
             self._begin()
             return
         options = cluster.options
-        settings = ServerSettings(
+        config = ServerConfig(
             self.name,
             self.endpoint,
             options.servers,
@@ -173,12 +173,12 @@ class SimulatedServer(ServerMachine):
             retained=options.retained,
             retain_seconds=0.5 if options.retained < 65_536 else LOG_RETENTION_SECONDS,
             retention_scan_seconds=1.0,
-            blob_pin_seconds=1.5 + 12 * options.round_trip,
+            blob_reservation_seconds=1.5 + 12 * options.round_trip,
         )
         self.core = InstrumentedServer(
             cluster,
             store,
-            settings,
+            config,
             opened,
             rng=self._rng,
             fetch_keys=fetch_simulated_keys,

@@ -29,8 +29,8 @@ from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.i18n import Language
 from bulletin.monitoring.checks.backups import STATUS_FILE, check_backups
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
-from bulletin.roles.machine.roster import Machine, Roster
-from bulletin.roles.machine.roster_file import save_roster
+from bulletin.roles.machine.topology import Machine, Topology
+from bulletin.roles.machine.topology_file import save_topology
 from bulletin.roles.supervisor.layout import save_layout
 from bulletin.storage.disk.directory_lock import DirectoryLock
 from bulletin.storage.disk.filesystem import SystemFiles
@@ -187,14 +187,14 @@ class BackupCommandTests(TestCase):
     async def test_backup_of_a_removed_machine_is_incomplete(self):
         machines = tuple(Machine(str(n), n, f"10.0.0.{n}", 5555, (n,)) for n in (1, 2))
         for removed, expected in (("1", (0, False)), ("2", (1, True))):
-            save_roster(self.data, Roster("board", "2", machines, removed=frozenset({removed})))
+            save_topology(self.data, Topology("board", "2", machines, removed=frozenset({removed})))
             status, (result,) = await self.run_command("--data", self.data, "backup", self.data / removed)
             self.assertEqual((status, result["may_be_incomplete"]), expected)
 
     async def test_backup_of_a_stopped_machine_is_incomplete_if_the_board_has_others(self):
         """It may have been moved or replaced since it stopped."""
         machines = tuple(Machine(str(n), n, f"10.0.0.{n}", 5555, (n,)) for n in (1, 2))
-        save_roster(self.data, Roster("board", "2", machines))
+        save_topology(self.data, Topology("board", "2", machines))
         status, (result,) = await self.run_command("--data", self.data, "backup", self.file)
         self.assertEqual((status, result["may_be_incomplete"]), (1, True))
 
@@ -231,7 +231,7 @@ class BackupCommandTests(TestCase):
     async def test_restore_names_the_server_as_the_next_start_expects_it(self):
         await self.run_command("--data", self.data, "backup", self.file)
         save_layout(self.data, (1, 5555))
-        save_roster(self.data, Roster("board", "2", (Machine("2", 2, "10.0.0.2", 5555, (2,)),)))
+        save_topology(self.data, Topology("board", "2", (Machine("2", 2, "10.0.0.2", 5555, (2,)),)))
         for data, option, name in (
             (self.data, "--yes", "server2"),
             (self.mktemp(), "--into-pool", "servidor-1"),

@@ -29,7 +29,7 @@ from bulletin.core.wire.reference import (
     ServerHealth,
 )
 from bulletin.i18n import Language, UserError
-from bulletin.roles.machine.roster import Machine, Roster
+from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.runtime.option_types import HostPort
 
 SERVERS = tuple(
@@ -304,7 +304,7 @@ class EvidenceTests(SynchronousTestCase):
 
     def test_missing_machine_is_reported_by_what_answers_at_its_address(self):
         machines = Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,))
-        view = {"roster": Roster("board", "4", machines)}
+        view = {"topology": Topology("board", "4", machines)}
         for answer, code in (
             (None, "machine_silent"),
             (MachineList("board", "tcp://one:5555"), "machine_silent"),
@@ -319,12 +319,12 @@ class EvidenceTests(SynchronousTestCase):
         self.assertEqual(self.verdict(view=view | {"local_servers": [local]}), (["server_silent"], 0))
 
     def test_board_on_a_stray_machine_is_reported_once(self):
-        roster = Roster(
+        topology = Topology(
             "board", "4", (Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,)))
         )
         for host, codes in (("one", ["stray_machine"]), ("third", ["stray_machine", "other_board"])):
             met = {"board": "ab01", "address": f"tcp://{host}:5556", "server": ""}
-            view = {"roster": roster, "local_servers": [state() | {"ready": True, "other_boards": [met]}]}
+            view = {"topology": topology, "local_servers": [state() | {"ready": True, "other_boards": [met]}]}
             self.assertEqual(self.verdict(view=view, brokers={"one": MachineList("other")}), (codes, 0))
 
     def test_stray_machine_is_not_reported_as_having_the_wrong_keys(self):
@@ -332,7 +332,7 @@ class EvidenceTests(SynchronousTestCase):
         machines = Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,))
         local = state(broker=None) | {"ready": True}
         local["roles"][0]["address"] = "tcp://one:5556"
-        view = {"roster": Roster("board", "4", machines), "local_servers": [local]}
+        view = {"topology": Topology("board", "4", machines), "local_servers": [local]}
         for answer, codes in (
             (MachineList("board"), ["stray_machine"]),
             (MachineList("board", "tcp://one:5555"), ["wrong_key", "machine_silent"]),

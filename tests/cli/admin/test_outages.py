@@ -26,7 +26,7 @@ STATE = {"name": "server1", "ready": False, "reason": REASON, "servers": []}
 
 class OutageTests(SynchronousTestCase):
     def setUp(self):
-        self.output, self.reactor, self.roster = BytesIO(), MemoryReactorClock(), machines_at("a", "b")
+        self.output, self.reactor, self.topology = BytesIO(), MemoryReactorClock(), machines_at("a", "b")
         self.admin = SimpleNamespace(
             options={"data": Path(self.mktemp()), "timeout": 5, "json": True},
             show=Printer(Console(self.output, self.output), Language(), False),
@@ -41,7 +41,7 @@ class OutageTests(SynchronousTestCase):
 
     async def inspect_cluster(self, _admin):
         server = ServerRow("1", "server1", "", votes=False, leads=False, answers=True, problem=REASON)
-        return ClusterView([STATE], "", None, [server], self.admin.options["data"], self.roster)
+        return ClusterView([STATE], "", None, [server], self.admin.options["data"], self.topology)
 
     def test_add_machine_gives_up_early_with_the_reason(self):
         adding = Deferred.fromCoroutine(machines.add_machine(self.admin, 60, None))
@@ -50,7 +50,7 @@ class OutageTests(SynchronousTestCase):
         self.assertIn(REASON, self.output.getvalue().decode())
 
     def test_first_add_machine_does_not_restart_an_unready_board(self):
-        self.roster = None
+        self.topology = None
         self.test_add_machine_gives_up_early_with_the_reason()
         self.assertFalse(self.admin.options["data"].exists())
 
@@ -60,7 +60,7 @@ class OutageTests(SynchronousTestCase):
 
     def removal_output(self, stale_view, seconds):
         """Remove the fourth machine, while the servers' reports show ``stale_view`` for some time."""
-        before = attrs.evolve(cluster(*"abcd"), roster=machines_at(*"abcd"))
+        before = attrs.evolve(cluster(*"abcd"), topology=machines_at(*"abcd"))
         before.local_servers[0]["pinned"] = ()
         views, current_at = [before], self.reactor.seconds() + seconds
 
@@ -71,7 +71,7 @@ class OutageTests(SynchronousTestCase):
 
         self.patch(machines, "inspect_cluster", inspect_cluster)
         self.patch(machines, "change_vote", lambda *_, **__: succeed(None))
-        self.patch(machines, "update_roster", lambda *_: None)
+        self.patch(machines, "update_topology", lambda *_: None)
         start = self.output.tell()
         removing = Deferred.fromCoroutine(machines.remove_machine(self.admin, "d:8555"))
         self.reactor.pump([1] * 10)

@@ -19,7 +19,7 @@ from bulletin.core.wire.reference import (
     encode,
 )
 from bulletin.i18n import Language
-from bulletin.roles.machine.roster import Machine, Port, Roster, Stage
+from bulletin.roles.machine.topology import Machine, Port, Stage, Topology
 
 
 def cluster(*hosts, down="", brokers=None, **second):
@@ -45,7 +45,7 @@ def machines_at(*hosts):
     machines = (
         Machine(str(n), n, host, 4555 + 1000 * n, (n,), Stage.SETTLED) for n, host in enumerate(hosts, 1)
     )
-    return Roster("board", "1", tuple(machines))
+    return Topology("board", "1", tuple(machines))
 
 
 class ToleranceTests(SynchronousTestCase):
@@ -59,7 +59,7 @@ class ToleranceTests(SynchronousTestCase):
             (cluster(*"abcde", brokers="ab"), "any 1 machine"),
             (cluster(*"aabbc"), "any 1 machine"),
             (cluster(*"aaabc"), "stops without a"),
-            (attrs.evolve(cluster(*"aaa", brokers="abc"), roster=machines_at(*"aaa")), "one computer"),
+            (attrs.evolve(cluster(*"aaa", brokers="abc"), topology=machines_at(*"aaa")), "one computer"),
         ):
             self.assertIn(part, describe_tolerance(view, Language(ENGLISH)))
 
@@ -78,7 +78,7 @@ class ToleranceTests(SynchronousTestCase):
         self.assertEqual((finding.code, finding.about), ("no_connection", "server2"))
 
     def test_machine_that_lost_its_address_is_not_told_to_rescue_the_board(self):
-        view = attrs.evolve(cluster(*"abc"), roster=machines_at("192.0.2.1", "192.0.2.2", "192.0.2.3"))
+        view = attrs.evolve(cluster(*"abc"), topology=machines_at("192.0.2.1", "192.0.2.2", "192.0.2.3"))
         view.servers[0] = attrs.evolve(view.servers[0], leads=False)
         view.local_servers[0]["ready"] = False
         findings = diagnose(Evidence(view))[0]
@@ -120,7 +120,7 @@ class ToleranceTests(SynchronousTestCase):
         ]
         view = attrs.evolve(
             cluster(*"abc", down="c"),
-            roster=Roster("board", "a", machines),
+            topology=Topology("board", "a", machines),
             local_servers=[{"name": "server1", "ready": True, "roles": roles}],
         )
         (finding,) = diagnose(Evidence(view))[0]
@@ -135,7 +135,7 @@ class ToleranceTests(SynchronousTestCase):
 
     def test_of_two_machines_with_one_address_the_silent_one_is_removed(self):
         old, new = (Machine(str(n), n, "b", 5555, (n,)) for n in (2, 3))
-        roster = Roster("board", "1", (Machine("1", 1, "a", 5555, (1,)), old, new))
+        topology = Topology("board", "1", (Machine("1", 1, "a", 5555, (1,)), old, new))
         for down, expected in (("b", old), ("c", new)):
-            view = attrs.evolve(cluster(*"abc", down=down), roster=roster)
+            view = attrs.evolve(cluster(*"abc", down=down), topology=topology)
             self.assertEqual(find_machine(view, "b"), expected)

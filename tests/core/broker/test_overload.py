@@ -49,14 +49,14 @@ class OverloadTests(SynchronousTestCase):
         self.assertCountEqual(self.read_from_busy_servers(), SERVERS)
         self.assertEqual(self.harness.counters.refused, {"sobrecarregado": 3})
 
-    def test_request_is_resent_as_soon_as_no_server_claims_it(self):
+    def test_request_is_resent_as_soon_as_no_server_works_on_it(self):
         self.harness.send_request(content=WRITE)
         ((_, request),) = self.dispatched()
         for server in SERVERS:  # one of them has got it from the other
-            self.harness.claims = {server: (request.id,)}
+            self.harness.in_progress = {server: (request.id,)}
             self.harness.advance(RETRY_AFTER_SECONDS + 0.1, alive=SERVERS)
             self.assertEqual(self.dispatched(), [])
-        self.harness.claims = {}
+        self.harness.in_progress = {}
         self.harness.advance(0.1, alive=SERVERS)
         self.assertEqual([each.id for _, each in self.dispatched()], [request.id])
 
@@ -68,7 +68,7 @@ class OverloadTests(SynchronousTestCase):
         self.assertEqual([request.body for _, request in self.dispatched()], [READ])
 
     def test_server_that_reports_nothing_gets_one_long_timeout(self):
-        self.harness.claims = dict.fromkeys(SERVERS)
+        self.harness.in_progress = dict.fromkeys(SERVERS)
         bodies = [READ, WRITE, DOWNLOAD, bytes(LARGE_REQUEST_BYTES)]
         for body in bodies:
             self.harness.send_request(content=body)

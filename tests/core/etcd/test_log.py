@@ -11,7 +11,7 @@ from bulletin.core.etcd import backend, keys, node
 from bulletin.core.etcd.keys import LATE_AFTER_ENTRIES, TXN_PATH, WATCH_PATH, EtcdKeys
 from bulletin.core.log.interface import EntryKind, encode_batch
 from bulletin.core.server import replica
-from bulletin.core.server.settings import JOIN_ONLY
+from bulletin.core.server.config import JOIN_ONLY
 from tests.support.fake_etcd import Key
 from tests.support.memory_cluster import ClientCall, MemoryCluster
 from tests.support.memory_etcd_cluster import MEMBERS, EtcdCluster, EtcdServer

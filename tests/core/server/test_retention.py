@@ -5,7 +5,7 @@ from unittest.mock import Mock
 import attrs
 
 from bulletin.core.server import dates, retention
-from bulletin.core.server.settings import SCAN_INTERVAL_SECONDS
+from bulletin.core.server.config import SCAN_INTERVAL_SECONDS
 from tests.core.server.case import (
     AccountsTestCase,
 )

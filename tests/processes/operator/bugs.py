@@ -13,13 +13,13 @@ from bulletin.cli.admin import backup
 from bulletin.cli.main import main
 from bulletin.core.cluster_fence import ClusterFence
 from bulletin.core.server.cluster.brokers import Brokers
-from bulletin.roles.machine.roster import Roster
+from bulletin.roles.machine.topology import Topology
 from bulletin.roles.supervisor import identity
 from bulletin.simulation.mutants import Bug
 
 
-def _keep_machines(original, roster, board, cluster):
-    return attrs.evolve(roster, cluster=cluster)
+def _keep_machines(original, topology, board, cluster):
+    return attrs.evolve(topology, cluster=cluster)
 
 
 def _always(result):
@@ -32,7 +32,7 @@ async def _skip_barrier(*arguments):
 
 BUGS = {
     "mixed-boards": (
-        Bug("", "a rescued machine keeps the old roster", Roster, "alone_in", _keep_machines),
+        Bug("", "a rescued machine keeps the old topology", Topology, "alone_in", _keep_machines),
         Bug("", "a broker admits any server", ClusterFence, "admits", _always(True)),
         Bug("", "a server serves any broker", Brokers, "is_foreign", _always(False)),
     ),

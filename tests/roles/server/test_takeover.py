@@ -15,7 +15,7 @@ from bulletin.core.log.membership import Membership
 from bulletin.roles.server import Options, takeover
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
-from bulletin.storage.data_pool import claim_slot
+from bulletin.storage.data_pool import acquire_slot
 from bulletin.storage.disk.filesystem import SYSTEM_FILES
 from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.storage.sql.database import create, open_writer
@@ -71,7 +71,7 @@ class TakeoverTests(SynchronousTestCase):
 
     def add_server(self, host):
         self.patch(socket, "gethostname", lambda: host)
-        slot = claim_slot(self.pool)
+        slot = acquire_slot(self.pool)
         create(slot.directory / DATABASE_FILE, member_id(slot.name), slot.name, SYSTEM_FILES)
         with closing(open_writer(slot.directory / DATABASE_FILE)) as tables:
             write_bootstrap(tables, bootstrap_document(member_id(VOTER)))
@@ -80,19 +80,19 @@ class TakeoverTests(SynchronousTestCase):
     def pass_grace_period(self):
         self.clock.pump([takeover.GRACE_SECONDS] * 2)
 
-    def next_claim(self):
-        slot = claim_slot(self.pool)
+    def next_acquire(self):
+        slot = acquire_slot(self.pool)
         slot.release()
         return slot.name
 
-    def test_voter_starts_once_the_learner_has_stopped_and_is_claimed_again_after_a_crash(self):
+    def test_voter_starts_once_the_learner_has_stopped_and_is_acquired_again_after_a_crash(self):
         self.pass_grace_period()
         self.assertEqual(self.started, [])
         self.learner.stopped.callback(None)
         self.assertEqual((self.started, self.learner.core), ([VOTER], None))
         self.options.place.mark_failed()
         self.options.release()
-        self.assertEqual(self.next_claim(), VOTER)
+        self.assertEqual(self.next_acquire(), VOTER)
 
     def test_voter_that_was_retired_while_it_was_down_is_left_alone(self):
         self.learner.core.replica.membership = only_voter("servidor-3")
@@ -106,7 +106,7 @@ class TakeoverTests(SynchronousTestCase):
         self.assertNoResult(stopped)
         self.learner.stopped.callback(None)
         self.successResultOf(stopped)
-        self.assertEqual((self.started, self.next_claim()), ([], VOTER))
+        self.assertEqual((self.started, self.next_acquire()), ([], VOTER))
 
     def test_voter_that_cannot_start_ends_the_process_with_the_reason(self):
         def refuse(_server):

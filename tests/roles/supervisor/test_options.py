@@ -15,8 +15,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.roles.machine.invitations import Admitted, Rejected, Rejection, Secret, invite
-from bulletin.roles.machine.roster import Machine, Roster
-from bulletin.roles.machine.roster_file import load_roster, save_roster, update_roster
+from bulletin.roles.machine.topology import Machine, Topology
+from bulletin.roles.machine.topology_file import load_topology, save_topology, update_topology
 from bulletin.roles.supervisor import join, logs, options as board_options
 from bulletin.roles.supervisor.layout import (
     LAYOUT_FILE,
@@ -99,10 +99,10 @@ class OptionsTests(SynchronousTestCase):
         self.assertIn("/nowhere", self.usage_error("--log", "etcds://127.0.0.1/board?ca=/nowhere"))
 
     def grow(self, *arguments):
-        """Create a board with a roster, as ``add-machine`` leaves it, and return its keys."""
+        """Create a board with a topology, as ``add-machine`` leaves it, and return its keys."""
         self.parse_with_base_port(*arguments).release()
         own = Machine("own", 1, "127.0.0.1", self.base, (1,))
-        save_roster(self.directory, Roster("board", own.id, (own,)))
+        save_topology(self.directory, Topology("board", own.id, (own,)))
         return any_key_file(self.directory / "keys")
 
     def test_board_on_several_machines_remembers_its_shared_options_until_they_are_given_again(self):
@@ -121,9 +121,9 @@ class OptionsTests(SynchronousTestCase):
         self.assertIsNone(self.parse()["metrics"])
 
     def test_new_machine_does_not_inherit_the_metrics_address(self):
-        keys, roster = self.grow(), load_roster(self.directory)
+        keys, topology = self.grow(), load_topology(self.directory)
         self.directory = Path(self.mktemp()).absolute()
-        reply = Admitted(roster, {"open": "yes", "metrics": "127.0.0.2:9110"}, keys.secret)
+        reply = Admitted(topology, {"open": "yes", "metrics": "127.0.0.2:9110"}, keys.secret)
         self.patch(join, "exchange", lambda *_: reply)
         secret = Secret(keys.public, bytes(18)).encode()
         options = self.parse_with_base_port("--join", "127.0.0.1", "--secret", secret)
@@ -136,7 +136,7 @@ class OptionsTests(SynchronousTestCase):
         disk.begin()
         disk.stop()
         for log, name in (("etcd://127.0.0.1:1/new", "new"), ("", None)):
-            save_roster(self.directory, attrs.evolve(load_roster(self.directory), cluster=b"o" * 16))
+            save_topology(self.directory, attrs.evolve(load_topology(self.directory), cluster=b"o" * 16))
             for _ in range(2):
                 self.assertIn("--log", self.usage_error())
             self.parse(f"--log={log}").release()
@@ -170,7 +170,7 @@ class OptionsTests(SynchronousTestCase):
         key, address = self.grow().public, f"127.0.0.1:{self.base}"
         used, other = Secret(key, bytes(18)), Secret(key, b"x" * 18)
         self.assertIn("--data", self.usage_error("--join", address, "--secret", used.encode()))
-        update_roster(self.directory, lambda roster: roster.with_own(invitation=used.digest))
+        update_topology(self.directory, lambda topology: topology.with_own(invitation=used.digest))
         self.parse("--join", address, "--secret", used.encode()).release()
         self.assertIn("--data", self.usage_error("--join", address))
         for secret in (other.encode(), "a" * 80):
@@ -178,7 +178,7 @@ class OptionsTests(SynchronousTestCase):
 
     def test_machine_that_joined_in_format_11_ignores_a_secret_unless_it_has_issued_it(self):
         key = self.grow().public
-        update_roster(self.directory, lambda roster: roster.with_own(number=4, servers=(4,)))
+        update_topology(self.directory, lambda topology: topology.with_own(number=4, servers=(4,)))
         joining = ("--join", "127.0.0.1", "--secret", Secret(key, bytes(18)).encode())
         self.parse(*joining).release()
         self.parse(*joining, "--advertise", "127.0.0.2").release()
@@ -188,28 +188,28 @@ class OptionsTests(SynchronousTestCase):
     def test_machine_whose_server_has_a_new_cluster_is_alone_in_a_new_board(self):
         self.grow()
         peer = Machine("peer", 4, "127.0.0.2", 5555, (4,))
-        update_roster(self.directory, lambda roster: roster.with_machine(peer))
+        update_topology(self.directory, lambda topology: topology.with_machine(peer))
         disk = SqliteHarness.unsynced(self, self.directory / "server1")
         disk.begin()
         disk.stop()
         self.parse().release()
-        upgraded = load_roster(self.directory)
+        upgraded = load_topology(self.directory)
         self.assertEqual((upgraded.board, upgraded.peers), ("board", (peer,)))
         old = attrs.evolve(upgraded, cluster=b"o" * 16)
-        save_roster(self.directory, old)
+        save_topology(self.directory, old)
         options = self.parse()
         options.release()
-        rescued = options.roster
+        rescued = options.topology
         self.assertEqual((rescued.peers, rescued.cluster), ((), upgraded.cluster))
         self.assertFalse(rescued.is_same_board(old) or rescued.board == old.board)
         # Undoing the rescue must not bring back the old board's id, with the others listed as removed.
-        save_roster(self.directory, attrs.evolve(rescued, cluster=b"n" * 16))
-        self.assertNotIn(self.parse().roster.board, {old.board, upgraded.cluster.hex()})
+        save_topology(self.directory, attrs.evolve(rescued, cluster=b"n" * 16))
+        self.assertNotIn(self.parse().topology.board, {old.board, upgraded.cluster.hex()})
 
-    def test_undoing_rescues_brings_back_the_roster_and_the_references_cluster(self):
+    def test_undoing_rescues_brings_back_the_topology_and_the_references_cluster(self):
         self.grow()
         peer, server = Machine("peer", 4, "127.0.0.2", 5555, (4,)), self.directory / "server1"
-        update_roster(self.directory, lambda roster: roster.with_machine(peer))
+        update_topology(self.directory, lambda topology: topology.with_machine(peer))
         disk = SqliteHarness.unsynced(self, server)
         disk.begin()
         disk.stop()
@@ -217,18 +217,18 @@ class OptionsTests(SynchronousTestCase):
         history = []
         for _ in range(2):
             (aside,), _ = rescue(inspect_server(server), server, "server1", self.directory, lambda *_: None)
-            history.append((aside, load_roster(self.directory)))
+            history.append((aside, load_topology(self.directory)))
             self.parse().release()
         with closing(ReferenceStore(self.directory / "reference")) as reference:
             reference.open()
-            reference.write(ReferenceRecord(cluster=load_roster(self.directory).cluster))
-        for aside, roster in history:
+            reference.write(ReferenceRecord(cluster=load_topology(self.directory).cluster))
+        for aside, topology in history:
             shutil.rmtree(server)
             aside.rename(server)
             self.parse().release()
-            self.assertEqual(load_roster(self.directory), roster)
+            self.assertEqual(load_topology(self.directory), topology)
             with closing(ReferenceStore(self.directory / "reference")) as reference:
-                self.assertEqual(reference.open().cluster, roster.cluster)
+                self.assertEqual(reference.open().cluster, topology.cluster)
 
     def test_directory_of_an_interrupted_recovery_does_not_become_a_new_board(self):
         for leftover in ("server1.rescued/board.sqlite", "server1/board.sqlite.new"):

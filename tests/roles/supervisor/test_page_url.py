@@ -2,7 +2,7 @@
 
 from bulletin.core.board.settings import GUESSED, GUESSED_PAGE_URL, PAGE_URL, PAGE_URL_SOURCE
 from bulletin.core.errors import Code, Refusal
-from bulletin.roles.machine.roster import Machine, Roster
+from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.roles.server.configured_settings import ConfiguredSettings
 from bulletin.roles.supervisor import banner
 from bulletin.roles.supervisor.page_url import PageUrlGuesser
@@ -28,10 +28,10 @@ class PageUrlTests(AccountsTestCase):
         routed = [host for host in hosts if host != VPN]
         self.patch(banner, "external_addresses", lambda routed_only=False: routed if routed_only else hosts)
 
-    def url_at(self, *hosts, roster=None):
+    def url_at(self, *hosts, topology=None):
         self.connect(*hosts)
         stored = self.settings.get(PAGE_URL) or "", self.settings.get(PAGE_URL_SOURCE)
-        self.successResultOf(PageUrlGuesser(OPTIONS, self.request).update(*stored, roster))
+        self.successResultOf(PageUrlGuesser(OPTIONS, self.request).update(*stored, topology))
         return self.settings.get(PAGE_URL)
 
     def test_guess_follows_the_network(self):
@@ -54,10 +54,10 @@ class PageUrlTests(AccountsTestCase):
     def test_joining_machine_guesses_only_once_the_older_one_is_removed(self):
         self.url_at(HOME)
         machines = Machine("old", 1, VPN, 5555, (1,)), Machine("new", 2, SCHOOL, 5555, (2,))
-        self.assertEqual(self.url_at(HOME, VPN, roster=Roster("board", "old", machines)), url(HOME))
-        self.assertEqual(self.url_at(SCHOOL, roster=Roster("board", "new", machines)), url(HOME))
-        alone = Roster("board", "new", machines, removed=frozenset({"old"}))
-        self.assertEqual(self.url_at(SCHOOL, roster=alone), url(SCHOOL))
+        self.assertEqual(self.url_at(HOME, VPN, topology=Topology("board", "old", machines)), url(HOME))
+        self.assertEqual(self.url_at(SCHOOL, topology=Topology("board", "new", machines)), url(HOME))
+        alone = Topology("board", "new", machines, removed=frozenset({"old"}))
+        self.assertEqual(self.url_at(SCHOOL, topology=alone), url(SCHOOL))
 
     def test_during_a_held_upgrade_a_choice_lasts_until_the_restart(self):
         stored = []

@@ -22,8 +22,8 @@ from bulletin.core.operations.settings import SetSetting
 from bulletin.monitoring import http_client
 from bulletin.monitoring.checks.disks import check_disk
 from bulletin.roles import journald
-from bulletin.roles.machine.roster import Machine, Roster
-from bulletin.roles.machine.roster_file import save_roster
+from bulletin.roles.machine.topology import Machine, Topology
+from bulletin.roles.machine.topology_file import save_topology
 from bulletin.roles.supervisor import banner, setup_link
 from bulletin.roles.supervisor.readiness import UNREADY_WARNING_SECONDS
 from bulletin.roles.supervisor.service import (
@@ -90,7 +90,7 @@ class FakeProcess:
 
 
 class SupervisorTests(SynchronousTestCase):
-    def setUp(self, roster=None):
+    def setUp(self, topology=None):
         self.directory = Path(self.mktemp()).absolute()
         self.directory.mkdir()
         self.machine = FakeMachine()
@@ -102,8 +102,8 @@ class SupervisorTests(SynchronousTestCase):
         self.patch(banner, "is_terminal", lambda: False)
         self.patch(http_client, "send_request", self.ask)
         options = board_options(servers=2) | {"data": self.directory, "http-base-port": HTTP}
-        if roster is not None:
-            save_roster(self.directory, roster)
+        if topology is not None:
+            save_topology(self.directory, topology)
             options["keys"] = KEYS
         self.supervisor = Supervisor(options, self.machine.process, self.machine, self.lines.append)
         self.supervisor.startService()
@@ -350,10 +350,10 @@ class SupervisorTests(SynchronousTestCase):
         for own, other, links in ((5, 1, 0), (1, 5, 1)):
             machines = Machine("own", own, "127.0.0.1", 5555, (1, 2)), Machine("b", other, "b", 5555, (3,))
             self.stop()
-            self.setUp(Roster("board", "own", machines))
+            self.setUp(Topology("board", "own", machines))
             self.become_ready()
             self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
-            save_roster(self.directory, Roster("board", "own", machines, removed=frozenset("b")))
+            save_topology(self.directory, Topology("board", "own", machines, removed=frozenset("b")))
             self.assertIn("was removed", self.output_during(CHECK_INTERVAL_SECONDS))
             self.assertEqual(len(pages), links)
 

@@ -8,7 +8,7 @@ import zmq
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import MIB
 from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, read_machines
-from bulletin.roles.machine.roster import Machine, Port
+from bulletin.roles.machine.topology import Machine, Port
 from bulletin.transport.curve import CurveKeys, encrypted_endpoint
 
 TIMEOUT_MILLISECONDS: Final = 1500

@@ -15,7 +15,7 @@ from bulletin.cli.admin.control_client import request_probe
 from bulletin.cli.admin.diagnosis.broker_probe import ask_broker
 from bulletin.cli.admin.health_check import HealthReport, check_roles
 from bulletin.core.wire.machines import MachineList
-from bulletin.roles.machine.roster import Machine, Port
+from bulletin.roles.machine.topology import Machine, Port
 from bulletin.runtime.option_types import HostPort
 from bulletin.storage.offline.offline_reader import find_server_directories
 
@@ -66,7 +66,7 @@ async def collect_evidence(admin: Admin, http: Iterable[HostPort]) -> Evidence:
 
 def silent_machines(cluster: ClusterView) -> list[Machine]:
     """Return the other machines of which neither a server nor the broker answers."""
-    if cluster.roster is None:
+    if cluster.topology is None:
         return []
     alive = {server.name for server in cluster.servers if server.answers}
     connected = {
@@ -74,6 +74,6 @@ def silent_machines(cluster: ClusterView) -> list[Machine]:
     }
     return [
         machine
-        for machine in cluster.roster.peers
+        for machine in cluster.topology.peers
         if alive.isdisjoint(machine.server_names) and machine.endpoint(Port.SERVERS) not in connected
     ]

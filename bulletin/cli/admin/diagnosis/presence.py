@@ -11,7 +11,7 @@ from bulletin.cli.admin.tolerance import are_connected
 from bulletin.core.errors import N_
 from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
 from bulletin.monitoring.checks.verdicts import Finding, Unchecked, Verdict
-from bulletin.roles.machine.roster import Port, Stage
+from bulletin.roles.machine.topology import Port, Stage
 from bulletin.roles.supervisor.identity import has_address
 from bulletin.runtime.version_order import are_different_builds
 
@@ -56,17 +56,17 @@ def _check_unlisted_servers(evidence: Evidence) -> Iterator[Verdict]:
     """Find servers that the membership has dropped: a silent learner, or with etcd any stopped server."""
     cluster = evidence.cluster
     known = {each.name for each in cluster.servers} | {each.name for each in evidence.reports}
-    if cluster.roster is not None:
+    if cluster.topology is not None:
         template = N_("{server} is not part of the board. Read its log, on the machine {machine}.")
-        for machine in (each for each in cluster.roster.peers if each not in silent_machines(cluster)):
-            for name in sorted({*machine.server_names} - known - cluster.roster.retired_servers):
+        for machine in (each for each in cluster.topology.peers if each not in silent_machines(cluster)):
+            for name in sorted({*machine.server_names} - known - cluster.topology.retired_servers):
                 yield Finding("server_silent", name, template, {"machine": machine.address})
     if evidence.expected_servers is not None:
         return
     if ever_seen := evidence.probe.get("known_servers"):
-        if cluster.roster is not None:  # the servers of its machines have findings of their own
-            known |= cluster.roster.retired_servers.union(
-                *(each.server_names for each in cluster.roster.peers)
+        if cluster.topology is not None:  # the servers of its machines have findings of their own
+            known |= cluster.topology.retired_servers.union(
+                *(each.server_names for each in cluster.topology.peers)
             )
         yield from map(_stopped_with_etcd, sorted({*ever_seen} - known))
     if cluster.uses_etcd and not (ever_seen and cluster.level >= _KNOWN_SERVERS_LEVEL):
@@ -107,18 +107,18 @@ def _check_expected_numbers(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _check_address(cluster: ClusterView) -> Iterator[Finding]:
-    roster = cluster.roster
-    if roster is None or len(roster.machines) == 1:
+    topology = cluster.topology
+    if topology is None or len(topology.machines) == 1:
         return
     # Behind NAT a machine never has its own address, so this is only a problem if its server is cut off.
     is_cut_off = not all(state["ready"] for state in cluster.local_servers)
-    if is_cut_off and not has_address(roster.own.host):
+    if is_cut_off and not has_address(topology.own.host):
         template = N_(
             "The other machines look for this one at {server}, which is not among its addresses. If its address "
             "has changed, restart the board with --advertise NEW-ADDRESS. If all machines have new addresses, "
             "also add --join with the new address of another one."
         )
-        yield Finding("address_changed", roster.own.host, template)
+        yield Finding("address_changed", topology.own.host, template)
 
 
 def _check_other_boards(cluster: ClusterView, stray_endpoints: set[str]) -> Iterator[Finding]:
@@ -173,16 +173,16 @@ def _check_leader(cluster: ClusterView) -> Iterator[Finding]:
 
 
 def _check_machines(evidence: Evidence) -> Iterator[Finding]:
-    roster = evidence.cluster.roster
+    topology = evidence.cluster.topology
     for machine in silent_machines(evidence.cluster):
         address, answer = machine.address, evidence.brokers.get(machine.address)
-        if roster is None or answer is None or not answer.board:
+        if topology is None or answer is None or not answer.board:
             template = N_(
                 "The machine {server} does not answer. Start the board there, or check the network. If it is "
                 "permanently lost, add a new machine. Only if that has another address, also run: {command}"
             )
             yield Finding("machine_silent", address, template, command=("remove-machine", address))
-        elif answer.board not in {roster.board, roster.cluster.hex()}:
+        elif answer.board not in {topology.board, topology.cluster.hex()}:
             template = N_(
                 "The machine {server} runs another board, {board}, as after a reinstallation, a rescue or a "
                 "restore. Posts to it never arrive here. If that is the board you want, stop this one. "
@@ -206,7 +206,7 @@ def _check_machines(evidence: Evidence) -> Iterator[Finding]:
 
 def _check_server(cluster: ClusterView, server: ServerRow) -> Iterator[Verdict]:
     name = server.name
-    machine = None if cluster.roster is None else cluster.roster.machine_of(name)
+    machine = None if cluster.topology is None else cluster.topology.machine_of(name)
     if machine in silent_machines(cluster):
         return
     if server.problem is not None:

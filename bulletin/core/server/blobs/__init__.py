@@ -3,7 +3,7 @@
 ::
 
     service        connects the parts below to the server's messages and timers
-    local          this server's own blobs, and the pins that protect new ones
+    local          this server's own blobs, and the reservations that protect new ones
     fetcher        fetches blobs from peers
     shared_reads   batches and caches the reads of downloads from a shared store
     shared_writes  batches the writes of uploads to a shared store

@@ -3,12 +3,12 @@
 An upload stores its blobs before its command is in the log, so the tables alone can't tell what is garbage.
 A blob is removed only after these steps, in this order:
 
-1. Its pin has expired. Every acknowledged upload that counted this copy was therefore committed already.
+1. Its reservation has expired. Every acknowledged upload that counted this copy was therefore committed already.
 2. The tables have reached a read barrier, so they contain all those uploads.
 3. The tables don't name the blob.
-4. It has not been pinned again since step 1.
+4. It has not been reserved again since step 1.
 
-Pins are not stored, so a server waits for their duration after it starts. In a shared store, it also needs the
+Reservations are not stored, so a server waits for their duration after it starts. In a shared store, it also needs the
 board's claim (:mod:`bulletin.core.server.blobs.claim`).
 """
 
@@ -59,16 +59,16 @@ class Collector:
         self.pause()
 
     def pause(self) -> None:
-        """Remove nothing until all pins that this process doesn't know have expired."""
-        self._paused_until = self._context.clock().monotonic + self._context.settings.blob_pin_seconds
+        """Remove nothing until all reservations that this process doesn't know have expired."""
+        self._paused_until = self._context.clock().monotonic + self._context.config.blob_reservation_seconds
         self.abandon_batch()
 
     def consider(self, hashes: Iterable[bytes]) -> None:
-        """Check these blobs soon. A pinned one is considered when its pin expires."""
-        self._candidates.update((hash_, None) for hash_ in hashes if not self._local.is_pinned(hash_))
+        """Check these blobs soon. A reserved one is considered when its reservation expires."""
+        self._candidates.update((hash_, None) for hash_ in hashes if not self._local.is_reserved(hash_))
 
     def spare(self, hashes: Iterable[bytes]) -> None:
-        """Leave these blobs alone, because they have just been pinned."""
+        """Leave these blobs alone, because they have just been reserved."""
         for hash_ in hashes:
             self._candidates.pop(hash_, None)
             if self._batch is not None:
@@ -81,9 +81,9 @@ class Collector:
             self.consider(sorted(batch.hashes))
 
     def tick(self, replica: Replica, now: float) -> None:
-        self.consider(self._local.expire_pins(now))
+        self.consider(self._local.expire_reservations(now))
         if self._local.is_shared and not replica.log.is_leader:
-            self.pause()  # Only the leader knows the pins of a shared store.
+            self.pause()  # Only the leader knows the reservations of a shared store.
             self._candidates.clear()
         batch = self._batch
         if batch is None:

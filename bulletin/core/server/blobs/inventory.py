@@ -261,5 +261,5 @@ class Inventory:
         files = sorted({file for files in overdue for file in files})
         settled = 0 if self._scanned_as_of is None else min(self._unsettled.values(), default=self._written)
         lost = sha256(b"".join(sorted(self._lost))).digest() if self._lost else b""
-        location = self._context.settings.blob_location.encode()
+        location = self._context.config.blob_location.encode()
         return BlobReport(settled, lost, len(files), location, files[:REPORTED_FILES_MAX])

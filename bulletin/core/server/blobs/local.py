@@ -1,4 +1,4 @@
-"""A server's own blobs, and the pins that protect them while their upload is not yet in the log."""
+"""A server's own blobs, and the reservations that protect them while their upload is not yet in the log."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
@@ -11,15 +11,15 @@ from bulletin.core.store.blobs import Blobs, BlobsUnavailable, NoRoomForBlobs
 
 
 class LocalBlobs:
-    """Runs operations on the server's blob store, and pins every blob that is stored or kept for an upload."""
+    """Runs operations on the server's blob store, and reserves the blobs of uploads."""
 
     def __init__(self, context: ServerContext) -> None:
         self._context: Final = context
         self.is_shared: Final = context.store.blobs.is_shared
         self._shared_writes: Final = SharedWrites(self._write, lambda: context.clock().monotonic)
-        self._pinned_until: Final[dict[bytes, float]] = {}
-        """When each pin expires, in monotonic seconds, earliest first."""
-        self.on_pinned: Callable[[Iterable[bytes]], object] = lambda _: None
+        self._reserved_until: Final[dict[bytes, float]] = {}
+        """When each reservation expires, in monotonic seconds, earliest first."""
+        self.on_reserved: Callable[[Iterable[bytes]], object] = lambda _: None
         self.on_stored: Callable[[Iterable[bytes]], object] = lambda _: None
         self.on_no_room: Callable[[], object] = lambda: None
 
@@ -42,22 +42,22 @@ class LocalBlobs:
         )
 
     def keep(self, hashes: Sequence[bytes], done: Callable[[set[bytes]], object]) -> None:
-        """Pin blobs, and pass on the hashes of those that are already stored durably and intact."""
-        self._pin(hashes)
+        """Reserve blobs, and pass on the hashes of those that are already stored durably and intact."""
+        self._reserve(hashes)
         self.run(
             lambda blobs: blobs.keep(hashes),
             lambda kept: done(set() if isinstance(kept, BlobsUnavailable) else kept),
         )
 
     def put(self, contents: Mapping[bytes, bytes], done: OnWritten) -> None:
-        """Pin blobs, and store them durably."""
+        """Reserve blobs, and store them durably."""
 
         def on_put(error: BlobsUnavailable | None) -> None:
             if error is None:
                 self.on_stored(contents)
             done(error)
 
-        self._pin(contents)
+        self._reserve(contents)
         write = self._shared_writes.put if self.is_shared else self._write
         write(contents, partial(self._on_result, on_put))
 
@@ -66,20 +66,20 @@ class LocalBlobs:
             lambda blobs: blobs.put(contents), partial(self._context.dispatch, done)
         )
 
-    def _pin(self, hashes: Iterable[bytes]) -> None:
-        until = self._context.clock().monotonic + self._context.settings.blob_pin_seconds
+    def _reserve(self, hashes: Iterable[bytes]) -> None:
+        until = self._context.clock().monotonic + self._context.config.blob_reservation_seconds
         for hash_ in hashes:
-            self._pinned_until.pop(hash_, None)
-            self._pinned_until[hash_] = until
-        self.on_pinned(hashes)
+            self._reserved_until.pop(hash_, None)
+            self._reserved_until[hash_] = until
+        self.on_reserved(hashes)
 
-    def is_pinned(self, hash_: bytes) -> bool:
-        return hash_ in self._pinned_until
+    def is_reserved(self, hash_: bytes) -> bool:
+        return hash_ in self._reserved_until
 
-    def expire_pins(self, now: float) -> list[bytes]:
-        """Remove the pins that have expired, and return their hashes."""
-        pins = self._pinned_until
-        expired = list(takewhile(lambda hash_: pins[hash_] <= now, pins))
+    def expire_reservations(self, now: float) -> list[bytes]:
+        """Remove the reservations that have expired, and return their hashes."""
+        reservations = self._reserved_until
+        expired = list(takewhile(lambda hash_: reservations[hash_] <= now, reservations))
         for hash_ in expired:
-            del pins[hash_]
+            del reservations[hash_]
         return expired

@@ -41,7 +41,7 @@ LOADING_BLOBS_MAX: Final = 512
 
 
 class BlobService:
-    """Everything that a server does with blobs. It outlives the replica, because pins must survive a snapshot."""
+    """Everything that a server does with blobs. It outlives the replica, so reservations survive a snapshot."""
 
     def __init__(self, context: ServerContext, requests: Requests) -> None:
         self._context: Final = context
@@ -62,7 +62,7 @@ class BlobService:
         """The last report, and the leader that it went to."""
         self._reported_at = self._report_checked_at = -inf
         self._local.on_no_room = self.room.note_failure
-        self._local.on_pinned = self._collector.spare
+        self._local.on_reserved = self._collector.spare
         self._local.on_stored = lambda hashes: self.inventory.forget(hashes)  # noqa: PLW0108 - the inventory changes
 
     def _new_inventory(self, written: int) -> Inventory:
@@ -161,7 +161,7 @@ class BlobService:
                 self._check_location(replica.peers.name_of(peer), location, now)
 
     def _check_location(self, peer: str | None, location: str, now: Instant) -> None:
-        own = self._context.settings.blob_location
+        own = self._context.config.blob_location
         if location != own:
             self._context.notices.add_rate_limited(
                 f"blob location {peer}",

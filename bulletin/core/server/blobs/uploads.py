@@ -28,15 +28,15 @@ WAITING_BLOBS_MAX: Final = 512
 OFFERS_MAX: Final = 64
 """The maximum number of offers that a follower works on. It ignores further ones until the leader repeats them."""
 
-PIN_SAFETY_FACTOR: Final = 3
-"""Pins last this many times as long as an upload may take, so the servers' clocks may run at different rates."""
+RESERVATION_SAFETY_FACTOR: Final = 3
+"""A reservation lasts this many times an upload's timeout, to tolerate clock drift between servers."""
 
 
 @attrs.define(eq=False)
 class _Upload:
     """An upload on its way to a quorum.
 
-    :param holders: the servers that have pinned and synced all its blobs.
+    :param holders: the servers that have reserved and synced all its blobs.
     :param full: the servers that have no room for them.
     """
 
@@ -141,11 +141,11 @@ class OutgoingUploads:
             self._offer(reply.number, upload)
 
     def _is_durable(self, upload: _Upload) -> bool:
-        """Return whether a quorum has the blobs, and its pins are certain to be still in force."""
+        """Return whether a quorum has the blobs, and its reservations are certain to be still in force."""
         context, memberships = self._context, self._memberships()
         age = context.clock().monotonic - upload.begun_at
         return (
-            age <= context.settings.blob_pin_seconds / PIN_SAFETY_FACTOR
+            age <= context.config.blob_reservation_seconds / RESERVATION_SAFETY_FACTOR
             and context.member in upload.holders
             and bool(memberships)
             and (self._local.is_shared or all(is_quorum(each, upload.holders) for each in memberships))

@@ -17,8 +17,8 @@ from typing import Final
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Reason, Refusal
 from bulletin.core.log.membership import BootstrapDocument, Membership
+from bulletin.core.server.config import JOIN_ONLY
 from bulletin.core.server.reporting.notices import Notices
-from bulletin.core.server.settings import JOIN_ONLY
 from bulletin.core.wire.broker import ReferenceVerdict
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (

@@ -10,8 +10,8 @@ from bulletin.core.wire.broker import (
     HEARTBEAT_INTERVAL_SECONDS,
     HEARTBEAT_TIMEOUT_SECONDS,
     BrokerHeartbeat,
-    Claims,
     ForwardedReply,
+    InProgress,
     ReferenceVerdict,
     Replies,
     ServerHeartbeat,
@@ -42,8 +42,8 @@ class Brokers:
         self._heartbeat_sent_at = float("-inf")
         self.received: Final[dict[int, int]] = {}
         """The clock of each broker's last batch of requests."""
-        self.claimed: Callable[[Instant], list[bytes] | None] = lambda _: None
-        """Returns the ids of the requests that this server claims, or None if it sends no claims."""
+        self.in_progress: Callable[[Instant], list[bytes] | None] = lambda _: None
+        """Returns the ids of the requests that are in progress here, or None if the server reports none."""
         self.session = 1
         self.is_accepting = False
         """Whether this server accepts requests."""
@@ -142,9 +142,9 @@ class Brokers:
             if replies:
                 messages.extend((number, Replies(batch, *stamp())) for batch in batches(replies))
                 self._replies[number] = []
-        # After the replies, or an answered request would look unclaimed.
-        if is_heartbeat_due and (claimed := self.claimed(now)) is not None:
+        # After the replies, or an answered request would look lost.
+        if is_heartbeat_due and (in_progress := self.in_progress(now)) is not None:
             for prefix, number in self._numbers.items():
-                ids = tuple(id_ for id_ in claimed if id_.startswith(prefix))
-                messages.append((number, Claims(ids, self.received.get(number, 0), *stamp())))
+                ids = tuple(id_ for id_ in in_progress if id_.startswith(prefix))
+                messages.append((number, InProgress(ids, self.received.get(number, 0), *stamp())))
         return messages

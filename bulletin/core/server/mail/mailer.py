@@ -82,7 +82,7 @@ class Mailer:
         emails = (each[""] for each in settings.by_subject(EMAIL).values())
         return MailStatus(
             state=self._mail.state,
-            server=self._mail.server.settings.name,
+            server=self._mail.server.config.name,
             smtp=self.outbox.gateway.location if self.outbox else "",
             times=config.times,
             zone=config.zone,

@@ -15,7 +15,7 @@ from bulletin.core.server.cluster.membership_messages import (
     ListServers,
     VoterChangeOutcome,
 )
-from bulletin.core.server.settings import ServerSettings
+from bulletin.core.server.config import ServerConfig
 from bulletin.core.wire.pacing import CHUNK_PIECES_MAX
 from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
 from tests.support.board_size import on_three_servers
@@ -24,7 +24,7 @@ from tests.support.memory_etcd_cluster import EtcdCluster
 
 DATA = Random(1).randbytes(2 * PIECE_BYTES + 100)
 HASHES = set(map(blob_hash, split_pieces(DATA)))
-PIN_SECONDS = ServerSettings("", "").blob_pin_seconds
+RESERVATION_SECONDS = ServerConfig("", "").blob_reservation_seconds
 
 
 def blobs_of(server):
@@ -217,7 +217,7 @@ class DeletionTests(BlobTestCase):
     def test_blob_stays_until_its_last_post_is_deleted(self):
         first, second = self.attach(PHOTO), self.attach(PLAN)
         self.delete(first)
-        self.cluster.run(PIN_SECONDS + 2)
+        self.cluster.run(RESERVATION_SECONDS + 2)
         self.assertEqual((self.read(PLAN), self.copies()), (DATA, 3))
         away = self.followers()[0]
         away.kill()
@@ -236,7 +236,7 @@ class DeletionTests(BlobTestCase):
         """The new upload starts at each of many moments while the servers collect the old file's blobs."""
         files = [(f"{number:032x}", bytes([number]) * 10) for number in range(40)]
         seqs = [self.attach(file, data) for file, data in files]
-        self.cluster.run(PIN_SECONDS + 1)
+        self.cluster.run(RESERVATION_SECONDS + 1)
         for number, (seq, (_, data)) in enumerate(zip(seqs, files, strict=True)):
             self.delete(seq)
             self.cluster.run(0.025 * number)
@@ -262,7 +262,7 @@ class DeletionTests(BlobTestCase):
         self.cluster.until(lambda: call.ok)
         self.cluster.cut |= {frozenset((promising.name, each.name)) for each in (leader, other)}
         self.cluster.start(promising)
-        self.cluster.run(PIN_SECONDS + 5)
+        self.cluster.run(RESERVATION_SECONDS + 5)
         self.assertEqual(blobs_of(promising).keys(), HASHES)
 
 

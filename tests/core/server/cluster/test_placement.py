@@ -11,7 +11,7 @@ from bulletin.core.server.cluster.membership_messages import (
     VoterChangeOutcome,
 )
 from bulletin.roles.machine.following import awaits_decisions, follow, needed_with_etcd
-from bulletin.roles.machine.roster import Machine, Roster, Stage
+from bulletin.roles.machine.topology import Machine, Stage, Topology
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import MemoryCluster
 
@@ -24,7 +24,7 @@ class PlacementTests(BoardTestCase):
             self.board.names[server.name] = server
         self.board.form()
         first = Machine("1", 1, "10.0.0.1", 5555, tuple(range(1, servers + 1)), Stage.SETTLED)
-        self.roster = Roster("board", "1", (first,))
+        self.topology = Topology("board", "1", (first,))
         self.fewest_voters = servers
 
     def server(self, number):
@@ -38,13 +38,13 @@ class PlacementTests(BoardTestCase):
 
     def join(self, number, host=None, **fields):
         machine = Machine(str(number), number, host or f"10.0.0.{number}", 5555, (number,), **fields)
-        self.roster = self.roster.with_machine(machine)
+        self.topology = self.topology.with_machine(machine)
         self.board.add(f"server{number}")
 
     def run_for(self, seconds):
         for _ in range(round(4 * seconds)):
             for server in self.board.alive:
-                server.core.layout = self.roster.layout
+                server.core.layout = self.topology.layout
             self.board.run(0.25)
             if (leader := self.board.leader) is not None:
                 self.fewest_voters = min(self.fewest_voters, len(leader.replica.membership.voters))
@@ -59,7 +59,7 @@ class PlacementTests(BoardTestCase):
     def followed(self, machine):
         listing = self.ask(ListServers())
         voters = {row.name for row in listing.rows if row.votes}
-        return follow(attrs.evolve(self.roster, own_id=machine), voters, listing.placed, listing.pinned)
+        return follow(attrs.evolve(self.topology, own_id=machine), voters, listing.placed, listing.pinned)
 
     def by_hand(self, number, *, votes):
         question = ChangeVoter(self.server(number).disk.member, votes, pins=True)
@@ -127,8 +127,8 @@ class PlacementTests(BoardTestCase):
             self.assertEqual(number in self.voters(), votes)
             self.assertNotIn(number, self.followed("1").own.retired)
 
-    def test_pin_in_a_roster_of_format_11_holds(self):
-        self.roster = attrs.evolve(self.roster, pinned=frozenset({"server4"}))
+    def test_pin_in_a_topology_of_format_11_holds(self):
+        self.topology = attrs.evolve(self.topology, pinned=frozenset({"server4"}))
         self.join(4)
         self.assertEqual(self.voters(), [1, 2, 3])
 
@@ -149,7 +149,7 @@ class PlacementTests(BoardTestCase):
         self.grow()
         self.assertIs(self.by_hand(4, votes=False), VoterChangeOutcome.DONE)
         self.assertEqual(self.voters(), [1, 5])
-        self.roster = self.roster.without(["4"])
+        self.topology = self.topology.without(["4"])
         self.join(6)
         self.assertEqual(self.voters(), [1, 5, 6])
 
@@ -188,7 +188,7 @@ class EtcdPlacementTests(SynchronousTestCase):
             Machine(str(each[0]), each[0], f"10.0.0.{each[0]}", 5555, each, Stage.SETTLED)
             for each in ((1, 2, 3), (4,), (5,))
         )
-        roster = Roster("board", "1", tuple(machines))
+        topology = Topology("board", "1", tuple(machines))
         for missing, needed in (
             ("00000", 1),
             ("11111", 1),
@@ -198,4 +198,4 @@ class EtcdPlacementTests(SynchronousTestCase):
             ("10000", 3),
         ):
             reports = {f"server{number}": int(count) for number, count in enumerate(missing, 1)}
-            self.assertEqual(len(needed_with_etcd(roster, reports)), needed, missing)
+            self.assertEqual(len(needed_with_etcd(topology, reports)), needed, missing)

@@ -1,6 +1,6 @@
 """Tests of channel titles, archiving and deletion."""
 
-from bulletin.core.server.settings import SCAN_INTERVAL_SECONDS
+from bulletin.core.server.config import SCAN_INTERVAL_SECONDS
 from tests.core.server.case import PHOTO, AttachmentTestCase
 
 

@@ -24,8 +24,8 @@ SCAN_INTERVAL_SECONDS: Final = 5.0
 
 
 @attrs.frozen
-class ServerSettings:
-    """The settings with which a server is started.
+class ServerConfig:
+    """The configuration with which a server is started.
 
     :param endpoint: the address that its peers connect to.
     :param expect: the number of servers that bootstrap a new board, or :data:`JOIN_ONLY`.
@@ -38,7 +38,7 @@ class ServerSettings:
     :param free_bytes_min: the free disk space in bytes below which the server refuses writes.
     :param version: the program's version, which is reported to the reference.
     :param retention_scan_seconds: the interval between two scans for expired posts.
-    :param blob_pin_seconds: how long a new blob is kept although no file has it. It must be the same on all servers.
+    :param blob_reservation_seconds: how long a new blob is kept although no file has it. It must be the same on all servers.
     :param blob_location: names the shared store for blobs, if there is one. It should be the same on all servers.
     :param admin_command: how the operator types the admin command for this server, for use in messages.
     :param requires_policy: whether to accept no client requests while the board has no stored access policy.
@@ -60,7 +60,7 @@ class ServerSettings:
     free_bytes_min: int = 64 * MIB
     version: str = "(unknown)"
     retention_scan_seconds: float = SCAN_INTERVAL_SECONDS
-    blob_pin_seconds: float = 15.0
+    blob_reservation_seconds: float = 15.0
     blob_location: str = ""
     admin_command: str = "bulletin"
     requires_policy: bool = False

@@ -1,4 +1,4 @@
-"""Stores the roster and the board's shared options in a machine's data directory."""
+"""Stores the topology and the board's shared options in a machine's data directory."""
 
 import json
 import os
@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from bulletin.core.errors import N_, Refusal
 from bulletin.i18n import UserError
-from bulletin.roles.machine.roster import Roster, decode_json
+from bulletin.roles.machine.topology import Topology, decode_json
 from bulletin.storage.disk.directory_lock import lock_file
 from bulletin.storage.disk.filesystem import SYSTEM_FILES, atomic_write
 from bulletin.system.paths import exists
@@ -17,10 +17,10 @@ from bulletin.system.paths import exists
 if TYPE_CHECKING:
     from bulletin.runtime.service import Role
 
-ROSTER_FILE: Final = "machines.json"
+TOPOLOGY_FILE: Final = "machines.json"
 
 _REMOVED_FILE: Final = "machines.removed"
-"""Says that this machine was removed, if the roster could not be saved. An empty file fits on a full disk."""
+"""Says that this machine was removed, if the topology could not be saved. An empty file fits on a full disk."""
 
 SHARED_OPTIONS_FILE: Final = "options.json"
 """The file with the options of ``bulletin-board`` that a board on several machines remembers and passes on."""
@@ -50,7 +50,7 @@ def write_private(path: Path, data: bytes) -> None:
 
 @contextmanager
 def locked(directory: Path) -> Iterator[None]:
-    """Exclude the other writers of the roster and the invitations: the agent and administration commands."""
+    """Exclude the other writers of the topology and the invitations: the agent and administration commands."""
     path = directory / "machines.lock"
     descriptor = lock_file(path, is_brief=True)
     try:
@@ -60,15 +60,15 @@ def locked(directory: Path) -> Iterator[None]:
         os.close(descriptor)
 
 
-def load_roster(directory: Path) -> Roster | None:
-    """Return the roster in a data directory, or None if the board has never had a second machine.
+def load_topology(directory: Path) -> Topology | None:
+    """Return the topology in a data directory, or None if the board has never had a second machine.
 
     :raises UserError: the file cannot be read.
     """
-    path = directory / ROSTER_FILE
+    path = directory / TOPOLOGY_FILE
     try:
-        roster = Roster.decode(path.read_bytes())
-        return roster.without([roster.own_id]) if exists(directory / _REMOVED_FILE) else roster
+        topology = Topology.decode(path.read_bytes())
+        return topology.without([topology.own_id]) if exists(directory / _REMOVED_FILE) else topology
     except FileNotFoundError:
         return None
     except (OSError, Refusal):
@@ -79,34 +79,34 @@ def load_roster(directory: Path) -> Roster | None:
         raise UserError(template, file=path) from None
 
 
-def save_roster(directory: Path, roster: Roster) -> None:
+def save_topology(directory: Path, topology: Topology) -> None:
     try:
-        write_private(directory / ROSTER_FILE, roster.encode())
+        write_private(directory / TOPOLOGY_FILE, topology.encode())
     except UserError:
-        if roster.own_id in roster.removed:
+        if topology.own_id in topology.removed:
             with suppress(OSError):  # the first error is the one to report
                 (directory / _REMOVED_FILE).touch(0o600)
         raise
     (directory / _REMOVED_FILE).unlink(missing_ok=True)
 
 
-def update_roster(directory: Path, change: Callable[[Roster], Roster]) -> Roster:
-    """Apply a change to the stored roster, and return the result. Nothing is written if nothing changes.
+def update_topology(directory: Path, change: Callable[[Topology], Topology]) -> Topology:
+    """Apply a change to the stored topology, and return the result. Nothing is written if nothing changes.
 
     :raises UserError: the file is missing, or cannot be read or written.
     """
     with locked(directory):
-        before = load_roster(directory)
+        before = load_topology(directory)
         if before is None:
-            raise UserError(N_("{file} is missing. Restart the board"), file=directory / ROSTER_FILE)
+            raise UserError(N_("{file} is missing. Restart the board"), file=directory / TOPOLOGY_FILE)
         after = change(before)
         if after != before:
-            save_roster(directory, after)
+            save_topology(directory, after)
         return after
 
 
-def watch_roster(role: "Role", path: Path | None, changed: Callable[[Roster], object]) -> None:
-    """Call ``changed`` with the roster in a file, now and whenever it changes. Without a file, do nothing."""
+def watch_topology(role: "Role", path: Path | None, changed: Callable[[Topology], object]) -> None:
+    """Call ``changed`` with the topology in a file, now and whenever it changes. Without a file, do nothing."""
     if path is None:
         return
     seen = b""
@@ -117,13 +117,13 @@ def watch_roster(role: "Role", path: Path | None, changed: Callable[[Roster], ob
             data = path.read_bytes()
             if data == seen:
                 return
-            roster = Roster.decode(data)
+            topology = Topology.decode(data)
         except (OSError, Refusal):
             message = "Cannot read {file}, so changes of the board's machines go unnoticed. Check that file."
-            role.rate_limited_log.warn("roster", message, file=path)
+            role.rate_limited_log.warn("topology", message, file=path)
             return
         seen = data
-        changed(roster)
+        changed(topology)
 
     role.every(POLL_SECONDS, poll)
 

@@ -6,8 +6,8 @@ from unittest import mock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.i18n import UserError
-from bulletin.roles.machine.roster import Machine, Roster
-from bulletin.roles.machine.roster_file import load_roster, save_roster, update_roster
+from bulletin.roles.machine.topology import Machine, Topology
+from bulletin.roles.machine.topology_file import load_topology, save_topology, update_topology
 
 
 class FullDiskTests(SynchronousTestCase):
@@ -15,10 +15,10 @@ class FullDiskTests(SynchronousTestCase):
         data = Path(self.mktemp())
         data.mkdir()
         machines = tuple(Machine(str(n), n, f"10.0.0.{n}", 5555, (n,)) for n in (1, 2))
-        save_roster(data, Roster("board", "1", machines))
+        save_topology(data, Topology("board", "1", machines))
         with mock.patch.object(os, "fsync", side_effect=OSError(errno.ENOSPC, "full")):
             for removed, expected in (("2", set()), ("1", {"1"})):
-                self.assertRaises(UserError, save_roster, data, load_roster(data).without([removed]))
-                self.assertEqual(load_roster(data).removed, expected)
-        update_roster(data, lambda roster: roster.alone_in("new", bytes(16)))
-        self.assertEqual(load_roster(data).removed, {"2"})
+                self.assertRaises(UserError, save_topology, data, load_topology(data).without([removed]))
+                self.assertEqual(load_topology(data).removed, expected)
+        update_topology(data, lambda topology: topology.alone_in("new", bytes(16)))
+        self.assertEqual(load_topology(data).removed, {"2"})

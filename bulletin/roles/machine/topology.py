@@ -1,6 +1,6 @@
-"""The roster: the machines of a board, with their addresses and servers.
+"""The topology: the machines of a board, with their addresses and servers.
 
-Copies of the roster converge in whatever order they are merged. Only a machine itself changes its record, and
+Copies of the topology converge in whatever order they are merged. Only a machine itself changes its record, and
 raises the record's version when it does. The set of removed machines only grows.
 
 Server numbers, votes and pins are decided in the log. A machine is listed as removed only after the log has taken
@@ -40,7 +40,7 @@ MACHINES_MAX: Final = 15
 """A board has at most this many machines at a time."""
 
 RECORDS_MAX: Final = 1000
-"""The roster holds at most this many records, including those of removed machines."""
+"""The topology holds at most this many records, including those of removed machines."""
 
 _NAME: Final = Text(NAME_BYTES_MAX)
 _NUMBER: Final = Integer(1, 2**31)
@@ -136,15 +136,15 @@ class Machine:
 
 
 @attrs.frozen
-class Roster:
-    """One machine's copy of the roster.
+class Topology:
+    """One machine's copy of the topology.
 
     :param board: a random id that tells this board from others.
     :param own_id: the id of the machine that holds this copy.
     :param records: all machines that have ever joined, oldest first.
     :param removed: the ids of the machines that were removed.
     :param pinned: the pins of storage format 11. Later ones are in the log.
-    :param cluster: the cluster id of the board's servers, or empty if a roster of format 11 hasn't learned it yet.
+    :param cluster: the cluster id of the board's servers, or empty if a topology of format 11 hasn't learned it yet.
     """
 
     board: Annotated[str, Field("board", _NAME)]
@@ -186,7 +186,7 @@ class Roster:
 
     @property
     def layout(self) -> MachineLayout:
-        """The part of the roster by which the leader places the votes."""
+        """The part of the topology by which the leader places the votes."""
         # A machine that was only listed there, and has moved on, is not replaced.
         taken = {(id_, each.address) for each in self.machines for id_ in each.replaces}
         replaced = self.removed.union(each.id for each in self.records if (each.id, each.address) in taken)
@@ -196,11 +196,11 @@ class Roster:
             self.pinned,
         )
 
-    def is_same_board(self, other: "Roster") -> bool:
+    def is_same_board(self, other: "Topology") -> bool:
         return other.board == self.board and len({self.cluster, other.cluster} - {b""}) <= 1
 
     def alone_in(self, board: str, cluster: bytes) -> Self:
-        """Return the roster of a rescued machine, which is alone in a new board.
+        """Return the topology of a rescued machine, which is alone in a new board.
 
         :param board: an id that no board has had. If the old one came back, so would gossip, with these removals.
         """
@@ -227,7 +227,7 @@ class Roster:
         """Return a copy in which the machines with these ids are removed."""
         return attrs.evolve(self, removed=self.removed.union(machines))
 
-    def merge(self, other: "Roster") -> Self:
+    def merge(self, other: "Topology") -> Self:
         """Return a copy that also has everything that another machine's copy knows."""
         by_version = sorted(
             (*other.records, *self.records), key=lambda machine: (machine.version, machine.host)
@@ -246,11 +246,11 @@ class Roster:
 
     @classmethod
     def decode(cls, data: bytes) -> Self:
-        """Decode and validate a roster.
+        """Decode and validate a topology.
 
-        :raises Refusal: the bytes are not a valid roster.
+        :raises Refusal: the bytes are not a valid topology.
         """
-        roster = from_fields(cls, decode_json(data))
-        if not any(machine.id == roster.own_id and machine.servers for machine in roster.records):
+        topology = from_fields(cls, decode_json(data))
+        if not any(machine.id == topology.own_id and machine.servers for machine in topology.records):
             raise Refusal(Code.INVALID_FIELD, "own")
-        return roster
+        return topology
