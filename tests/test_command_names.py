@@ -26,7 +26,7 @@ FLAGS = {"help", "version", *(option.name for option in MainOptions.table if opt
 INVOCATION = re.compile(
     r"(?:(?<![\w/.=:-])|(?<=bin/))(?<!-[ugo] )(?<!user )(?<!--entrypoint )"  # not a directory or the account
     r"(bulletin(?:-admin|-client)?)"
-    rf"""(?: +--(?:(?:{"|".join(FLAGS)})\b|[\w-]+[ =](?:'[^']*'|"[^"]*"|\S+)))*+"""
+    rf"""(?> +--(?:(?:{"|".join(FLAGS)})\b|[\w-]+[ =](?:'[^']*'|"[^"]*"|\S+)))*+"""
     r" (?!board\b|removed\b)([a-z][a-z-]*)"  # prose, and a line of the audit log
 )
 PLUGIN = re.compile(r"\btwistd(?: -\S+)* (bulletin-[a-z]+)")

@@ -66,7 +66,7 @@ def _item_counter(items_max: int) -> Callable[[Any], Any]:
     return count
 
 
-_JSON_STRING: Final = re.compile(r'"(?:[^"\\]++|\\.)*+(?:"|\\?\Z)', re.DOTALL)
+_JSON_STRING: Final = re.compile(r'"(?>[^"\\]++|\\.)*+(?:"|\\?\Z)', re.DOTALL)
 """Matches a JSON string, including an unterminated one at the end of the text.
 
 Without the second case, matching would restart at every escaped quote of an unterminated string, which takes

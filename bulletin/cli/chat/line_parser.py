@@ -187,7 +187,7 @@ def _split_first_word(text: str) -> tuple[str, str]:
 
 
 _QUOTED: Final = re.compile(r"""(["'])((?:(?!\1)[^\\]|\\.)*)\1(?:\s+|$)""", re.DOTALL)
-_SHELL_WORD: Final = re.compile(r"""((?:'[^']*'|\\.)++|(?:[^ \t\r\n\\'"]|\\.)++)(?:\s+|$)""")
+_SHELL_WORD: Final = re.compile(r"""((?>'[^']*'|\\.)++|(?>[^ \t\r\n\\'"]|\\.)++)(?:\s+|$)""")
 """Matches a word in single quotes or with backslash escapes. An apostrophe within a plain word quotes nothing."""
 
 

@@ -12,7 +12,7 @@ _END_TAG: Final = rb"</[\w:]++>"
 _WORKSHEET: Final = re.compile(_TAG + rb"worksheet\b")
 _EMPTY_CELL: Final = rb"%sc\b[^>]*+(?:(?<=/)>|>%s)\s*+" % (_TAG, _END_TAG)
 _EMPTY_ROWS: Final = re.compile(
-    rb"(?:%srow\b[^<>]*+(?:(?<=/)>|>\s*+(?:%s)*+%s)\s*+)++" % (_TAG, _EMPTY_CELL, _END_TAG)
+    rb"(?>%srow\b[^<>]*+(?:(?<=/)>|>\s*+(?>%s)*+%s)\s*+)++" % (_TAG, _EMPTY_CELL, _END_TAG)
 )
 _UNNUMBERED_ROW: Final = re.compile(_TAG + rb"row\b(?![^<>]*\sr=)")
 _HIDDEN_ROW: Final = re.compile(_TAG + rb"""row(?=[^<>]*\shidden=["'][1t])[^<>]*+(?<!/)>\s*+<(?!/)""")

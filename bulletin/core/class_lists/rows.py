@@ -13,8 +13,8 @@ from bulletin.core.board.text.name_words import words_of
 CELL_LENGTH_MAX: Final = 200
 """A longer cell is truncated. It is no name either way."""
 
-_QUOTED_CELL: Final = r'(?<![^,;|\t\n]) *+"(?:[^"]++|"")*+" *+(?![^,;|\t\n])'
-_LINE: Final = re.compile(rf'([^"\n]*+|(?:{_QUOTED_CELL}|[^,;|\t\n]++|[,;|\t])*+)(?:\n++|\Z)')
+_QUOTED_CELL: Final = r'(?<![^,;|\t\n]) *+"(?>[^"]++|"")*+" *+(?![^,;|\t\n])'
+_LINE: Final = re.compile(rf'([^"\n]*+|(?>{_QUOTED_CELL}|[^,;|\t\n]++|[,;|\t])*+)(?:\n++|\Z)')
 _LIST_MARKER: Final = re.compile(
     r"^(?:[-*•]\s+|\d{1,4}(?: ?[.)º\u2013-]\s+|[.)-](?=[^\W\d_]{3})| (?=[^\W\d_])))"
 )
@@ -65,7 +65,7 @@ def likely_delimiters(text: str) -> str:
 def split_line(number: int, line: str, delimiters: str) -> Row:
     if len(delimiters) == 1 and '"' not in line:  # several times faster
         return Row(number, line, [cell.strip()[:CELL_LENGTH_MAX] for cell in line.split(delimiters)])
-    cell = f'[{delimiters}](?: *+"((?:[^"]++|"")*+)" *+(?![^{delimiters}])|([^{delimiters}]*))'
+    cell = f'[{delimiters}](?: *+"((?>[^"]++|"")*+)" *+(?![^{delimiters}])|([^{delimiters}]*))'
     found = re.findall(cell, delimiters[0] + line)
     cells = [(quoted.replace('""', '"') or plain).strip()[:CELL_LENGTH_MAX] for quoted, plain in found]
     return Row(number, line, cells, any(plain.lstrip().startswith('"') for _, plain in found))

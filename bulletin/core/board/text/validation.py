@@ -73,7 +73,7 @@ CONTROL_IN_TEXT: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\ud800-
 
 _COMPOSED: Final = re.compile(
     r"[\U0001f1e6-\U0001f1ff]{2}"
-    rf"|.(?:[\u0300-\u036f\u20e3\U0001f3fb-\U0001f3ff\U000e0020-\U000e007f{_VARIATION_SELECTORS}]|\u200d.?)++"
+    rf"|.(?>[\u0300-\u036f\u20e3\U0001f3fb-\U0001f3ff\U000e0020-\U000e007f{_VARIATION_SELECTORS}]|\u200d.?)++"
 )
 """Matches what users see as one character: a flag, a letter with combining accents, or a composed emoji."""
 
