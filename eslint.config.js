@@ -76,6 +76,15 @@ export default [
     rules: { 'local/layers': 'error', 'no-undef': 'error' },
   },
   { files: [`${PAGE}/**/*.js`], ignores: UNTYPED, rules: { ...rules, 'local/require-ts-check': 'error' } },
+  {
+    files: [`${PAGE}/**/*.js`],
+    ignores: [`${PAGE}/basics/locale.js`, `${PAGE}/worker.js`], // the service worker imports nothing
+    rules: {
+      'no-restricted-properties': ['error',
+        { object: 'navigator', property: 'language', message: 'Import it from basics/locale.js.' },
+        { object: 'Intl', property: 'DateTimeFormat', message: 'Use dateFormatter of basics/locale.js.' }],
+    },
+  },
   { files: [TESTS], languageOptions: { globals: globals.node }, rules },
   { files: ['tests/browser/injected/*.js'], languageOptions: { globals: globals.browser }, rules },
 ];

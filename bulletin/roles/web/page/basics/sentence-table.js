@@ -1,7 +1,7 @@
 // @ts-check
 // Lets a feature keep its English and Portuguese sentences in its own folder.
 
-import { language } from './sentences.js';
+import { isPortuguese } from './locale.js';
 
 /**
  * Returns a function like `say` of sentences.js, for a feature's own tables. `{name}` in a sentence stands for a value.
@@ -11,7 +11,7 @@ import { language } from './sentences.js';
  * @returns {(key: Key, values?: Record<string, string | number>) => string}
  */
 export function sentenceTable(english, portuguese) {
-  const table = language.toLowerCase().startsWith('pt') ? portuguese : english;
+  const table = isPortuguese ? portuguese : english;
   /** @param {string | number} value The isolates keep a right-to-left name from reordering the sentence. */
   const isolated = (value) => (typeof value === 'string' ? `\u2068${value}\u2069` : `${value}`);
   return (key, values = {}) => table[key].replace(/\{(\w+)\}/g, (_, name) => isolated(values[name]));

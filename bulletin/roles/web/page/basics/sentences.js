@@ -1,5 +1,7 @@
 // Every sentence of the page, in English and in Portuguese. {name} stands for a value.
 
+import { isPortuguese } from './locale.js';
+
 const ENGLISH = {
   // the first screen
   welcome: 'Choose a name to start chatting.',
@@ -584,22 +586,15 @@ const PORTUGUESE = {
   allMembers: 'Mostrar todos os {count} membros',
 };
 
-/** The person's language and region, for hours and names in order. */
-export const wanted = globalThis.navigator?.language || 'en';
-const portuguese = wanted.toLowerCase().startsWith('pt');
-
-/** For dates in words: the region that the person chose, in the language of the sentences. */
-export const language = portuguese || wanted.toLowerCase().startsWith('en') ? wanted : 'en';
-
 export function say(key, values = {}) {
   // The two characters keep the direction of a name from changing the order of the sentence.
   const shown = (value) => (typeof value === 'string' ? `\u2068${value}\u2069` : value);
-  return (portuguese ? PORTUGUESE : ENGLISH)[key].replace(/\{(\w+)\}/g, (_, name) => shown(values[name]));
+  return (isPortuguese ? PORTUGUESE : ENGLISH)[key].replace(/\{(\w+)\}/g, (_, name) => shown(values[name]));
 }
 
 /** Fills in the sentences of index.html: data-say is the text, data-label the name for screen readers. */
 export function translate(root) {
-  document.documentElement.lang = portuguese ? 'pt-BR' : 'en';
+  document.documentElement.lang = isPortuguese ? 'pt-BR' : 'en';
   for (const each of root.querySelectorAll('[data-say]')) each.textContent = say(each.dataset.say);
   for (const each of root.querySelectorAll('[data-label]')) {
     each.setAttribute('aria-label', say(each.dataset.label));

@@ -1,8 +1,7 @@
 // Texts and names: values in, values out.
 
-import { wanted } from './sentences.js';
+import { collator } from './locale.js';
 
-const order = new Intl.Collator(wanted, { numeric: true });
 const characters = Intl.Segmenter && new Intl.Segmenter(); // it takes longer to make than to use; Firefox before 125 has none
 /** The Latin letters that Unicode does not decompose. */
 const PLAIN = { ł: 'l', ø: 'o', đ: 'd', ħ: 'h', ŧ: 't', ı: 'i', ß: 'ss', æ: 'ae', œ: 'oe', ð: 'd', þ: 'th' };
@@ -41,7 +40,7 @@ export function complete(names, typed) {
   ];
   return names
     .filter((name) => spellings(name).some((spelling) => ` ${spelling}`.includes(start)))
-    .sort(order.compare);
+    .sort(collator.compare);
 }
 
 /**
@@ -53,6 +52,6 @@ export function choose(names, filter, important, most, shown = (name) => name) {
   let found = part ? names.filter((name) => fold(`${name} ${shown(name)}`).includes(part)) : [...names];
   const left = Math.max(0, found.length - most);
   if (left) found = [...found.filter(important), ...found.filter((name) => !important(name))].slice(0, most);
-  return { names: found.sort((a, b) => order.compare(shown(a), shown(b))), left };
+  return { names: found.sort((a, b) => collator.compare(shown(a), shown(b))), left };
 }
 

@@ -2,7 +2,7 @@
 
 import { timeout } from '../api/ask.js';
 import { element, find } from '../basics/dom.js';
-import { language } from '../basics/sentences.js';
+import { language } from '../basics/locale.js';
 import { local, session } from '../basics/storage.js';
 import { drawAxis, drawClocks } from './cluster.clocks.js';
 import { duration, list, say, translate } from './cluster.sentences.js';

@@ -1,6 +1,6 @@
 // The sentences of the page about the servers. {name} stands for a value.
 
-import { language } from '../basics/sentences.js';
+import { isPortuguese, language } from '../basics/locale.js';
 
 const ENGLISH = {
   title: 'Servers, live',
@@ -110,15 +110,13 @@ const PORTUGUESE = {
   noAnswer: 'sem resposta',
 };
 
-const portuguese = language.toLowerCase().startsWith('pt');
-
 export function say(key, values = {}) {
-  return (portuguese ? PORTUGUESE : ENGLISH)[key].replace(/\{(\w+)\}/g, (_, name) => values[name]);
+  return (isPortuguese ? PORTUGUESE : ENGLISH)[key].replace(/\{(\w+)\}/g, (_, name) => values[name]);
 }
 
 /** Fills in the sentences of cluster.html. */
 export function translate() {
-  document.documentElement.lang = portuguese ? 'pt-BR' : 'en';
+  document.documentElement.lang = isPortuguese ? 'pt-BR' : 'en';
   for (const each of document.querySelectorAll('[data-say]')) each.textContent = say(each.dataset.say);
   document.title = `${say('title')} · BulletInBoard`;
 }

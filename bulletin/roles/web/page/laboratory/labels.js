@@ -1,13 +1,13 @@
 // @ts-check
 // Puts events into words.
 
-import { language } from '../basics/sentences.js';
+import { dateFormatter, language } from '../basics/locale.js';
 import { duration } from '../cluster/cluster.sentences.js';
 import { has, say } from './sentences.js';
 
 /** @import { Message, TraceEvent } from './types.js' */
 
-const TIME = new Intl.DateTimeFormat(language, { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
+const TIME = dateFormatter(language, { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
 const FRACTION = new Intl.NumberFormat(language, { minimumFractionDigits: 3, maximumFractionDigits: 3 });
 
 /** @type {(time: number, exact?: boolean) => string} */

@@ -3,7 +3,7 @@
 
 import { pause, timeout } from '../api/ask.js';
 import { element } from '../basics/dom.js';
-import { language } from '../basics/sentences.js';
+import { isPortuguese } from '../basics/locale.js';
 import { session } from '../basics/storage.js';
 import { drawAxis } from '../cluster/cluster.clocks.js';
 import { say as clusterSay } from '../cluster/cluster.sentences.js';
@@ -188,7 +188,7 @@ function wireControls() {
   });
 }
 
-document.documentElement.lang = language.toLowerCase().startsWith('pt') ? 'pt-BR' : 'en';
+document.documentElement.lang = isPortuguese ? 'pt-BR' : 'en';
 document.title = `${say('title')} · BulletInBoard`;
 for (const each of all('[data-say]')) each.textContent = say(each.dataset.say ?? '');
 for (const each of all('[data-cluster-say]')) each.textContent = clusterSay(each.dataset.clusterSay);

@@ -1,15 +1,15 @@
 // @ts-check
 // The age of a post in a few characters, such as "2 h ago".
 
+import { dateFormatter, wanted } from '../basics/locale.js';
 import { sentenceTable } from '../basics/sentence-table.js';
-import { wanted } from '../basics/sentences.js';
 
 const say = sentenceTable(
   { now: 'now', minutes: '{count} min ago', hours: '{count} h ago', days: '{count} d ago' },
   { now: 'agora', minutes: 'há {count} min', hours: 'há {count} h', days: 'há {count} d' },
 );
 const [MINUTE, HOUR, DAY] = [60, 3600, 86400];
-const shortDate = new Intl.DateTimeFormat(wanted, { dateStyle: 'short' });
+const shortDate = dateFormatter(wanted, { dateStyle: 'short' });
 
 /** @param {number} time In seconds since the epoch, like `now`. After 30 days, the result is its date. */
 export function ago(time, now = Date.now() / 1000) {

@@ -1,6 +1,6 @@
 // The files of a post, and the lines that stand for them in its text. Values in, values out.
 
-import { wanted } from '../basics/sentences.js';
+import { wanted } from '../basics/locale.js';
 import { captionOf } from './caption.js';
 import { overflowOf } from './dimensions.js';
 import { readable } from './names/readable.js';

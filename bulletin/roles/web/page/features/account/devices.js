@@ -2,12 +2,13 @@
 
 import { read, write } from '../../api/ask.js';
 import { element, row } from '../../basics/dom.js';
-import { say, wanted } from '../../basics/sentences.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
+import { say } from '../../basics/sentences.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayAccount } from './sentences.js';
 
-const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+const moment = dateFormatter(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
 /** The list, which fills itself. */
 export function devices(user) {

@@ -3,8 +3,9 @@
 
 import { ignoreRefusal, insist, write } from '../../api/ask.js';
 import { enter } from '../../api/passwords.js';
+import { wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { showAccountNotice } from '../../widgets/account-notice.js';
 import { question } from '../../widgets/question.js';
 import { loginFields } from './account.js';

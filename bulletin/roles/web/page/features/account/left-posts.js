@@ -3,8 +3,9 @@
 
 import { read, write } from '../../api/ask.js';
 import { element, row } from '../../basics/dom.js';
+import { wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { listedName } from '../../model/files.js';

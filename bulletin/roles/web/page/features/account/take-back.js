@@ -3,8 +3,9 @@
 
 import { ignoreRefusal, insist, read, write } from '../../api/ask.js';
 import { element, find } from '../../basics/dom.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { question } from '../../widgets/question.js';
 import { say as sayAccount } from './sentences.js';
 
@@ -56,7 +57,7 @@ const say = sentenceTable({
   unlinkHelp: 'Escolha isto se não foi você quem o vinculou.',
 });
 
-const dateFormat = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+const dateFormat = dateFormatter(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
 /** @type {(box: HTMLInputElement, label: string, detail: string) => HTMLElement} */
 const option = (box, label, detail) =>

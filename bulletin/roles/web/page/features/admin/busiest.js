@@ -3,8 +3,8 @@
 
 import { ignoreRefusal, read } from '../../api/ask.js';
 import { element, row } from '../../basics/dom.js';
+import { wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { wanted } from '../../basics/sentences.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 
 const WRITES_MIN = 100;

@@ -3,7 +3,8 @@
 
 import { Refused, write } from '../../api/ask.js';
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
-import { say, wanted } from '../../basics/sentences.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
+import { say } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
 import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
 import { displayName } from '../../model/names/directory.js';
@@ -24,7 +25,7 @@ const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
 const FEW = 8; // so many need no search, and a public channel lists no more people without a role at first
 const ROWS_MAX = 300; // until the user asks for all
 const ROLES_PER_REQUEST_MAX = 500;
-const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+const moment = dateFormatter(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
 /** @type {(label: string, explained: string, user: string, onclick: () => unknown) => HTMLElement} */
 const rowButton = (label, explained, user, onclick) => element('button', {

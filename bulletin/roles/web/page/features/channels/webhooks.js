@@ -3,15 +3,16 @@
 
 import { Refused, random, read, write } from '../../api/ask.js';
 import { copy, element, row } from '../../basics/dom.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
 import { publicUrl } from '../../basics/page-url.js';
-import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
 import { displayName, namesOf } from '../../model/names/directory.js';
 import { findPeople, readOneByOne } from '../../state/people-requests.js';
 import { question, reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
-const day = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium' });
+const day = dateFormatter(wanted, { dateStyle: 'medium' });
 
 export class Webhooks {
   #channel = '';

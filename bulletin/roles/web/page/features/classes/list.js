@@ -3,7 +3,8 @@
 
 import { Refused } from '../../api/ask.js';
 import { arrange, element } from '../../basics/dom.js';
-import { language, say as sayCommon } from '../../basics/sentences.js';
+import { collator } from '../../basics/locale.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { filterClasses, searchText } from '../../model/class-filter.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { hasClasses } from '../../model/names/teachers.js';
@@ -25,7 +26,6 @@ import { say } from './sentences.js';
 
 const ROWS_AT_ONCE = 50;
 const GROUPS = /** @type {const} */ (['active', 'needy', 'unapproved', 'archived']);
-const collator = new Intl.Collator(language, { numeric: true });
 
 /** @type {(text: string, tone?: string) => HTMLElement} */
 const badge = (text, tone = '') => element('span', { className: `badge ${tone}` }, text);

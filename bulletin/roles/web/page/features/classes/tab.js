@@ -3,7 +3,7 @@
 
 import { write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
-import { language } from '../../basics/sentences.js';
+import { dateFormatter, language } from '../../basics/locale.js';
 import { size } from '../../model/files.js';
 import { hasClasses } from '../../model/names/teachers.js';
 import { signsOfUse } from '../../model/signs-of-use.js';
@@ -14,7 +14,7 @@ import { askForTeacher } from './substitute.js';
 
 /** @typedef {'archive' | 'reopen' | 'trash'} Change */
 
-const dates = new Intl.DateTimeFormat(language, { dateStyle: 'medium' });
+const dates = dateFormatter(language, { dateStyle: 'medium' });
 
 /** @param {Replies.Space} space */
 const contentsOf = ({ last_post_at: time, posts = 0, file_bytes: bytes }) => [

@@ -2,11 +2,12 @@
 // Tells a muted user so, before they write.
 
 import { find } from '../../basics/dom.js';
-import { say, wanted } from '../../basics/sentences.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
+import { say } from '../../basics/sentences.js';
 import { isPermanent } from '../../model/mute-durations.js';
 
 const CHECK_MS_MAX = 3_600_000; // a timer overflows after 24 days
-const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+const moment = dateFormatter(wanted, { dateStyle: 'short', timeStyle: 'short' });
 let timer = 0;
 
 /**

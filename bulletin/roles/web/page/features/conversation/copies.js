@@ -3,8 +3,9 @@
 
 import { Refused } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
+import { wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { onChange } from '../../basics/storage.js';
 import { path } from '../../model/files.js';
 import { hasClasses } from '../../model/names/teachers.js';

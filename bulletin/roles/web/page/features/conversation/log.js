@@ -2,8 +2,9 @@
 
 import { renderings } from '../../api/renderings.js';
 import { arrange, element, icon } from '../../basics/dom.js';
+import { dateFormatter, language, wanted } from '../../basics/locale.js';
 import { onThisPage } from '../../basics/page-url.js';
-import { language, say, wanted } from '../../basics/sentences.js';
+import { say } from '../../basics/sentences.js';
 import { beginning, hue } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { isFolded, say as sayOfFolding, unfold } from '../../model/folding.js';
@@ -40,8 +41,8 @@ const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, 
 const LONG = 3000; // characters after which a text is folded
 const AT_END = 40; // pixels that may be left below a reader who is at the end
 const EXCERPT = 150; // characters of a post above its answer
-const hour = new Intl.DateTimeFormat(wanted, { timeStyle: 'short' });
-const moment = new Intl.DateTimeFormat(language, { dateStyle: 'full', timeStyle: 'medium' });
+const hour = dateFormatter(wanted, { timeStyle: 'short' });
+const moment = dateFormatter(language, { dateStyle: 'full', timeStyle: 'medium' });
 
 export class Log {
   /** Calls moved() after the reader or the window has moved, or the window got the focus. pending() gives the reader's changes that wait in the outbox. */
@@ -201,7 +202,7 @@ function update(child, row, context) {
   names.push(...(post?.mencoes ?? []).map(displayName));
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
-  const version = JSON.stringify([post?.isStandIn, post?.isCut,
+  const version = JSON.stringify([post?.isStandIn, post?.isCut, new Date(row.time * 1000).getTimezoneOffset(),
     post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted, isFolded(answered), isByTeacher(answered)], marks, names, channels]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
@@ -420,5 +421,5 @@ function dayName(time) {
   if (days === 0) return say('today');
   if (days === 1) return say('yesterday');
   const year = date.getFullYear() === new Date().getFullYear() ? undefined : 'numeric';
-  return new Intl.DateTimeFormat(language, { weekday: 'long', day: 'numeric', month: 'long', year }).format(date);
+  return dateFormatter(language, { weekday: 'long', day: 'numeric', month: 'long', year }).format(date);
 }

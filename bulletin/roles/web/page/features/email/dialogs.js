@@ -3,7 +3,8 @@
 
 import { ignoreRefusal, insist, read, write } from '../../api/ask.js';
 import { element, find } from '../../basics/dom.js';
-import { language, say as sayCommon } from '../../basics/sentences.js';
+import { language } from '../../basics/locale.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { question, reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';

@@ -3,8 +3,8 @@
 
 import { insist, read } from '../../api/ask.js';
 import { SAVE, arrange, element, icon } from '../../basics/dom.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { wanted } from '../../basics/sentences.js';
 import { path, size, viewerLink } from '../../model/files.js';
 import { displayName } from '../../model/names/directory.js';
 import { writtenAt } from '../../model/posts.js';
@@ -45,7 +45,7 @@ const say = sentenceTable({
 
 const OPEN_IN_TAB = 'M8 4H4v12h12v-4M12 4h4v4M16 4l-7 7';
 const FIRST_ROWS = 50;
-const day = new Intl.DateTimeFormat(wanted, { dateStyle: 'short' });
+const day = dateFormatter(wanted, { dateStyle: 'short' });
 
 /**
  * Returns a list with a heading. It draws only its first rows, until the user asks for more.

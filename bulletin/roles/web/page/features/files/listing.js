@@ -1,7 +1,7 @@
 // @ts-check
 // The attachments of a channel or a space, loaded from the newest, and sorted by name.
 
-import { wanted } from '../../basics/sentences.js';
+import { collator } from '../../basics/locale.js';
 import { wordsOf } from '../../basics/text.js';
 import { listedName } from '../../model/files.js';
 import { masked } from '../../model/folding.js';
@@ -13,7 +13,6 @@ import { masked } from '../../model/folding.js';
  */
 
 const PAGE_POSTS = 300;
-const order = new Intl.Collator(wanted, { numeric: true });
 
 /** Splits numbers from letters, so that "Lista_03" and "lista3" both give "lista" and "3". */
 const split = (/** @type {string} */ text) => wordsOf(text.replace(/0*(\d+)/g, ' $1 '));
@@ -67,6 +66,6 @@ export class Listing {
     const typed = split(filter);
     return [...this.#rows.values()]
       .filter(({ words }) => typed.every((word) => words.includes(word)))
-      .sort((one, other) => order.compare(one.words, other.words) || other.post.clock - one.post.clock);
+      .sort((one, other) => collator.compare(one.words, other.words) || other.post.clock - one.post.clock);
   }
 }

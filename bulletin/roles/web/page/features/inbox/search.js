@@ -3,6 +3,7 @@
 import { ignoreRefusal, write } from '../../api/ask.js';
 import { serialReads } from '../../api/serial-reads.js';
 import { arrange, element, find } from '../../basics/dom.js';
+import { deviceZone } from '../../basics/locale.js';
 import { say } from '../../basics/sentences.js';
 import { spread } from '../../basics/spread.js';
 import { searchTerms } from '../../model/formatting/highlight.js';
@@ -83,7 +84,7 @@ export class Search {
     clearTimeout(this.due);
     const text = find('search-text').value.trim();
     const number = ++this.asked;
-    const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+    const timeZone = deviceZone();
     const zone = { utc_offset: -new Date().getTimezoneOffset(), time_zone: timeZone ?? '' };
     const query = text && { text, limit: PAGE, ...zone, ...(find('search-here').checked && { channel: this.channel }) };
     let page = { messages: [], more: false };

@@ -4,6 +4,7 @@
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { element, icon } from '../../basics/dom.js';
+import { collator } from '../../basics/locale.js';
 import { parts } from '../../model/formatting/markup.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { displayName, shownUsers } from '../../model/names/directory.js';
@@ -141,7 +142,7 @@ class PollView {
     const { pergunta, opcoes, contagens } = this.post.enquete;
     const votos = this.#votes();
     const sections = opcoes.flatMap((text, index) => {
-      const names = Object.keys(votos).filter((user) => votos[user].includes(index + 1)).map(displayName).sort(new Intl.Collator().compare);
+      const names = Object.keys(votos).filter((user) => votos[user].includes(index + 1)).map(displayName).sort(collator.compare);
       const unlisted = contagens[index] - names.length;
       return [
         element('h3', {}, withFormulas(text), element('span', { className: 'muted' }, votesLabel(contagens[index]))),

@@ -3,7 +3,7 @@
 
 import { read, write } from '../../api/ask.js';
 import { element, row } from '../../basics/dom.js';
-import { wanted } from '../../basics/sentences.js';
+import { deviceZone, wanted } from '../../basics/locale.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { reason } from '../../widgets/question.js';
@@ -82,13 +82,13 @@ export async function openBlockList(board) {
 
 /** @type {(hours: string | undefined, save: Save) => HTMLElement} */
 function scheduleForm(hours, save) {
-  const deviceZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const [interval, zone] = (hours || `22:00-07:00 ${deviceZone}`).split(' ');
+  const ownZone = deviceZone();
+  const [interval, zone] = (hours || `22:00-07:00 ${ownZone}`).split(' ');
   const times = interval.split('-');
   const [start, end] = times.map((value, index) =>
     element('input', { type: 'time', id: `quiet-${index}`, required: true, value }));
   const zones = element('select', {},
-    ...[...new Set([zone, deviceZone, ...Intl.supportedValuesOf('timeZone')])]
+    ...[...new Set([zone, ownZone, ...Intl.supportedValuesOf('timeZone')])]
       .map((value) => element('option', { value }, value.replaceAll('_', ' '))));
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();

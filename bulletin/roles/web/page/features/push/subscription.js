@@ -2,7 +2,7 @@
 // This browser's push subscription. A browser has only one per board, so it belongs to the user who switched it on last.
 
 import { read, write } from '../../api/ask.js';
-import { language } from '../../basics/sentences.js';
+import { language } from '../../basics/locale.js';
 import { local } from '../../basics/storage.js';
 
 const OWNER = 'push';

@@ -1,7 +1,7 @@
 // @ts-check
 
+import { language } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { language } from '../../basics/sentences.js';
 
 /** @param {number} days */
 export const formatDays = (days) =>

@@ -3,7 +3,8 @@
 // draft.
 
 import { element, icon } from '../../basics/dom.js';
-import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { writtenAt } from '../../model/posts.js';
@@ -15,7 +16,7 @@ const [HOUR, WEEKDAY, DATE] = /** @type {const} */ ([
   { timeStyle: 'short' },
   { weekday: 'short' },
   { dateStyle: 'short' },
-]).map((options) => new Intl.DateTimeFormat(wanted, options));
+]).map((options) => dateFormatter(wanted, options));
 
 /** @param {Date} date */
 function shortTime(date) {

@@ -3,7 +3,8 @@
 
 import { random, write } from '../../api/ask.js';
 import { copy, element, find } from '../../basics/dom.js';
-import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { wanted } from '../../basics/locale.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { isShared } from '../../basics/shared-computer.js';
 import { showAccountNotice } from '../../widgets/account-notice.js';
 import { addToMenu } from '../../widgets/menu.js';

@@ -4,7 +4,8 @@
 import { Refused, Unavailable, read, write } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { element } from '../../basics/dom.js';
-import { language, say as sayCommon } from '../../basics/sentences.js';
+import { dateFormatter, language } from '../../basics/locale.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { size } from '../../model/files.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { noTeacherWarning } from '../../widgets/last-teacher.js';
@@ -17,7 +18,7 @@ import { say } from './sentences.js';
 
 const UNFILTERED_MAX = 8;
 
-const dates = new Intl.DateTimeFormat(language, { dateStyle: 'medium' });
+const dates = dateFormatter(language, { dateStyle: 'medium' });
 const date = (/** @type {number} */ seconds) => dates.format(seconds * 1000);
 const titleOf = (/** @type {Replies.TrashedItem} */ item) =>
   (item.is_space ? '' : '#') + (item.title || item.name);

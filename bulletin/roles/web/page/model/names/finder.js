@@ -1,9 +1,8 @@
 // @ts-check
 // Completes a typed name among the cached people, ignoring case, accents and punctuation.
 
+import { collator } from '../../basics/locale.js';
 import { fold, wordsOf } from '../../basics/text.js';
-
-const order = new Intl.Collator(undefined, { numeric: true });
 
 /** @param {string} name One that has only symbols keeps them. */
 const normal = (name) => wordsOf(name).join(' ') || fold(name).trim();
@@ -28,7 +27,7 @@ export class PeopleFinder {
           ),
         ],
       };
-    }).sort((a, b) => order.compare(a.shown, b.shown));
+    }).sort((a, b) => collator.compare(a.shown, b.shown));
   }
 
   /**

@@ -2,8 +2,9 @@
 // Controls for an audio element. The native ones hide the speed, and show no length before a download.
 
 import { SAVE, element, icon } from '../../basics/dom.js';
+import { language } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { language, say as sayCommon } from '../../basics/sentences.js';
+import { say as sayCommon } from '../../basics/sentences.js';
 import { durationInName, formatDuration } from '../../model/recordings.js';
 
 const say = sentenceTable(

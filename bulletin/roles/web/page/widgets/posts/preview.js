@@ -2,7 +2,7 @@
 // A post in short, as a button that leads to it: for search results and pins.
 
 import { FILE, element, icon } from '../../basics/dom.js';
-import { wanted } from '../../basics/sentences.js';
+import { dateFormatter, wanted } from '../../basics/locale.js';
 import { captionOf } from '../../model/caption.js';
 import { THUMBNAIL, listedName, path, scaled } from '../../model/files.js';
 import { isFolded, masked } from '../../model/folding.js';
@@ -21,8 +21,8 @@ import { formula, render, withFormulas } from './rendered.js';
 
 const MICROPHONE = 'M7.5 5a2.5 2.5 0 0 1 5 0v4a2.5 2.5 0 0 1-5 0zM4.5 9a5.5 5.5 0 0 0 11 0M10 14.5v3';
 const LENGTH = 400; // characters
-const thisYear = new Intl.DateTimeFormat(wanted, { day: 'numeric', month: 'short', hour: 'numeric', minute: '2-digit' });
-const earlier = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium' });
+const thisYear = dateFormatter(wanted, { day: 'numeric', month: 'short', hour: 'numeric', minute: '2-digit' });
+const earlier = dateFormatter(wanted, { dateStyle: 'medium' });
 
 /** @param {Date} date */
 export const moment = (date) => (date.getFullYear() === new Date().getFullYear() ? thisYear : earlier).format(date);

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { dateFormatter, languageTag } from '../../../bulletin/roles/web/page/basics/locale.js';
+
+test('any locale that a browser reports becomes a valid language tag', () => {
+  const cases = {
+    'pt-BR': 'pt-BR', 'en-US@posix': 'en-US', 'pt_BR.UTF-8': 'pt-BR', 'PT-br': 'pt-BR', 'pt-BR-x': 'pt-BR',
+    'zh-Hant-TW': 'zh-Hant-TW', 'C.UTF-8': 'en', c: 'en', '': 'en',
+  };
+  for (const [reported, tag] of Object.entries(cases)) assert.equal(languageTag(reported), tag, reported);
+});
+
+test('a formatter follows the time zone, with its summer time', () => {
+  const options = { dateStyle: 'full', timeStyle: 'short' };
+  const formatter = dateFormatter('en-GB', options);
+  const times = ['2026-01-15T23:30Z', '2026-03-29T00:59Z', '2026-03-29T01:00Z', '2026-07-15T23:30Z'];
+  for (const timeZone of ['Europe/London', 'Atlantic/Reykjavik', 'America/Sao_Paulo', 'Asia/Kathmandu']) {
+    process.env.TZ = timeZone;
+    for (const date of times.map((time) => new Date(time))) {
+      assert.equal(formatter.format(date), date.toLocaleString('en-GB', { ...options, timeZone }));
+    }
+  }
+});
