@@ -273,6 +273,11 @@ class Reason(Enum):
         "O mural não conhece o valor do campo {campo}.",
         "The field {campo} has an unknown value.",
     )
+    NOT_A_FLAG = (
+        "booleano",
+        "O campo {campo} não é sim nem não. Envie true ou false.",
+        "The field {campo} is neither yes nor no. Send true or false.",
+    )
     NOT_DECODABLE = (
         "codificacao",
         "O pedido não é MessagePack nem um objeto JSON.",

@@ -10,15 +10,13 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.errors import N_
+from bulletin.core.input_checks.yes_no import yes_or_no
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.system.paths import exists, is_directory
 from bulletin.transport.binding import bind_address
 from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, quote_input
-
-_TRUE: Final = frozenset({"1", "true", "yes", "on", "sim"})
-_FALSE: Final = frozenset({"0", "false", "no", "off", "nao", "não"})
 
 
 @attrs.frozen
@@ -180,10 +178,9 @@ def _parse_file(text: str) -> Path:
 
 
 def _parse_bool(text: str) -> bool:
-    word = text.lower()
-    if word not in _TRUE | _FALSE:
+    if (meaning := yes_or_no(text)) is None:
         raise UsageError(N_("{given} is neither yes nor no"), given=quote_input(text))
-    return word in _TRUE
+    return meaning
 
 
 NAME: Final = OptionType(_parse_name)

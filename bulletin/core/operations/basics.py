@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from functools import partial
-from typing import Annotated, Final
+from typing import Annotated, Any, Final
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
@@ -22,6 +22,7 @@ from bulletin.core.limits import (
     CLOCK_MAX,
     TOKEN_DAYS_MAX,
 )
+from bulletin.core.notifications.quiet_hours import find_zone
 from bulletin.core.operations import budgets
 from bulletin.core.operations.files import FILES, Attachment, CancelUpload, Download, Upload  # noqa: F401
 from bulletin.core.operations.replies import (
@@ -106,14 +107,23 @@ _AFTER: Final = Field(
     "desde since",
     lambda raw, field: validation.name(raw, field) if isinstance(raw, str) else None,
     None,
+    understands=lambda raw: isinstance(raw, str),
 )
+
+
+def _is_post_number(raw: Any) -> bool:
+    # Some languages have only floats.
+    return type(raw) in (int, float) and 0 <= raw <= CLOCK_MAX and raw == int(raw)
+
+
 REPLY: Final = Field(
     "responde reply",
     # Earlier versions ignored this field, and other clients may use it for something else, so non-integers
     # are ignored.
-    lambda raw, _: raw if type(raw) is int and 0 <= raw <= CLOCK_MAX else 0,
+    lambda raw, _: int(raw) if _is_post_number(raw) else 0,
     0,
     number=True,
+    understands=_is_post_number,
 )
 SECRET: Final = Field("segredo secret", validation.secret, "")
 
@@ -389,7 +399,9 @@ class Search(Query):
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
     utc_offset: Annotated[int | None, number_field("fuso utc_offset", -1440, 1440)] = None
-    time_zone: Annotated[str, Field("fuso_horario time_zone", validation.name, "")] = ""
+    time_zone: Annotated[str, Field("fuso_horario time_zone", validation.name, "", understands=find_zone)] = (
+        ""
+    )
 
 
 @operation(

@@ -145,7 +145,7 @@ class ReadClassList(Query):
 
     user: Annotated[str, OPTIONAL_USER]
     text: Annotated[str, Field("texto text", _text)]
-    adding: Annotated[bool, Field("adding", FLAG, default=False)] = False
+    adding: Annotated[bool, Field("adding", is_true, default=False)] = False
 
 
 @value

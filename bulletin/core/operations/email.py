@@ -8,7 +8,7 @@ from bulletin.core.errors import ENGLISH, PORTUGUESE, Code, Reason, Refusal
 from bulletin.core.input_checks.email_addresses import ADDRESS_LENGTH_MAX, normalize_address
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import Noted, Reply
-from bulletin.core.operations.request_fields import OPTIONAL_USER, is_true
+from bulletin.core.operations.request_fields import OPTIONAL_USER, is_language, is_true
 from bulletin.core.operations.table import Query, Write, operation
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import FLAG, Field, string
@@ -25,7 +25,7 @@ def _language(raw: object, field: str) -> str:
 
 
 ADDRESS: Final = Field("email", _address)
-MAIL_LANGUAGE: Final = Field("idioma language", _language, "")
+MAIL_LANGUAGE: Final = Field("idioma language", _language, "", understands=is_language)
 _PASSWORD: Final = Field("senha password", validation.secret, "")
 
 

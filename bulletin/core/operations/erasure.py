@@ -18,10 +18,10 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.people_replies import PostsDeleted
 from bulletin.core.operations.replies import Noted, PublishedPage, Reply
-from bulletin.core.operations.request_fields import OPTIONAL_USER, number_field
+from bulletin.core.operations.request_fields import OPTIONAL_USER, is_true, number_field
 from bulletin.core.operations.table import Query, Write, operation
 from bulletin.core.value_class import value
-from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, of_type
+from bulletin.core.wire.fields import Field, Integer, list_of, of_type
 
 AUTHORS_PER_SCAN_MAX: Final = 500
 
@@ -53,7 +53,7 @@ class ListUserPosts(Query):
 
     author: Annotated[str, _AUTHOR]
     cursor: Annotated[int, _CURSOR] = 0
-    masks_erased: Annotated[bool, Field("mask_erased", FLAG, False)] = False
+    masks_erased: Annotated[bool, Field("mask_erased", is_true, default=False)] = False
     others: Annotated[
         tuple[str, ...], Field("others", list_of(validation.name, AUTHORS_PER_SCAN_MAX), ())
     ] = ()
@@ -108,7 +108,7 @@ class EraseUser(Write):
     user: Annotated[str, OPTIONAL_USER]
     author: Annotated[str, _AUTHOR]
     posts: Annotated[tuple[tuple[str, int], ...], Field("posts", _posts, ())] = ()
-    discards_evidence: Annotated[bool, Field("discard_evidence", FLAG, False)] = False
+    discards_evidence: Annotated[bool, Field("discard_evidence", is_true, default=False)] = False
 
     def first_level(self) -> int:
         return RULES[KEPT_REPORT].first_level if self.discards_evidence else self.operation.first_level

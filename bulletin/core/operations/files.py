@@ -24,6 +24,7 @@ from bulletin.core.operations.request_fields import (
     OPTIONAL_USER,
     SINCE,
     USER,
+    is_true,
     number_field,
 )
 from bulletin.core.operations.table import (
@@ -160,7 +161,7 @@ class Download(Query):
     user: Annotated[str, OPTIONAL_USER]
     file: Annotated[str, _FILE]
     since: Annotated[int | None, SINCE] = None
-    binary: Annotated[bool, Field("binario binary", lambda raw, _: raw is True, default=False)] = False
+    binary: Annotated[bool, Field("binario binary", is_true, default=False)] = False
     limit: Annotated[int, number_field("limite limit", 1, DOWNLOAD_PIECES_MAX, DOWNLOAD_PIECES)] = (
         DOWNLOAD_PIECES
     )

@@ -44,7 +44,6 @@ from bulletin.core.wire.envelope import (
     header_of,
 )
 from bulletin.core.wire.fields import (
-    Fields,
     to_fields,
 )
 from bulletin.core.wire.timestamps import parse_first_timestamp
@@ -87,20 +86,20 @@ class DecodedRequest:
     is_grouped: bool = False
 
 
-def _read_as_token_holder(operation: Operation, fields: Fields) -> Write | Query:
+def _read_as_token_holder(operation: Operation, fields: dict[str, Any]) -> Write | Query:
     """Read a request that has a token, and may therefore omit its user. The server then fills that in."""
     try:
         return operation.read(fields)
     except Refusal as refusal:
         if refusal.field != "user" or fields.get("user") not in (None, ""):
             raise
-        request: Any = operation.read({**fields, "user": "placeholder"})
+        request: Any = operation.read(fields | {"user": "placeholder"})
         if hasattr(request, "password") or request.operation.by_webhook:
             raise  # the token is not the user's
     return cast("Write | Query", attrs.evolve(request, user=""))
 
 
-def _read_request(envelope: Envelope, inner: Fields, *, has_token: bool) -> Write | Query:
+def _read_request(envelope: Envelope, inner: dict[str, Any], *, has_token: bool) -> Write | Query:
     if envelope.inner is None:
         raise Refusal(Code.INVALID_FIELD, envelope.inner_key, Reason.WRONG_TYPE)
     for claim in (inner.get("replicado"), envelope.outer.get("replicado")):

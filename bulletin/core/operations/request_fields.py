@@ -4,7 +4,8 @@ from collections.abc import Callable
 from typing import Final
 
 from bulletin.core.board.text import validation
-from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.errors import ENGLISH, PORTUGUESE, Code, Reason, Refusal
+from bulletin.core.input_checks.yes_no import yes_or_no
 from bulletin.core.limits import (
     CLOCK_MAX,
     PAGE_POSTS_DEFAULT,
@@ -23,8 +24,18 @@ def multiline(rule: Callable[[object, str], str]) -> Callable[[object, str], str
     )
 
 
-def is_true(raw: object, _field: str) -> bool:
-    return raw in (True, "1", "true")  # forms have only text, and some languages send 1
+def is_true(raw: object, field: str) -> bool:
+    """Validate a request's flag. Forms have only text, and some languages send 1 and 0."""
+    if raw in (True, False):
+        return bool(raw)
+    if not isinstance(raw, str) or (meaning := yes_or_no(raw)) is None:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.NOT_A_FLAG)
+    return meaning
+
+
+def is_language(raw: str) -> bool:
+    """Return whether a language tag, such as ``pt-BR``, names one of the board's languages."""
+    return raw[:2].lower() in (ENGLISH, PORTUGUESE)
 
 
 def number_field(

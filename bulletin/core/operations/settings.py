@@ -1,14 +1,14 @@
 """Requests that change and show settings."""
 
 from collections.abc import Iterable, Sequence
-from typing import Annotated, Final
+from typing import Annotated, Any, Final
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import Value, invite_hash
 from bulletin.core.board.handlers import setting_changes
 from bulletin.core.board.outcome import Outcome
-from bulletin.core.board.setting_rules import Key, Scope
+from bulletin.core.board.setting_rules import TRUE, Key, Scope
 from bulletin.core.board.settings import (
     ARCHIVED,
     BANNED,
@@ -88,6 +88,22 @@ _KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=F
 _WHOLE_SPACE: Final = Field("espaco_inteiro whole_space", is_true, default=False)
 
 
+def _read_value(what: str, fields: Fields) -> Any:
+    """Return a setting's new value in its stored form, or None to remove the setting."""
+    raw, field = _VALUE.read(fields) or (False, "")
+    if raw is False:
+        return None
+    if RULES[what].values is TRUE:
+        raw = is_true(raw, field) or None
+    elif what == TOPIC and isinstance(raw, str):
+        raw = to_single_line(raw)
+    elif what in (BOARD_NAME, DISPLAY_NAME) and isinstance(raw, str):
+        raw = " ".join(raw.split()) or None
+    elif what == QUIET_HOURS:
+        raw = normalize_quiet_hours(raw, field)
+    return None if raw is None else RULES[what].values.check(raw, field)
+
+
 def _read_set(fields: Fields) -> "SetSetting":
     """Read a change of a setting, and validate its value. Fields that the setting doesn't use are ignored.
 
@@ -95,17 +111,7 @@ def _read_set(fields: Fields) -> "SetSetting":
     """
     what = _SETTING.read(fields)
     rule = RULES[what]
-    raw, field = _VALUE.read(fields) or (None, "")
-    if raw is False:
-        raw = None
-    if what == TOPIC and isinstance(raw, str):
-        raw = to_single_line(raw)
-    elif what in (BOARD_NAME, DISPLAY_NAME) and isinstance(raw, str):
-        raw = " ".join(raw.split()) or None
-    elif what == QUIET_HOURS and raw is not None:
-        raw = normalize_quiet_hours(raw, field)
-    if raw is not None:
-        rule.values.check(raw, field)
+    raw = _read_value(what, fields)
     channel = which = ""
     if rule.of_channel:
         channel = OPTIONAL_CHANNEL.read(fields)

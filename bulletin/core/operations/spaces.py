@@ -19,7 +19,7 @@ from bulletin.core.input_checks.imitations import ChannelName, NameUse, check_sp
 from bulletin.core.limits import NAME_BYTES_MAX, SPACE_CHANNELS_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import Reply
-from bulletin.core.operations.request_fields import OPTIONAL_USER, is_true
+from bulletin.core.operations.request_fields import OPTIONAL_USER, is_language, is_true
 from bulletin.core.operations.space_replies import (
     MovePreview,
     RolesChanged,
@@ -109,7 +109,7 @@ class CreateSpace(Write):
         tuple[SpaceChannel, ...],
         object_list_field("canais channels", SpaceChannel, SPACE_CHANNELS_MAX, default=()),
     ] = ()
-    language: Annotated[str, Field("idioma language", validation.name, "")] = ""
+    language: Annotated[str, Field("idioma language", validation.name, "", understands=is_language)] = ""
     owners: Annotated[tuple[str, ...], _OWNERS] = ()
     moderators: Annotated[tuple[str, ...], _MODERATORS] = ()
     members: Annotated[tuple[str, ...], _MEMBERS] = ()

@@ -44,6 +44,8 @@ class Field:
     :param minimum: the lowest number that ``check`` accepts, for the description of the API.
     :param always: whether the field is sent even if it has its default value.
     :param is_extension: whether the previous release lacks the field; see :class:`MessageCodec`.
+    :param understands: for a field whose ``check`` tolerates some values instead of refusing them. It returns
+        false for those values, so that HTTP can report them.
     """
 
     def __init__(
@@ -57,6 +59,7 @@ class Field:
         minimum: int | None = None,
         always: bool = False,
         is_extension: bool = False,
+        understands: Callable[[Any], object] | None = None,
     ) -> None:
         self.names = tuple(names.split(" "))
         self.name, *self.aliases = self.names
@@ -68,6 +71,7 @@ class Field:
         self.minimum = minimum
         self.always = always or self.required
         self.is_extension = is_extension
+        self.understands = understands
 
     def read(self, fields: Fields) -> Any:
         """Read and validate the field's value.
@@ -245,6 +249,7 @@ class OneOf:
 
 
 FLAG: Final = OneOf((False, True))
+"""A validator for the booleans that the board sends. A client's request needs ``is_true``."""
 
 
 def list_of(

@@ -40,6 +40,8 @@ from bulletin.runtime.text_input import decode
 _FORM_START: Final = re.compile(r"[\w.-]+=")
 """Matches the start of a URL-encoded form."""
 
+_WHOLE_NUMBER: Final = re.compile(r"(-?\d{1,16})(?:\.0+)?")
+
 _DEVICE_KEY: Final = re.compile("[0-9a-f]{1,64}")
 """A damaged cookie must not make the login invalid."""
 
@@ -61,7 +63,23 @@ _LIST_FIELDS: Final = {
 SECRET_FIELDS: Final = frozenset({"ficha", "token"})
 """These fields are ignored in a query string, because URLs end up in logs and browser histories."""
 
-_COMMON_FIELDS: Final = SECRET_FIELDS | {"id", "user", "clock", "timestamp", "time", "consistency", "careful"}
+_COMMON_FIELDS: Final = frozenset({"user", "consistency", "leitura", "careful", "conferir"})
+"""Clients add these to every request, so they are not reported where an operation has no use for them."""
+
+
+class _WatchedFields(dict[str, Any]):
+    """A request's fields, which record the names that its reader looks up."""
+
+    def __init__(self, fields: dict[str, Any], read: set[str]) -> None:
+        super().__init__(fields)
+        self.read: Final = read
+
+    def __or__(self, other: Any, /) -> Any:
+        return _WatchedFields({**self, **other}, self.read)
+
+    def get(self, name: str, default: Any = None, /) -> Any:
+        self.read.add(name)
+        return super().get(name, default)
 
 
 def _decode_text(raw: bytes) -> str:
@@ -100,7 +118,7 @@ def _convert_form(name: str, pairs: list[tuple[str, str]]) -> dict[str, Any]:
     numbers = operation.numbers.union(lists if operation is CastVote.operation else ())
     fields: dict[str, Any] = {}
     for field, text in pairs:
-        value = int(text) if field in numbers and text.isdecimal() and len(text) < 17 else text
+        value = int(number[1]) if field in numbers and (number := _WHOLE_NUMBER.fullmatch(text)) else text
         if field in lists:
             fields.setdefault(field, []).extend([value] if text else [])
         else:
@@ -141,29 +159,29 @@ def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     return fields
 
 
-def _read_operation(name: str, fields: dict[str, Any], bearer: str | None) -> request_codec.DecodedRequest:
-    token = fields.get("token") or bearer  # with a token, the request need not name its user
-    incoming = request_codec.read_envelope(
-        Envelope(Dialect.SERVICE, Encoding.JSON, name, fields | {"token": token}, {})
-    )
+def _read_operation(name: str, fields: _WatchedFields) -> request_codec.DecodedRequest:
+    incoming = request_codec.read_envelope(Envelope(Dialect.SERVICE, Encoding.JSON, name, fields, {}))
     match incoming.request:
-        case Refusal(field="user", reason=Reason.MISSING) if token and not incoming.token:
+        case Refusal(field="user", reason=Reason.MISSING) if fields["token"] and not incoming.token:
             return attrs.evolve(incoming, request=Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN))
         case files.Download() as download:  # JSON has no bytes
             return attrs.evolve(incoming, request=attrs.evolve(download, binary=False))
     return incoming
 
 
-def _ignored(name: str, fields: dict[str, Any]) -> list[str]:
-    """Return the fields that an operation ignores. It can't refuse them, because old clients send some."""
-    known = {
-        alias
-        for _, field in OPERATIONS_BY_NAME[name].fields
-        for alias in field.names
-        if not (field.number and isinstance(fields.get(alias), str))
-    }
-    unused = fields.keys() - known - _COMMON_FIELDS
-    return sorted(each for each in unused if each.isprintable() and fields[each] not in (None, ""))
+def _ignored(name: str, fields: _WatchedFields, incoming: request_codec.DecodedRequest) -> list[str]:
+    """Return the fields that had no effect. They can't be refused, because old clients send some."""
+    sent = {each for each, raw in fields.items() if raw not in (None, "") and each.isprintable()}
+    ignored = sent - fields.read - _COMMON_FIELDS
+    if not isinstance(fields.get("user"), str | None):
+        ignored.add("user")
+    for _, field in OPERATIONS_BY_NAME[name].fields:
+        if field.understands:
+            used = fields.read.intersection(field.names, sent)
+            ignored.update(each for each in used if not field.understands(fields[each]))
+    metadata: dict[str, object] = {"clock": incoming.clock, **dict.fromkeys(SECRET_FIELDS, incoming.token)}
+    metadata |= dict.fromkeys(("timestamp", "time"), incoming.timestamp)
+    return sorted(ignored | {each for each in sent & metadata.keys() if metadata[each] is None})
 
 
 async def call_operation(
@@ -182,7 +200,10 @@ async def call_operation(
     :param on_login: called once a token is stored.
     """
     fields = with_wire_names(request_fields(request, name) if fields is None else fields)
-    incoming = _read_operation(name, fields, bearer := bearer_token(request))
+    bearer = bearer_token(request)
+    # With a token, the request need not name its user.
+    watched = _WatchedFields(fields | {"token": fields.get("token") or bearer}, set())
+    incoming = _read_operation(name, watched)
     board_request, header = incoming.request, incoming.header
     if isinstance(board_request, Refusal):
         return refusal_response(request, board_request, header.id)
@@ -215,6 +236,6 @@ async def call_operation(
         on_login()
     elif isinstance(result, LoginExtended) and result.is_renewable and from_cookie and token == from_cookie:
         renew_token_cookie(request, user, from_cookie)
-    return HttpResponse(
-        200, json_body(request, replies.fields_of_result(header, result), _ignored(name, fields))
-    )
+    # A token from the header is no field.
+    ignored = [each for each in _ignored(name, watched, incoming) if each in fields]
+    return HttpResponse(200, json_body(request, replies.fields_of_result(header, result), ignored))

@@ -104,8 +104,8 @@ class OperationTests(RequestsCase):
                 name, {"user": "ana", channel: "geral", message: "olá\n"}, Publish("ana", "geral", "olá\n")
             )
 
-    def test_login_checks_for_similar_user_names_only_if_the_conferir_field_is_boolean_true(self):
-        for raw, careful in ((True, True), (False, False), (None, False), ("sim", False)):
+    def test_login_checks_for_similar_user_names_only_if_the_conferir_field_is_true(self):
+        for raw, careful in ((True, True), (False, False), (None, False), ("sim", True)):
             self.assert_accepted("login", {"user": "ana", "conferir": raw}, Login("ana", careful))
 
     def test_blank_text_is_refused_in_a_publish_request_but_decodes_in_an_already_stored_post(self):

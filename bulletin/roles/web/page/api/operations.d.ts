@@ -1818,6 +1818,7 @@ type ErrorReason =
   | 'controle'
   | 'intervalo'
   | 'valor'
+  | 'booleano'
   | 'codificacao'
   | 'mapa'
   | 'aninhamento'

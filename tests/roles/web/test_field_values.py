@@ -1,0 +1,147 @@
+"""Over HTTP, every value of every field is understood, refused, or listed in ``ignored``."""
+
+from urllib.parse import urlencode
+
+import attrs
+
+from bulletin.core.errors import Refusal
+from bulletin.core.operations import request_codec
+from bulletin.core.operations.english import english_name
+from bulletin.core.operations.replies import Posted
+from bulletin.core.operations.table import OPERATIONS_BY_NAME
+from bulletin.roles.web.json_schemas import wire_type
+from tests.core.operations.test_replies import RESULTS
+from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_board import FakeBoard
+from tests.support.fake_browser import WebTestCase
+
+SPELLINGS = {
+    True: ("true", "True", "TRUE", "1", "yes", "Y", "on", "Sim", 1, 1.0),
+    False: ("false", "False", "0", "NO", "n", "off", "Não", "nao", 0),
+}
+NO_FLAGS = ("maybe", "None", 2, 0.5, [], [True], {})
+WRONG_VALUES = (True, 7, 1.5, "seven", [[7]], {"seven": 7})
+
+SAMPLES = ("geral", 1, ["a", "b"], [1], [], "0" * 32, "bib_" + "k" * 32, "👍", "a@example.org", "invite")
+"""A required field gets the first of these that it accepts."""
+
+FURTHER_FIELDS = {
+    "history": {"channel": "geral"},
+    "edit": {"channel": "geral"},
+    "delete": {"channel": "geral"},
+    "react": {"channel": "geral"},
+    "login": {"password": "a password"},
+    "set": {"setting": "title", "channel": "geral", "value": "Geral"},
+    "preview_contact": {"contact": "teachers"},
+    "setup": {"policy": "open"},
+    "upload": {"data": "eA=="},
+}
+
+
+class AgreeableBoard(FakeBoard):
+    """Answers every request with an example of its result."""
+
+    def apply(self, request, id_):
+        result = RESULTS[request_codec.operation_of(request).names[1]]
+        return attrs.evolve(result, id=id_) if isinstance(result, Posted) else result
+
+
+def accepts(field, value):
+    try:
+        field.check(value, field.name)
+    except Refusal:
+        return False
+    return True
+
+
+def every_field():
+    """Yield an operation, a valid request for it, and a field's name and type. A shared field comes once."""
+    seen = set()
+    for operation in dict.fromkeys(OPERATIONS_BY_NAME.values()):
+        if (name := operation.names[1]) == "hook":
+            continue  # It has its own path and format.
+        valid = {
+            english_name(field): next((each for each in SAMPLES if accepts(field, each)), None)
+            for _, field in operation.fields
+            if field.required
+        } | FURTHER_FIELDS.get(name, {})
+        for attribute, field in operation.fields:
+            if (key := (field, name in FURTHER_FIELDS and name)) not in seen:
+                seen.add(key)
+                yield name, valid, english_name(field), wire_type(operation.request, attribute, field)
+
+
+class EveryFieldTests(WebTestCase):
+    make_board = AgreeableBoard
+
+    def outcome(self, operation, valid, field, value):
+        """Return the request that reaches the board, or how the sender learns that the value had no effect."""
+        response = self.request(f"/api/{operation}", body=valid | {field: value})
+        if response.status != 200:
+            self.assertEqual((response.status, response.json["field"]), (400, field), (operation, value))
+            return "refused"
+        return "ignored" if field in response.json.get("ignored", ()) else self.board.seen[-1].request
+
+    def test_flag_takes_every_spelling_and_refuses_the_rest(self):
+        flags = [case for *case, kind in every_field() if kind is bool]
+        self.assertGreater(len(flags), 40)
+        for case in flags:
+            if (yes := self.outcome(*case, value=True)) == "ignored":
+                continue  # It belongs to another setting.
+            if case[-1] != "binary":  # HTTP always sends base64.
+                self.assertNotEqual(yes, self.outcome(*case, value=False), case)
+            for meaning, spellings in SPELLINGS.items():
+                expected = self.outcome(*case, meaning)
+                for spelling in spellings:
+                    self.assertEqual(self.outcome(*case, spelling), expected, (case, spelling))
+            for value in NO_FLAGS:
+                self.assertEqual(self.outcome(*case, value), "refused", (case, value))
+            self.assertEqual(self.outcome(*case, ""), self.outcome(*case, None), case)
+
+    def test_value_of_a_wrong_type_is_refused_or_listed(self):
+        for *case, kind in every_field():
+            for value in WRONG_VALUES:
+                if type(value) is not kind and not (case[-1] == "value" and value == "seven"):
+                    self.assertIn(self.outcome(*case, value), ("refused", "ignored"), (case, value))
+
+
+class MeaningTests(WebTestCase):
+    make_board = CoreBoard
+
+    def setUp(self):
+        super().setUp()
+        self.token = self.board.account("ana")
+        self.form("channel", channel="geral")
+
+    def form(self, operation, **fields):
+        body = urlencode(fields).encode()
+        response = self.request(f"/api/{operation}", body=body, Authorization=f"Bearer {self.token}")
+        self.assertEqual(response.status, 200, response.body)
+        return response.json
+
+    def test_form_that_python_wrote_makes_a_private_channel(self):
+        self.assertNotIn("ignored", self.form("channel", channel="notas", private=True))
+        self.assertIs(self.form("settings", channel="notas")["settings"]["private"], True)
+
+    def test_boolean_setting_takes_the_spellings_of_a_flag(self):
+        for value in (True, False):
+            self.form("set", setting="archived", channel="geral", value=value)
+            self.assertIs(self.form("settings", channel="geral")["settings"].get("archived", False), value)
+
+    def test_whole_float_is_a_post_number(self):
+        self.assertNotIn("ignored", self.form("publish", channel="geral", message="?"))
+        self.form("publish", channel="geral", message="!", reply=1.0)
+        self.board.do("publish", token=self.token, channel="geral", message="!!", reply=1.0)
+        self.assertEqual([post.get("responde") for post in self.board.posts()], [None, 1, 1])
+
+    def test_fields_without_effect_are_listed(self):
+        post = {"channel": "geral", "message": "oi"}
+        for operation, fields, ignored in (
+            ("publish", post | {"reply": -1}, ["reply"]),
+            ("publish", post | {"content": "olá", "timestamp": "ontem"}, ["content", "timestamp"]),
+            ("history", {"channel": "geral", "with": "bia", "careful": True}, ["with"]),
+            ("set", {"setting": "display_name", "value": "Ana", "channel": "geral"}, ["channel"]),
+            ("search", {"text": "oi", "time_zone": "Brasília", "utc_offset": -180}, ["time_zone"]),
+            ("create_space", {"space": "7a", "language": "es"}, ["language"]),
+        ):
+            self.assertEqual(self.form(operation, **fields).get("ignored"), ignored, fields)
