@@ -7,7 +7,7 @@ from abc import abstractmethod
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 from functools import partial
-from typing import Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from bulletin.client.arguments import wrong_type
 from bulletin.client.community import CommunityOperations
@@ -15,8 +15,6 @@ from bulletin.client.connection import Refused
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
-from bulletin.core.class_lists.people import ListTooLong
-from bulletin.core.class_lists.reader import Entry, read_class_list
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import USERS_MAX
 from bulletin.core.operations.directory import (
@@ -34,6 +32,9 @@ from bulletin.core.operations.directory import (
 from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.replies import PublishedPage
 from bulletin.core.operations.table import ReadLevel
+
+if TYPE_CHECKING:
+    from bulletin.core.class_lists.reader import Entry
 
 T = TypeVar("T")
 
@@ -58,7 +59,7 @@ async def closest_user(name: str, find: Callable[[FindPeople], Awaitable[PeopleF
     return closest_match(name, (person.name for person in (*near.people, *alike)))
 
 
-def _to_wire(entries: list[Entry]) -> tuple[ClassListEntry, ...]:
+def _to_wire(entries: "list[Entry]") -> tuple[ClassListEntry, ...]:
     return tuple(
         ClassListEntry(each.text, tuple(each.users), each.is_partial, each.status) for each in entries
     )
@@ -156,6 +157,10 @@ class DirectoryOperations(CommunityOperations):
             self.ask(ReadClassList(_LEVEL, self.user, text, adding), ClassListRead)
         ):
             return read
+        # Only older servers leave the reading to the client.
+        from bulletin.core.class_lists.people import ListTooLong  # noqa: PLC0415 - lazy, for a faster start
+        from bulletin.core.class_lists.reader import read_class_list  # noqa: PLC0415 - as above
+
         names, today = _index(await self._everybody()), datetime.now(UTC).date().isoformat()
         try:
             found, columns, left_out = read_class_list(text, names, adding=adding, today=today)

@@ -7,7 +7,6 @@ from importlib.resources import files
 from typing import Final
 
 from bulletin.core.board.text.indentation import is_preformatted
-from bulletin.core.formatting.formulas import mask_formulas
 
 _CODES_OR_LITERAL: Final = re.compile(
     r"(`{3,9}).*?(?:\1|\Z)|`[^`\n]*`|[\w)\]]\[[^\[\]\n]*|://\S+"
@@ -27,6 +26,10 @@ def short_codes() -> dict[str, str]:
 
 def expand_short_codes(text: str) -> str:
     """Replace the known short codes in a text that a person has typed. Code and formulas stay unchanged."""
+    if text.count(":") < 2:
+        return text
+    from bulletin.core.formatting.formulas import mask_formulas  # noqa: PLC0415 - its patterns compile slowly
+
     masked = mask_formulas(text)
 
     def expand(match: re.Match[str]) -> str:

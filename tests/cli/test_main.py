@@ -53,6 +53,18 @@ class LoadingTests(SynchronousTestCase):
         self.assertEqual(self.modules_loaded_by("post", "--help") & modules, {"bulletin.cli.posting"})
         self.assertEqual(self.modules_loaded_by("invite", "--help") & modules, {"bulletin.cli.admin.links"})
 
+    def test_post_loads_neither_the_reader_of_class_lists_nor_the_rules_for_formulas(self):
+        unused = {"bulletin.core.class_lists.reader", "bulletin.core.formatting.formulas"}
+        self.assertEqual(self.modules_loaded_by("post", "--help") & unused, set())
+
+    def test_imports_leave_the_table_of_confusable_characters_unloaded(self):
+        program = (
+            "import bulletin.cli.program, bulletin.cli.posting;"
+            "from bulletin.core.board.text.confusables import load_prototypes;"
+            "print(load_prototypes.cache_info().currsize)"
+        )
+        self.assertEqual(subprocess.check_output([sys.executable, "-c", program], text=True), "0\n")
+
 
 class ScriptProcessTests(CommandProcessTestCase):
     program = "import sys; from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"

@@ -32,8 +32,11 @@ _CAP: Final = "\U0001f393"
 _STUDENT_EMOJI: Final = re.compile(f"[\U0001f468\U0001f469\U0001f9d1][\U0001f3fb-\U0001f3ff]?\u200d{_CAP}")
 _BRACKETED: Final = re.compile(r"[(\[{<（［｛〈-〛⟦⟨«]([^)\]}>）］｝〈-〛⟧⟩»]+)")
 
-_PSEUDONYMS: Final = frozenset(map(search_form, (ANONYMOUS_NAME, "(anônimo)")))
-"""The labels of an anonymous asker, in each of the page's languages."""
+_PSEUDONYMS: Final = frozenset(map(search_form, (ANONYMOUS_NAME, "(anonimo)")))
+"""The labels of an anonymous asker, in each of the page's languages.
+
+The search form has no accents. One here would load the table of confusable characters in every command.
+"""
 _BOARD_VOICES: Final = frozenset(
     map(search_form, ("BulletInBoard", "bulletin-admin", "the operator", "quem opera o servidor"))
 )
