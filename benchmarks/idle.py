@@ -3,8 +3,8 @@
     python -m benchmarks.idle --rounds 3
     python -m benchmarks.idle --rounds 5 ../old/.venv/bin/bulletin .venv/bin/bulletin
 
-Prints the time until "All roles are ready", the processor time of the start and of ``--seconds`` idle seconds, and the memory (PSS)
-of each process. If several commands are given, their runs are interleaved.
+Prints the time until "All roles are ready", the processor time of the start and of ``--seconds`` idle seconds, and the wake-ups and
+memory (PSS) of each process. If several commands are given, their runs are interleaved.
 """
 
 import argparse
@@ -30,6 +30,15 @@ def processor_seconds(pid):
     """Return the CPU time of a process, including its children that have exited."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return sum(map(int, fields[11:15])) / TICKS_PER_SECOND
+
+
+def activity(pid):
+    """Return a process's exact CPU time in seconds, and how often its threads have gone to sleep."""
+    statuses = (file.read_text() for file in Path(f"/proc/{pid}/task").glob("*/status"))
+    sleeps = sum(
+        int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", text, re.MULTILINE)[1]) for text in statuses
+    )
+    return time.clock_gettime(~pid << 3 | 2), sleeps  # the clock id that clock_getcpuclockid(3) returns
 
 
 def pss_mib(pid):
@@ -73,10 +82,15 @@ def measure(command, seconds):
             pids = process_tree(board.pid)
             start = {pid: processor_seconds(pid) for pid in pids}
             time.sleep(3)  # skip the extra work right after startup
-            before = {pid: processor_seconds(pid) for pid in pids}
+            before = {pid: activity(pid) for pid in pids}
             time.sleep(seconds)
-            idle = {pid: 100 * (processor_seconds(pid) - before[pid]) / seconds for pid in pids}
-            return ready, [(names.get(pid, "other"), start[pid], idle[pid], pss_mib(pid)) for pid in pids]
+            rows = []
+            for pid in pids:
+                used, sleeps = (
+                    (new - old) / seconds for new, old in zip(activity(pid), before[pid], strict=True)
+                )
+                rows.append((names.get(pid, "other"), start[pid], 100 * used, sleeps, pss_mib(pid)))
+            return ready, rows
         finally:
             board.send_signal(signal.SIGTERM)
             board.communicate()
@@ -98,11 +112,16 @@ def main():
         for command, measured in results.items():
             ready, rows = measure(Path(command).absolute(), options.seconds)
             measured.append((ready, *(sum(column) for column in list(zip(*rows, strict=True))[1:])))
-            print(f"\n{command}\n{'':12}  start, s  idle, %  PSS, MiB")
+            print(f"\n{command}\n{'':12}  start, s  idle, %  wake-ups/s  PSS, MiB")
             for name, *values in rows:
-                print(f"{name:12}  " + "{:8.2f}  {:7.2f}  {:8.1f}".format(*values))
-            print("{1:>22.2f}  {2:7.2f}  {3:8.1f}   ready after {0:.2f} s".format(*measured[-1]), flush=True)
-    print("\nmedians: ready after, s; processor time of the start, s; idle, % of a core; PSS, MiB")
+                print(f"{name:12}  " + "{:8.2f}  {:7.2f}  {:10.1f}  {:8.1f}".format(*values))
+            print(
+                "{1:>22.2f}  {2:7.2f}  {3:10.1f}  {4:8.1f}   ready after {0:.2f} s".format(*measured[-1]),
+                flush=True,
+            )
+    print(
+        "\nmedians: ready after, s; processor time of the start, s; idle, % of a core; wake-ups a second; PSS, MiB"
+    )
     for command, measured in results.items():
         print(
             "  ".join(f"{statistics.median(column):7.2f}" for column in zip(*measured, strict=True)), command

@@ -453,7 +453,10 @@ class Dispatcher:
     # Timers
 
     def tick(self, now: Instant) -> None:
-        """Drop silent servers, send heartbeats, and retry or time out requests. Call this every 50 to 100 ms."""
+        """Drop silent servers, send heartbeats, and retry or time out requests. Call this every 50 to 100 ms.
+
+        See `is_idle` for the exception.
+        """
         self._now = now
         moment = now.monotonic
         for server in [*self.servers.values()]:
@@ -470,6 +473,11 @@ class Dispatcher:
             for request in [*self.pending.values()]:
                 self._time_out(request)
             self._dequeue_answered()
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the latest tick has left nothing to do until the next heartbeat or request."""
+        return not self.pending and self._heartbeat_sent_at == self._now.monotonic
 
     def _check_timeouts(self, now: float) -> None:
         if now - self._succeeded_at >= STALL_SECONDS:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 import attrs
 from twisted.internet.defer import Deferred
+from twisted.internet.task import LoopingCall
 
 from bulletin.core.broker import REFUSED_BY_SERVER, Dispatcher, QueueLimits
 from bulletin.core.errors import N_, Code
@@ -31,6 +32,9 @@ if TYPE_CHECKING:
     from bulletin.transport.sockets import Router
 
 TICK_SECONDS: Final = 0.1
+
+IDLE_TICK_SECONDS: Final = 0.5
+"""Without requests, each tick sends the heartbeats. Servers wait twice as long for one."""
 
 LEADERLESS_SECONDS: Final = 5.0
 """After this long without a leader, the broker tells clients that it doesn't serve its board."""
@@ -118,6 +122,7 @@ class Broker(Role):
         self._turn_time: Instant | None = None
         """The arrival time shared by all messages of the current reactor turn."""
         self._undelivered = 0
+        self._timer: LoopingCall | None = None
         self._machines: MachineList | None = None
         self._last_warned_counts: dict[str, int] = {}
 
@@ -137,7 +142,7 @@ class Broker(Role):
         if options["encrypted"]:
             clients.listen_encrypted(options["encrypted"])
         watch_topology(self, options["machines"], self._topology_changed)
-        self.every(TICK_SECONDS, self._tick)
+        self._timer = self.every(TICK_SECONDS, self._tick)
 
     def drain(self) -> Deferred[None] | None:
         """Refuse new requests and wait until the pending ones are answered."""
@@ -206,6 +211,10 @@ class Broker(Role):
             is_leaderless = self.now().monotonic - self._had_leader_at > LEADERLESS_SECONDS
             self._to_client(envelope, write_machines(attrs.evolve(machines, is_leaderless=is_leaderless)))
             return
+        if self._timer is not None and self._timer.interval == IDLE_TICK_SECONDS:
+            self._dispatcher.tick(self.now())  # the request must not go to a server that has fallen silent
+            self._timer.interval = TICK_SECONDS
+            self._timer.reset()
         self._turn_time = self._turn_time or self.now()
         self._dispatcher.receive_from_client(envelope, body, self._turn_time)
 
@@ -229,6 +238,10 @@ class Broker(Role):
     def _tick(self) -> None:
         self._dispatcher.tick(self.now())
         self._turn_ended()
+        if self._timer is not None:
+            self._timer.interval = TICK_SECONDS
+            if self._dispatcher.is_idle:  # the period counts from the heartbeats that were just sent
+                self._timer.interval, self._timer.starttime = IDLE_TICK_SECONDS, self.reactor.seconds()
         if any(server.term for server in self._dispatcher.servers.values()):
             self._had_leader_at = self.now().monotonic
         counts = self._dispatcher.counters

@@ -1,6 +1,7 @@
 """The base class of all roles. It manages sockets, timers, health endpoints and graceful shutdown."""
 
 from collections.abc import Callable, Iterable, Iterator
+from math import inf
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Protocol, TypeVar
 
 from twisted.application.service import Service
@@ -114,6 +115,7 @@ class Role(Service):
         self.reactor: Any = reactor
         self._sockets = sockets
         self._timers: list[LoopingCall] = []
+        self._timers_origin = inf
         self._watched: dict[str, Connection] = {}
 
     # Hooks for subclasses
@@ -148,7 +150,11 @@ class Role(Service):
         return connection
 
     def every(self, seconds: float, function: Callable[[], object]) -> LoopingCall:
-        """Call a function immediately and then periodically until shutdown. Exceptions are logged."""
+        """Call a function immediately and then periodically until shutdown. Exceptions are logged.
+
+        After its first period, a timer counts from the start of the role's first timer, so that they share
+        wake-ups. Roles must not share that origin: servers that tick together would split their votes.
+        """
 
         def call() -> None:
             try:
@@ -160,7 +166,9 @@ class Role(Service):
         timer = LoopingCall(call)
         timer.clock = self.reactor
         self._timers.append(timer)
+        self._timers_origin = min(self._timers_origin, self.reactor.seconds())
         timer.start(seconds)
+        timer.starttime = self._timers_origin
         return timer
 
     def startService(self) -> None:

@@ -1,7 +1,9 @@
 """The version that this process runs, and the one that is installed. An upgrade changes only the latter."""
 
+import sys
 from functools import cache
 from importlib import metadata
+from pathlib import Path
 
 
 def installed_version() -> str:
@@ -10,6 +12,11 @@ def installed_version() -> str:
         return metadata.version("bulletinboard")
     except metadata.PackageNotFoundError:
         return "(not installed)"
+
+
+def installation_stamp() -> list[int]:
+    """Return a value that changes when pip installs a package. It is much cheaper than `installed_version`."""
+    return [path.stat().st_mtime_ns for path in map(Path, sys.path) if path.is_dir()]
 
 
 @cache

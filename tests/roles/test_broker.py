@@ -1,6 +1,7 @@
 """Tests for the broker role, both with fake sockets and with real pyzmq peers."""
 
 from collections import Counter
+from itertools import pairwise
 from pathlib import Path
 
 import zmq
@@ -98,6 +99,29 @@ class InMemoryBrokerTests(SynchronousTestCase):
 
     def samples(self):
         return {(sample.name, *sample.labels.values()): sample.value for sample in self.broker.samples()}
+
+    def test_idle_broker_wakes_only_for_heartbeats_and_requests_never_delay_one(self):
+        heartbeats, wake_ups = [], set()
+        for step in range(1000):
+            self.ready()
+            self.servers.sent.clear()
+            if step > 500 and step % 73 == 0:
+                self.send_request()
+                self.reply(*self.dispatched())
+            self.clock.advance(0.01)
+            messages = [wire.TO_SERVER.decode(frame) for _, frame in self.servers.sent]
+            heartbeats += [step for each in messages if isinstance(each, wire.BrokerHeartbeat)]
+            if 100 <= step < 500:
+                wake_ups |= {call.getTime() for call in self.clock.getDelayedCalls()}
+        self.assertLessEqual(len(wake_ups), 9)
+        self.assertLessEqual(max(later - earlier for earlier, later in pairwise(heartbeats)), 51)
+
+    def test_first_request_of_an_idle_broker_skips_a_server_that_has_fallen_silent(self):
+        self.clock.pump([0.01] * 60)
+        self.ready()
+        self.clock.pump([0.01] * 101)
+        self.send_request()
+        self.assertEqual(self.dispatched(), [])
 
     def test_requests_of_one_reactor_turn_are_batched_and_replies_reach_their_clients(self):
         self.ready()

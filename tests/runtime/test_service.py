@@ -85,6 +85,13 @@ class RoleTests(SynchronousTestCase):
         self.assertEqual(self.reactor.getDelayedCalls(), [])
         self.assertEqual(self.network.listening, {})
 
+    def test_timer_that_starts_later_shares_the_wake_ups_of_the_first(self):
+        role, times = self.start_role(), []
+        self.reactor.advance(0.25)
+        role.every(2, lambda: times.append(self.reactor.seconds()))
+        self.reactor.pump([0.25] * 24)
+        self.assertEqual(times, [0.25, 2.25, 4, 6])
+
     def test_failing_timer_keeps_running_without_flooding_the_log(self):
         role = self.start_role()
         failures = []

@@ -49,7 +49,7 @@ from bulletin.runtime.clock import suspended_seconds
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.garbage_collector import collect_everything
 from bulletin.runtime.service import Role, StartError, waiting_for
-from bulletin.runtime.version import installed_version, version
+from bulletin.runtime.version import installation_stamp, installed_version, version
 from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.storage.disk.upgrade_hold import remember_hold
 from bulletin.storage.prefixes import record_etcd_prefix
@@ -64,10 +64,16 @@ if TYPE_CHECKING:
     from bulletin.roles.server.etcd_client import EtcdClient
 
 DISK_CHECK_INTERVAL_SECONDS: Final = 5.0
-"""How often the installed version and the data size are read, and startup is retried on a full disk."""
+"""How often the installation and the data size are checked, and startup is retried on a full disk."""
 
 FREE_SPACE_INTERVAL_SECONDS: Final = 0.2
-"""A flood writes tens of megabytes a second, and must not use up the reserve between two measurements."""
+"""A flood writes tens of megabytes a second, and must not use up the reserve between two measurements.
+
+Each tick measures the free space, and so does the end of a disk job after this long.
+"""
+
+VERSION_INTERVAL_SECONDS: Final = 60.0
+"""How often the installed version is read without a sign of an installation."""
 
 FREE_SPACE_BALLAST_FACTOR: Final = 8
 """Writes are refused while free disk space is below this multiple of the reserved space (``--ballast``)."""
@@ -130,6 +136,8 @@ class ServerRole(Role):
         self._self_check: SelfCheck | None = None
         self.warning_checks: WarningChecks | None = None
         self._directory_bytes = 0
+        self._measured_at = 0.0
+        self._installation: object = None
         self._last_tick = 0.0
         self._tick_gap = RecentMaximum()
         self.holds_upgrade = False
@@ -289,8 +297,7 @@ class ServerRole(Role):
             self._log_trace_hint(1 if options["data-pool"] is None else TRACE_HINTS)
         self._last_tick = self.now().monotonic
         self.every(DISK_CHECK_INTERVAL_SECONDS, self._measure_directory)
-        self.every(FREE_SPACE_INTERVAL_SECONDS, self._measure_free_space)
-        self.every(DISK_CHECK_INTERVAL_SECONDS, lambda: server.update_installed_version(installed_version()))
+        self.every(DISK_CHECK_INTERVAL_SECONDS, partial(self._read_installed_version, server))
         self.every(TICK_SECONDS, self._tick)
         self.every(ROLL_CALL_SECONDS, self.warning_checks.tick)
 
@@ -409,6 +416,7 @@ class ServerRole(Role):
         self._tick_gap.add(now - self._last_tick, now)
         self._last_tick = now
         assert self.core is not None
+        self._measure_free_space()
         self.core.tick()
         self._configured_settings.tick(self.core)
         self._record_etcd_prefix(self.core)
@@ -441,8 +449,16 @@ class ServerRole(Role):
         with contextlib.suppress(OSError):  # a file was removed while the directory was being listed
             self._directory_bytes = sum(path.stat().st_size for path in self.options["data"].iterdir())
 
+    def _read_installed_version(self, server: "core.ServerCore") -> None:
+        with contextlib.suppress(OSError):  # an installation is removing a directory; the next check follows
+            installation = installation_stamp(), self.now().monotonic // VERSION_INTERVAL_SECONDS
+            if installation != self._installation:
+                server.update_installed_version(installed_version())
+                self._installation = installation
+
     def _measure_free_space(self) -> None:
         assert self.core is not None
+        self._measured_at = self.now().monotonic
         with contextlib.suppress(OSError):  # the store reports a failed disk
             self.core.update_disk_space(shutil.disk_usage(self.options["data"]).free, self._directory_bytes)
 
@@ -481,7 +497,12 @@ class ServerRole(Role):
             self.core.disk_failed(error)
 
     def _call_from_thread(self, function: Callable[..., object], *arguments: object) -> None:
-        self.reactor.callFromThread(self.transport.turn, partial(function, *arguments))
+        self.reactor.callFromThread(self.transport.turn, partial(self._job_done, function, *arguments))
+
+    def _job_done(self, function: Callable[..., object], *arguments: object) -> None:
+        if self.core is not None and self.now().monotonic - self._measured_at >= FREE_SPACE_INTERVAL_SECONDS:
+            self._measure_free_space()
+        function(*arguments)
 
     def _later(self, seconds: float, function: Callable[[], None]) -> Callable[[], object]:
         call = self.reactor.callLater(seconds, function)

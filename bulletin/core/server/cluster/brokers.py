@@ -22,6 +22,9 @@ from bulletin.core.wire.broker import (
 PAUSE_TIMEOUT_SECONDS: Final = HEARTBEAT_TIMEOUT_SECONDS
 """If the server process is suspended this long, it assumes that brokers have sent its requests elsewhere."""
 
+EMPTY_REPORTS_MAX: Final = 3
+"""How often a broker gets the same empty `InProgress`. If it misses them all, it drops the server as silent."""
+
 Stamp = Callable[[], tuple[int, float]]
 """Returns the Lamport clock and the timestamp for an outgoing message."""
 
@@ -44,6 +47,8 @@ class Brokers:
         """The clock of each broker's last batch of requests."""
         self.in_progress: Callable[[Instant], list[bytes] | None] = lambda _: None
         """Returns the ids of the requests that are in progress here, or None if the server reports none."""
+        self._empty_reports: Final[dict[int, tuple[int, int]]] = {}
+        """By broker, the clock in its latest `InProgress`, and how often in a row that message was empty."""
         self.session = 1
         self.is_accepting = False
         """Whether this server accepts requests."""
@@ -146,5 +151,10 @@ class Brokers:
         if is_heartbeat_due and (in_progress := self.in_progress(now)) is not None:
             for prefix, number in self._numbers.items():
                 ids = tuple(id_ for id_ in in_progress if id_.startswith(prefix))
-                messages.append((number, InProgress(ids, self.received.get(number, 0), *stamp())))
+                received = self.received.get(number, 0)
+                before, count = self._empty_reports.get(number, (received, 0))
+                count = 0 if ids else count + 1 if received == before else 1
+                self._empty_reports[number] = received, count
+                if count <= EMPTY_REPORTS_MAX:
+                    messages.append((number, InProgress(ids, received, *stamp())))
         return messages

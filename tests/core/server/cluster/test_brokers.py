@@ -9,6 +9,7 @@ from bulletin.core.wire.broker import (
     SUCCESS,
     BrokerHeartbeat,
     ForwardedReply,
+    InProgress,
     ReferenceVerdict,
     Replies,
     ServerHeartbeat,
@@ -32,6 +33,26 @@ class BrokersTests(SynchronousTestCase):
 
     def drain(self) -> list[tuple[int, ToBroker]]:
         return self.brokers.drain(self.stamp, self.now)
+
+    def test_report_of_no_requests_in_progress_is_repeated_only_after_a_change(self) -> None:
+        def reports() -> list[tuple[bytes, ...]]:
+            sent = []
+            for _ in range(5):
+                self.time += 1.01 * HEARTBEAT_INTERVAL_SECONDS
+                sent += [each.ids for _, each in self.drain() if isinstance(each, InProgress)]
+            return sent
+
+        ids: list[bytes] = []
+        self.brokers.in_progress = lambda _: ids
+        self.brokers.record_heartbeat(0, BrokerHeartbeat(b"broker 1", 1, 1.0), self.now)
+        self.assertEqual(reports(), [()] * 3)
+        self.assertEqual(reports(), [])
+        self.brokers.received[0] = 7
+        self.assertEqual(reports(), [()] * 3)
+        ids.append(b"broker 1 request")
+        self.assertEqual(reports(), [tuple(ids)] * 5)
+        ids.clear()
+        self.assertEqual(reports(), [()] * 3)
 
     def test_heartbeats_are_sent_periodically_and_after_every_state_change(self) -> None:
         beats = [(broker, ServerHeartbeat("alfa", 1, False, 0, broker + 1, 5.0)) for broker in (0, 1)]
