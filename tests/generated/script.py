@@ -189,6 +189,9 @@ def board_settings(board):
     board.set("root", "espaco_professor", 1_000_000)
     board.set("root", "pagina_origem", "detectada")
     board.set("root", "pagina_detectada", "http://10.0.0.2:5559")
+    board.set("root", "fixar_e_chamar", True)
+    board.check()
+    board.set("root", "fixar_e_chamar", None)
 
 
 @scene

@@ -177,6 +177,10 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (GRANTS_REVOKED, True): N_("{by} revoked their own bots, webhooks or links: {value}"),
     (settings.BOT, True): N_("{by} added the bot {whom}"),
     (settings.BOT, False): N_("{by} revoked the token of the bot {whom}"),
+    (settings.MEMBERS_PIN_AND_CALL, True): N_("{by} let everybody pin and use @all in public channels"),
+    (settings.MEMBERS_PIN_AND_CALL, False): N_(
+        "{by} stopped letting everybody pin and use @all in public channels"
+    ),
     (settings.BOTS_RESERVED, True): N_("{by} let only administrators add bots"),
     (settings.BOTS_RESERVED, False): N_("{by} let every member add bots"),
     (settings.WEBHOOK, True): N_("{by} created the webhook {whom} in {channel}"),

@@ -138,3 +138,8 @@ class Gate:
 
     APPROVALS_OUTLAST_REMOVAL: Final = 12
     """Removing or erasing a teacher marks the spaces that the teacher created as `APPROVED`."""
+
+    EVICTION_SPARES_MENTIONS: Final = 13
+    """Evicting a thread's read position doesn't move the channel's position past an unread mention."""
+    IMPORT_INTO_FIRST_CHANNEL: Final = 13
+    """The board's first channel takes an import while it is unused."""

@@ -233,6 +233,10 @@ BOTS_RESERVED: Final = declare("robos_reservados", Scope.BOARD, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
 """Only administrators may add bots."""
 
+MEMBERS_PIN_AND_CALL: Final = declare("fixar_e_chamar", Scope.BOARD, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=24)
+"""Everybody may pin posts and use ``@all`` in public channels, except those for announcements."""
+
 INVITE: Final = declare("convite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True)
 """The hash of the code that a new account needs."""
@@ -272,7 +276,7 @@ GUESSED_PAGE_URL: Final = declare("pagina_detectada", Scope.BOARD, Key.NONE,
 
 PURPOSE: Final = declare("finalidade", Scope.BOARD, Key.NONE, one_of(SCHOOL, UNIVERSITY, TEAM),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)
-"""Decides whether teachers have a badge and a larger quota, and which settings the page proposes."""
+"""Decides whether teachers have a badge and a larger quota, and how the page presents the board."""
 
 PRIVACY_URL: Final = declare("privacidade", Scope.BOARD, Key.NONE, web_url(PRIVACY_URL_BYTES_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)

@@ -85,6 +85,7 @@ class ConversationState:
     :param alert: the last unread post that may notify, or 0. None without unread posts, or from an older
         server.
     :param marked: the threads that the user has marked as unread. ``count`` includes them, but not ``ranges``.
+    :param named: on request, those of ``mentions`` that have the user's name.
     """
 
     name: Annotated[str, Field("name", validation.name)]
@@ -97,6 +98,7 @@ class ConversationState:
     roots: Annotated[tuple[int, ...], Field("roots", list_of(_COUNT), ())] = ()
     alert: Annotated[int | None, Field("alert", _COUNT, None)] = None
     marked: Annotated[tuple[int, ...], Field("marked", list_of(_COUNT), ())] = ()
+    named: Annotated[tuple[int, ...], Field("named", list_of(_COUNT), ())] = ()
 
 
 @value

@@ -173,6 +173,7 @@ class CountUnread(Query):
     :param final: whether to return the final counts and read positions of all conversations instead.
     :param positions: with ``final``, read positions that the board lacks. Each is a line
         ``THREAD GENERATION SEQ NAME``, in which the thread ``-`` is the whole conversation.
+    :param named: with ``final``, whether to say which mentions have the user's name.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -180,6 +181,7 @@ class CountUnread(Query):
     uncounted: Annotated[bool, Field("descontadas uncounted", is_true, default=False)] = False
     final: Annotated[bool, Field("final", is_true, default=False)] = False
     positions: Annotated[str, POSITIONS] = ""
+    named: Annotated[bool, Field("nominais named", is_true, default=False)] = False
 
 
 @operation("conferir mencoes", "check_mentions", result=MentionReport, budget=budgets.LOOKUP, safe=False)

@@ -41,7 +41,7 @@ FIELDS: Final = {
 
 SETTINGS: Final = {
     "politica": "policy", "criar_canais": "channel_policy", "robos_reservados": "bots_reserved",
-    "contato": "contact", "aprovado": "approved",
+    "contato": "contact", "aprovado": "approved", "fixar_e_chamar": "members_pin_and_call",
     "convite": "invite", "administrador": "administrator", "banido": "removed", "nome": "name",
     "pagina": "page_url", "arquivo_max": "file_size_limit", "espaco_conta": "user_quota",
     "limite_canais": "channel_limit", "limite_grupos": "group_limit", "limite_itens": "item_limit",

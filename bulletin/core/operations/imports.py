@@ -126,6 +126,7 @@ class ImportProgress(Reply):
     :param users: the users that were imported from the source in the request.
     :param locked: the imported users, from any source, who have not chosen a password yet.
     :param erased: the erased users, whom an import must not bring back.
+    :param unused: the existing channel that can take a public channel's history, if any.
     """
 
     sources: Annotated[dict[str, str], Field("origens sources", _sources)]
@@ -133,6 +134,7 @@ class ImportProgress(Reply):
     users: Annotated[tuple[str, ...], Field("autores authors", _NAMES)]
     locked: Annotated[tuple[str, ...], Field("trancados locked", _NAMES)]
     erased: Annotated[tuple[str, ...], Field("eliminados erased", _NAMES, ())] = ()
+    unused: Annotated[str, Field("sem_uso unused", validation.name, "")] = ""
 
 
 @operation("listar importacoes", "imports", result=ImportProgress, budget=budgets.LOOKUP)

@@ -231,6 +231,14 @@ def unread(
     return dict(found)
 
 
+def naming(connection: apsw.Connection, user: str, keys: Iterable[int]) -> set[int]:
+    """Return the keys of those of some posts that mention a user by name."""
+    statement = """SELECT json_group_array(key) FROM recipients
+        WHERE user = ? AND parent IS NULL AND key IN (SELECT value FROM json_each(?))"""
+    found: Any = connection.execute(statement, (user, json.dumps(list(keys)))).get
+    return set(json.loads(found))
+
+
 def _channels(connection: apsw.Connection, user: str, among: AbstractSet[int]) -> set[int]:
     """Return those of some channels that have rows for a user, with one lookup for each."""
     numbers: Any = connection.execute(_CHANNELS_WITH_ROWS, (json.dumps(list(among)), user)).get

@@ -90,6 +90,7 @@ def unread_in_channels(
     skipped: defaultdict[int, list[int]] = defaultdict(list)
     mentions: defaultdict[int, dict[int, int]] = defaultdict(dict)
     blocked: defaultdict[int, list[int]] = defaultdict(list)
+    named: set[int] = set()
     if index is not None:
         candidates = _candidate_ranges(state, first)
         for key in _from_blocked(index, state.mentions, candidates):
@@ -98,8 +99,10 @@ def unread_in_channels(
             skipped[key >> SEQ_BITS].append(key & SEQ_MAX)
         selection = attrs.evolve(state.mentions, positions=frozenset(read.items()))
         behind = {channel.stream for channel in state.channels if read[channel.stream] < channel.last}
-        for key, root in sorted(index.query(recipient_index.unread, selection, behind, limit).items()):
+        roots = index.query(recipient_index.unread, selection, behind, limit)
+        for key, root in sorted(roots.items()):
             mentions[key >> SEQ_BITS][key & SEQ_MAX] = root & SEQ_MAX
+        named = index.query(recipient_index.naming, selection.user, roots) if state.lists_named else named
     for channel in state.channels:
         number, deleted = channel.stream, channel.bulk_deleted
         if channel.position and channel.position[1] >= channel.last:
@@ -113,7 +116,8 @@ def unread_in_channels(
         if for_user:
             ranges = union(ranges, for_user)
         generation, silent = (channel.position or (0,))[0], frozenset(blocked.get(number, ()))
-        yield UnreadPosts(channel.name, generation, read[number], ranges, for_user, silent)
+        by_name = tuple(seq for seq in for_user if post_key(number, seq) in named)
+        yield UnreadPosts(channel.name, generation, read[number], ranges, for_user, silent, by_name)
 
 
 def _candidate_ranges(state: UnreadState, first: dict[int, int]) -> list[tuple[int, int]]:

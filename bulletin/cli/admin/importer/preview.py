@@ -90,6 +90,10 @@ def _show_channels(admin: Admin, plan: Plan, target: Target) -> None:
         )
     headings = N_("channel"), N_("posts"), N_("replies"), N_("reactions"), N_("files")
     admin.print_table((*headings, N_("first"), N_("last"), N_("readable by")), rows)
+    for channel in plan.channels:
+        if target.fills_existing(plan, channel):
+            template = N_("#{channel} exists and has never had a post, so it takes the imported history.")
+            admin.show.notice(template, channel=channel.name)
 
 
 def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:

@@ -91,6 +91,10 @@ class Target:
         person = self.people.get(name)
         return person is None or (person.has_password and not person.is_removed)
 
+    def fills_existing(self, plan: Plan, channel: PlannedChannel) -> bool:
+        """Return whether a channel's history goes into the board's unused first channel."""
+        return channel.name == self.progress.unused and not plan.is_private
+
     def taken_channels(self, plan: Plan) -> list[PlannedChannel]:
         names = (*self.channels, *self.people, *self.other_names)
         folded, skeletons = set(map(str.casefold, names)), set(map(skeleton, names))
@@ -98,6 +102,7 @@ class Target:
             channel
             for channel in plan.channels
             if self.posts_done(channel) is None
+            and not self.fills_existing(plan, channel)
             and (channel.name.casefold() in folded or skeleton(channel.name) in skeletons)
         ]
 

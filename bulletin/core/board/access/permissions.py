@@ -21,6 +21,7 @@ from bulletin.core.board.settings import (
     CLOSURES,
     INVITE_ONLY,
     MEMBER,
+    MEMBERS_PIN_AND_CALL,
     MODERATOR,
     NO_ANNOUNCEMENT_CHANNELS,
     NO_PUBLIC_CHANNELS,
@@ -124,13 +125,25 @@ def check_channel_kind(
         raise Refusal(Code.FORBIDDEN, ANNOUNCEMENTS, Reason.NO_ANNOUNCEMENT_CHANNELS)
 
 
+def _members_pin_and_call(settings: BoardSettings, channel: str) -> bool:
+    return settings.get(MEMBERS_PIN_AND_CALL) is not None and not (
+        is_private(settings, channel) or settings.channels.is_for_announcements(channel)
+    )
+
+
 def may_pin(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
+    if _members_pin_and_call(settings, channel):
+        return True
     return is_moderator(settings, user, auth, channel) or _is_managed_by_everybody(settings, channel)
 
 
 def may_mention_all(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user's ``@all`` notifies the readers of a channel."""
-    if auth is _WEBHOOK or settings.get(ALL_MAY_MENTION_ALL, channel):
+    if (
+        auth is _WEBHOOK
+        or settings.get(ALL_MAY_MENTION_ALL, channel)
+        or _members_pin_and_call(settings, channel)
+    ):
         return True
     return is_moderator(settings, user, auth, channel) or not is_claimed(settings, channel)
 

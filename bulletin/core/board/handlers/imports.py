@@ -1,6 +1,6 @@
 """The commands that import the history of another chat service. Only a server's control socket may send them.
 
-An import creates each channel itself, and keeps it closed until its last post. So the imported posts are consecutive and
+An import creates each channel itself, or takes the unused first one, and keeps it closed until its last post. So the imported posts are consecutive and
 come first, and one number says which posts of a channel never count as unread.
 
 The posts of a channel are numbered from 1. A number that was applied before changes nothing, and one that would leave a gap
@@ -18,6 +18,7 @@ from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
 from bulletin.core.board.content.reactions import StoredReaction
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import PostExtras, attach_files, check_extras
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.setting_values import ImportedChannel, ImportedUser
@@ -30,6 +31,8 @@ from bulletin.core.board.settings import (
     PRIVATE,
     REACTION,
     TOPIC,
+    WEBHOOK,
+    WEBHOOK_CREATOR,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
@@ -46,6 +49,16 @@ def last_imported_seq(settings: BoardSettings, channel: str) -> int:
     """Return the ``seq`` up to which a channel's posts are imported, or 0."""
     imported = settings.get(IMPORTED_CHANNEL, channel)
     return 0 if imported is None else imported.base + imported_count(settings, channel)
+
+
+def unused_first_channel(board: BoardState, revision: int) -> str | None:
+    """Return the board's first channel, which the setup creates, if it can take a public channel's history."""
+    first = next(board.streams.heads(StreamKind.CHANNEL), None)
+    if revision < Gate.IMPORT_INTO_FIRST_CHANNEL or first is None or first.seq:
+        return None
+    obstacles = PRIVATE, ARCHIVED, WEBHOOK, WEBHOOK_CREATOR, IMPORTED_CHANNEL
+    is_used = any(first.name in board.settings.by_subject(setting) for setting in obstacles)
+    return first.name if board.has_channel(first.name) and not is_used else None
 
 
 @value
@@ -97,14 +110,16 @@ def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewC
     if imported is not None and imported.source == new.source:
         return
     board.check_channel_name(channel, actor.revision)
-    if board.has_channel(channel):
+    if board.has_channel(channel) and (
+        new.is_private or channel != unused_first_channel(board, actor.revision)
+    ):
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.create_stream(StreamKind.CHANNEL, channel, actor.position)
     imported = ImportedChannel(new.source, board.last_seq(channel), new.total)
     settings.set(IMPORTED_CHANNEL, channel, "", imported)
     if new.total:
         settings.set(IMPORTING, channel, "", 0)
-    if new.topic:
+    if new.topic and not settings.get(TOPIC, channel):
         settings.set(TOPIC, channel, "", new.topic)
     if new.is_private:
         settings.set(PRIVATE, channel, "", True)

@@ -5,6 +5,7 @@ proposing server finds the root (:mod:`bulletin.core.server.writing.post_inspect
 """
 
 from collections.abc import Mapping, Set as AbstractSet
+from heapq import nsmallest
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_moderator, may_read
@@ -38,6 +39,9 @@ from bulletin.core.value_class import value
 
 THREADS_PER_USER_MAX: Final = 500
 """How many threads a user follows, and for how many a read position is kept. A further one evicts the oldest."""
+
+_CONCURRENT_SAVES: Final = 30
+"""A page saves this many positions at once, so their findings must foresee each other's evictions."""
 
 THREAD_LIST: Final = 0
 """Stands for the root in the read position of a channel's list of threads; see :func:`is_read_in_thread`."""
@@ -113,7 +117,7 @@ def follow_as_asker(board: BoardState, actor: Actor, channel: StreamHead) -> Non
         follow_on_reply(board, actor, channel)
     else:
         _store(board.settings, FOLLOWING, actor.user, key, mark)
-    _store_position(board, actor.user, key, mark)  # The index can't tell that the post is their own.
+    _store_position(board, actor, key, mark)  # The index can't tell that the post is their own.
 
 
 @value
@@ -273,16 +277,28 @@ def _mark_read(board: BoardState, actor: Actor, command: Command, position: Thre
     if stored is None:
         check_room(settings, actor, "fio")
     seq = max(min(position.seq, last), (stored or 0) if position.only_higher else 0)
-    _store_position(board, actor.user, key, ThreadMark(seq, actor.clock))
+    _store_position(board, actor, key, ThreadMark(seq, actor.clock))
 
 
-def _store_position(board: BoardState, user: str, key: str, mark: ThreadMark) -> None:
-    settings = board.settings
+def _store_position(board: BoardState, actor: Actor, key: str, mark: ThreadMark) -> None:
+    settings, user = board.settings, actor.user
     if evicted := _store(settings, THREAD_READ, user, key, mark):
         # The channel's position takes over, or replies that were read would become unread again.
         channel, read = split_post_key(evicted[0])[0], evicted[1]
+        if actor.revision >= Gate.EVICTION_SPARES_MENTIONS:
+            read = min(read, dict(actor.findings.posts).get(channel, 0))
         if board.has_channel(channel) and read > (settings.get(READ_POSITION, user, channel) or 0):
             settings.set(READ_POSITION, user, channel, read)
+
+
+def channels_near_eviction(settings: BoardSettings, user: str, key: str) -> set[str]:
+    """Return the channels whose read position may take over, if the user saves one in this thread."""
+    marks = settings.get_all(THREAD_READ, user)
+    if key in marks or len(marks) + _CONCURRENT_SAVES <= THREADS_PER_USER_MAX:
+        return set()
+    oldest = nsmallest(_CONCURRENT_SAVES, marks.items(), key=lambda item: item[1].clock)
+    read = ((split_post_key(thread)[0], mark.seq) for thread, mark in oldest)
+    return {channel for channel, seq in read if seq > (settings.get(READ_POSITION, user, channel) or 0)}
 
 
 MARK_THREAD_READ: Final = CommandRule(

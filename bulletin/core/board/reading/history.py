@@ -120,6 +120,7 @@ class UnreadPosts:
 
     :param mentions: maps those that are meant for the user to their threads' roots.
     :param silent: those that can't notify, which are blocked authors' announcements.
+    :param named: on request, those of ``mentions`` that have the user's name.
     """
 
     name: str
@@ -128,6 +129,7 @@ class UnreadPosts:
     ranges: Ranges
     mentions: Mapping[int, int]
     silent: frozenset[int] = frozenset()
+    named: tuple[int, ...] = ()
 
 
 @value

@@ -214,6 +214,7 @@ class UnreadState:
     :param bulk_deleted: the bulk-deleted ranges of those inboxes.
     :param groups: the channels that are group conversations, the most recent first.
     :param erased: the `PageQuery.receivers` of the conversation with erased users.
+    :param lists_named: whether to fill in `UnreadPosts.named`.
     """
 
     mentions: ForUser
@@ -224,6 +225,7 @@ class UnreadState:
     bulk_deleted: Mapping[str, Ranges] = attrs.field(eq=False)
     groups: tuple[UnreadChannel, ...] = attrs.field(eq=False)
     erased: Container[str] = attrs.field(default=(), eq=False)
+    lists_named: bool = False
 
 
 @value

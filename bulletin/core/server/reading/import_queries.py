@@ -1,6 +1,7 @@
 """Resolves the query in :mod:`bulletin.core.operations.imports`."""
 
-from bulletin.core.board.handlers.imports import imported_count
+from bulletin.core.board.gates import REVISION_OF_LEVEL
+from bulletin.core.board.handlers.imports import imported_count, unused_first_channel
 from bulletin.core.board.settings import ERASED, IMPORTED_CHANNEL, IMPORTED_USER
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.operations.imports import ImportProgress, ListImports
@@ -21,4 +22,5 @@ def _list_imports(board: StateMachine, _request: Request, query: ListImports) ->
             name for name, user in users.items() if user.verifier_hash == settings.users.verifier_hash(name)
         ),
         tuple(settings.get_all(ERASED)),
+        unused_first_channel(board, REVISION_OF_LEVEL[board.level]) or "",
     )

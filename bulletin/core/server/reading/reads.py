@@ -280,6 +280,8 @@ class Reads:
         if isinstance(page, PostCounts):
             return count_reply(self._board, reading.request, page)
         if isinstance(page, UnreadPage):
+            if reading.trusted:
+                return page
             return unread_reply(self._board, reading.request, self._readable(page, reading))
         if isinstance(page, ThreadPage):
             return thread_list(self._board, reading.query, page, self._decorate(page, reading))

@@ -78,14 +78,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
             raise forbidden(request)
         messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
         return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
-    viewer = viewer_of(board, user, channels=settings.roles.channels_of(user))
-    streams = board.streams.by_name
-    for_user = ForUser(
-        viewer,
-        following=_thread_values(board, FOLLOWING, user),
-        arrivals={streams[name].number: seq for name, seq in viewer.arrivals.items()},
-        webhook_channels={streams[name].number: name for name, _ in viewer.blocked_webhooks},
-    )
+    for_user = _selection_for(board, user)
     readable = board.settings.channels.readable_by(request.user)
     if isinstance(query, ListMentions):
         selection = attrs.evolve(for_user, with_roots=query.with_roots)
@@ -107,6 +100,17 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         uncounted_after=ranges,
     )
     return SearchQuery("", None, readable - muted, "", None, COUNTED_MAX, selection=selection)
+
+
+def _selection_for(board: StateMachine, user: str) -> ForUser:
+    viewer = viewer_of(board, user, channels=board.settings.roles.channels_of(user))
+    streams = board.streams.by_name
+    return ForUser(
+        viewer,
+        following=_thread_values(board, FOLLOWING, user),
+        arrivals={streams[name].number: seq for name, seq in viewer.arrivals.items()},
+        webhook_channels={streams[name].number: name for name, _ in viewer.blocked_webhooks},
+    )
 
 
 def _uncounted_ranges(
@@ -152,7 +156,20 @@ def _unread_state(
         {name: settings.posts.bulk_deleted(name) for name in inboxes},
         tuple(sorted(groups, key=lambda group: -streams[group.name].received)),
         erased_receivers(board, request, user),
+        lists_named=query.named,
     )
+
+
+def unread_posts_query(board: StateMachine, user: str, names: Iterable[str]) -> SearchQuery:
+    """Return the server's own query for a user's unread posts in some channels."""
+    positions, threads = _merge_positions(board, user, "")
+    streams = board.streams.by_name
+    joined = streams[user].position
+    channels = _unread_channels(board, (streams[name] for name in names), joined, positions, threads)
+    read = frozenset((*thread, seq) for thread, seq in threads.items())
+    mentions = attrs.evolve(_selection_for(board, user), thread_positions=read)
+    state = UnreadState(mentions, joined, tuple(channels), {}, {}, {}, ())
+    return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=state)
 
 
 def announcements_state(board: StateMachine, user: str, names: Iterable[str], sent: str) -> UnreadState:
@@ -255,7 +272,16 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         count += sum(not range_of(found.ranges, root) for root in marked)
         states.append(
             ConversationState(
-                found.name, found.read, found.generation, is_private, count, bounds, *mentions, alert, marked
+                found.name,
+                found.read,
+                found.generation,
+                is_private,
+                count,
+                bounds,
+                *mentions,
+                alert,
+                marked,
+                found.named,
             )
         )
     latest: Any = tuple(

@@ -5,14 +5,20 @@ from typing import Any, Final
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.command_rules import POST, Draft, Live, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
+from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
 from bulletin.core.board.handlers.marks import REACT
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.reports import REPORT_POST
-from bulletin.core.board.handlers.threads import FOLLOW, MARK_THREAD_UNREAD
-from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.reading.history import HistoryPage, PageQuery
+from bulletin.core.board.handlers.threads import (
+    FOLLOW,
+    MARK_THREAD_READ,
+    MARK_THREAD_UNREAD,
+    channels_near_eviction,
+)
+from bulletin.core.board.model import Post, StreamKind, post_key
+from bulletin.core.board.reading.history import HistoryPage, PageQuery, UnreadPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ReceivedSince
 from bulletin.core.errors import Code, Reason, Refusal
@@ -21,6 +27,7 @@ from bulletin.core.operations.people import DeleteRecent
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, UNGUESSABLE_LENGTH, Throttle
 from bulletin.core.server.features import Features, RequestContext
+from bulletin.core.server.reading.unread_queries import unread_posts_query
 from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
 
 SECRET_VALID_SECONDS: Final = 600.0
@@ -187,6 +194,30 @@ async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings
     )
 
 
+async def _find_unread_mentions(context: RequestContext, draft: Draft) -> Findings:
+    """Find how far a channel's read position may advance, if this command evicts a position in a thread."""
+    request, board = context.request, context.board
+    payload: Any = draft.payload
+    if REVISION_OF_LEVEL[board.level] < Gate.EVICTION_SPARES_MENTIONS:
+        return NO_FINDINGS
+    channels = channels_near_eviction(board.settings, request.user, post_key(draft.target, payload.root))
+    if not channels:
+        return NO_FINDINGS
+    last = {channel: board.last_seq(channel) for channel in channels}
+    query = unread_posts_query(board, request.user, sorted(channels))
+    page = await read_for_write(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
+    if not isinstance(page, UnreadPage) or page.is_incomplete:
+        return NO_FINDINGS
+    if sum(len(unread.mentions) for unread in page.conversations) >= query.limit:
+        return NO_FINDINGS  # The oldest mentions are missing.
+    return Findings(
+        posts=tuple(
+            (unread.name, min(unread.mentions) - 1 if unread.mentions else last[unread.name])
+            for unread in page.conversations
+        )
+    )
+
+
 class ReactionInspector:
     """Checks that the post exists, with one table read for a whole crowd's reactions to it."""
 
@@ -246,6 +277,7 @@ def register(features: Features) -> None:
     features.inspect(POST, _inspect_post)
     features.inspect(REPORT_POST, _copy_reported_post)
     features.inspect(FOLLOW, _inspect_thread)
+    features.inspect(MARK_THREAD_READ, _find_unread_mentions)
     features.inspect(MARK_THREAD_UNREAD, _inspect_thread)
     features.inspect(POST_ANONYMOUSLY, _inspect_reply, when=lambda draft: _replied_seq(draft) > 0)
     features.inspect(

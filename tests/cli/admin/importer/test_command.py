@@ -120,6 +120,15 @@ class WritingTests(ImportCase):
         self.imports(self.counting(), "--names", self.write("names.txt", "#turma = #antiga\n"))
         self.assertEqual((self.texts(channel="turma"), self.texts(channel="antiga")), ([], NUMBERS))
 
+    def test_unused_first_channel_takes_a_public_history_and_the_preview_says_so(self):
+        export = self.counting()
+        self.assert_refused("#geral = ", export, "--channel", "geral", "--private")
+        self.assertEqual(self.run_import(export, "--channel", "geral", "--dry-run"), 0)
+        self.assertIn("#geral", self.err)
+        for _ in range(2):
+            self.imports(export, "--channel", "geral")
+            self.assertEqual(self.texts(channel="geral"), NUMBERS)
+
     def test_message_beyond_the_limits_of_a_post_is_split(self):
         text = "é" * MESSAGE_BYTES_MAX
         uploads = {f"__uploads/F{number}/{number}.txt": b"" for number in range(21)}

@@ -181,6 +181,7 @@ TABLE = (
     Row("bots", {}, allow(OWNERS), "ajudante"),
     Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
     setting("robos_reservados", True, ADMINISTER),
+    setting("fixar_e_chamar", True, ADMINISTER),
     setting("provas_dias", 185, ADMINISTER),
     setting("data_confirmada", None, ADMINISTER),
     Row("sso", {}, ANYBODY),

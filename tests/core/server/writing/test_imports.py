@@ -1,5 +1,6 @@
 """Tests of the commands that import posts, and of what makes such posts history rather than news."""
 
+from tests.core.server.auth.test_webhooks import KEY
 from tests.core.server.push.test_push import PushCase
 
 HERE = {"channel": "turma", "source": "s"}
@@ -62,7 +63,30 @@ class ImportTests(PushCase):
         self.assertIn("erro", self.import_post(4))
         self.assertEqual(self.texts(channel="turma"), ["um", "dois", "três"])
 
+    def assert_name_in_use(self, channel, **fields):
+        reply = self.administer("import_channel", channel=channel, source="s", total=1, **fields)
+        self.assertEqual(reply.get("erro"), "nome_em_uso")
+
+    def test_only_the_first_channel_takes_an_import_and_only_a_public_one(self):
+        self.done("channel", channel="vazio")
+        self.assert_name_in_use("vazio")
+        self.assert_name_in_use("geral", private=True)
+        self.administer("set", channel="geral", setting="topico", value="nosso")
+        self.administer("import_channel", channel="geral", source="s", total=1, topic="antigo")
+        self.import_post(1, channel="geral")
+        self.assertEqual(self.texts(channel="geral"), ["oi"])
+        self.assertEqual(self.done("settings", channel="geral")["settings"]["topico"], "nosso")
+
+    def test_first_channel_takes_no_import_after_it_had_a_webhook(self):
+        self.administer("set", setting="administrador", which="ana", value=True)
+        here = {"channel": "geral", **self.ana}
+        webhook = self.done("create_webhook", name="alertas", key=KEY, **here)["webhook"]
+        self.assert_name_in_use("geral")
+        self.done("revoke_webhook", webhook=webhook, **here)
+        self.assert_name_in_use("geral")
+
     def test_import_takes_over_no_existing_name(self):
+        self.done("delete", **self.ana, channel="geral", seq=self.post("apagada", **self.ana))
         self.assertEqual(
             self.administer("import_channel", channel="geral", source="s", total=1)["erro"], "nome_em_uso"
         )

@@ -321,6 +321,47 @@ class PositionTests(ThreadCase):
         )
         self.assertEqual((shown["lido"], self.unread(self.bia)), ({"geral": 4}, [(6, [])]))
 
+    def test_eviction_stops_before_an_unread_mention(self):
+        self.patch(threads, "THREADS_PER_USER_MAX", 2)
+        roots = [self.say(self.dora, "@bia pergunta") for _ in range(6)]
+        unopened = roots.pop(1)
+        for root in roots[:4]:
+            self.read(self.bia, root, root)
+        self.assertEqual(self.settings(self.bia)["lido"], {"geral": unopened - 1})
+        self.assertIn(unopened, self.unread(self.bia)[0][1])
+        for root in (unopened, *roots[1:]):  # The evicted ones are unread again.
+            self.read(self.bia, root, root)
+        self.assertEqual(self.unread(self.bia)[0][1], [])
+
+
+class TeamTests(ThreadCase):
+    def permissions(self, channel):
+        shown = self.settings(self.bia, channel=channel)
+        return shown["pode_fixar"], shown["pode_todos"]
+
+    def test_members_pin_and_call_everybody_in_public_discussions_once_the_board_allows_it(self):
+        self.private_channel("chefia", "bia")
+        self.done("channel", **self.ana, channel="avisos", announcements=True)
+        self.change(self.ana, "finalidade", "equipe")
+        self.assertEqual(self.permissions("geral"), (False, False))
+        self.change(self.ana, "fixar_e_chamar", True)
+        self.done("pin", **self.bia, channel="geral", seq=self.say(self.bia, "@here almoço"))
+        self.assertEqual(self.listed("mentions", self.dora), ["@here almoço"])
+        for channel in ("chefia", "avisos"):
+            self.assertEqual(self.permissions(channel), (False, False))
+            seq = self.say(self.ana, "oi", channel)
+            self.refused("sem_permissao", "pin", **self.bia, channel=channel, seq=seq)
+
+    def test_mentions_by_name_are_told_apart_only_on_request(self):
+        root = self.say(self.bia, "pergunta")
+        self.say(self.ana, "@all oi")
+        self.say(self.ana, "sem nome", reply=root)
+        named = [self.say(self.ana, "@bia resposta", reply=root), self.say(self.ana, "@all e @bia")]
+        (plain,) = self.done("unread", **self.bia, final=True)["conversations"]
+        (asked,) = self.done("unread", **self.bia, final=True, named=True)["conversations"]
+        self.assertEqual((len(plain["mentions"]), "named" in plain), (4, False))
+        self.assertEqual(asked, plain | {"named": named})
+
 
 class PushTests(PushCase):
     def test_list_stops_the_push_of_a_first_post_unless_that_mentions_the_user(self):

@@ -13,6 +13,7 @@ type AccountSettings = {
   politica?: string;
   criar_canais?: string;
   robos_reservados?: boolean;
+  fixar_e_chamar?: boolean;
   contato?: string;
   administrador?: boolean;
   /** Whether the user's join links may create accounts. */

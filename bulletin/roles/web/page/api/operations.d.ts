@@ -819,7 +819,8 @@ declare namespace Requests {
     & May<'privadas' | 'private', boolean>
     & May<'descontadas' | 'uncounted', boolean>
     & May<'final', boolean>
-    & May<'posicoes' | 'positions', string>;
+    & May<'posicoes' | 'positions', string>
+    & May<'nominais' | 'named', boolean>;
   type Updates =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
@@ -1002,6 +1003,7 @@ declare namespace Replies {
     roots?: number[];
     alert?: number;
     marked?: number[];
+    named?: number[];
   }
   interface Delivery {
     events: BoardEvent[];
@@ -1089,6 +1091,8 @@ declare namespace Replies {
     locked: string[];
     eliminados?: string[];
     erased?: string[];
+    sem_uso?: string;
+    unused?: string;
   }
   interface Link {
     id: string;
@@ -1653,6 +1657,7 @@ type SettingName =
   | 'robos_reservados'
   | 'contato'
   | 'aprovado'
+  | 'fixar_e_chamar'
   | 'convite'
   | 'administrador'
   | 'banido'
