@@ -149,7 +149,6 @@ class ListLockouts(Write):
     It changes nothing. It is a `Write` so that it goes to the leader, which checks all passwords.
     """
 
-    user: Annotated[str, OPTIONAL_USER] = ""
+    changes_nothing = True
 
-    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
-        return []
+    user: Annotated[str, OPTIONAL_USER] = ""

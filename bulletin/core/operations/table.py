@@ -124,6 +124,9 @@ class BaseRequest:
 class Write(BaseRequest):
     """Base class of the requests that change the board."""
 
+    changes_nothing: ClassVar[bool] = False
+    """Whether it is a `Write` only so that it goes to the leader. A full disk doesn't refuse it."""
+
     user: str
 
     def draft(self) -> Draft | None:

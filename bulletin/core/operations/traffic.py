@@ -1,9 +1,7 @@
 """The operation that names the busiest accounts."""
 
-from collections.abc import Iterable
 from typing import Annotated, Final
 
-from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import budgets
@@ -57,7 +55,6 @@ class ListBusiest(Write):
     It changes nothing. It is a `Write` so that it goes to the leader, the only server that sees all writes.
     """
 
-    user: Annotated[str, OPTIONAL_USER] = ""
+    changes_nothing = True
 
-    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
-        return []
+    user: Annotated[str, OPTIONAL_USER] = ""

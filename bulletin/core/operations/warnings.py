@@ -1,9 +1,7 @@
 """The operation that tells administrators what the board needs help with."""
 
-from collections.abc import Iterable
 from typing import Annotated
 
-from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.text import validation
 from bulletin.core.operations import budgets
 from bulletin.core.operations.people_replies import objects_field
@@ -44,7 +42,6 @@ class ListWarnings(Write):
     It changes nothing. It is a `Write` so that it goes to the leader, the only server that sends mail.
     """
 
-    user: Annotated[str, OPTIONAL_USER] = ""
+    changes_nothing = True
 
-    def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
-        return []
+    user: Annotated[str, OPTIONAL_USER] = ""

@@ -209,6 +209,7 @@ class RequestRouter:
         elif (
             disk.is_full
             and isinstance(operation, Write)
+            and not operation.changes_nothing
             and not replica.try_leadership_transfer(now)
             and not disk.has_reserve(
                 reserve_share(request, replica.board.settings, self._requests.board_time(now))

@@ -66,6 +66,13 @@ class WarningTests(AccountsTestCase):
             self.cluster.leader.core.update_disk_space(free * MIB, MIB)
             self.assertEqual("disk_space" in self.warnings_after(0), is_low, free)
 
+    def test_disk_without_a_reserve_hides_no_other_warning(self):
+        (self.data / STATUS_FILE).write_text('{"failed": 1}')
+        self.cluster.leader.core.update_disk_space(1, MIB)
+        self.assertEqual(set(self.warnings_after(0)), {"disk_full", "backup_failed"})
+        self.assertEqual(self.administer("lockouts")["accounts"], [])
+        self.assertIn("accounts", self.administer("busiest"))
+
     def test_backup_that_fell_due_during_a_pause_gets_time_to_run(self):
         self.patch(warning_checks, "CLOCK_STABLE_SECONDS", 3.0)
         (self.data / STATUS_FILE).write_text(json.dumps({"due": self.cluster.now.wall + DAY}))
