@@ -1091,6 +1091,7 @@ class Subject(Enum):
     RECEIVER = ("destinatario", "O nome do destinatário", "The recipient's name")
     CHANNEL = ("canal", "O nome do canal", "The channel's name")
     FILE = ("arquivo", "O nome do arquivo", "The file's name")
+    DESCRIPTION = ("descricao", "A descrição do arquivo", "The file's description")
     DEVICE = ("aparelho", "O nome do aparelho", "The device's name")
     PASSWORD = ("senha", "A senha", "The password")
     INVITE = ("convite", "O código de convite", "The invitation code")
