@@ -15,6 +15,17 @@ FAIL_ONCE = """
         return Promise.reject(new TypeError('offline'));
     };
 """
+HOLD_WRITES = """
+    const original = window.fetch;
+    const { promise, resolve } = Promise.withResolvers();
+    window.fetch = async (url, options) => {
+        if (`${url}`.endsWith('api/set')) {
+            window.release = resolve;
+            await promise;
+        }
+        return original(url, options);
+    };
+"""
 
 
 class ClassesTests(SchoolCase):
@@ -160,6 +171,25 @@ class ClassesTests(SchoolCase):
             [roles[name] for name in ("Docentes", "Feira", "Física 7A", "Física 7B")],
             ["member", "moderator", "owner", "owner"],
         )
+
+    def test_back_closes_one_dialog_at_a_time_and_stops_a_batch(self):
+        head = self.head
+        head.log_in_with_password(PASSWORD)
+        head.menu_entry("#open-people").click()
+        click(head, "#tab-classes", "#tick-all", "#archive-classes")
+        place = head.run("return location.hash")
+        head.run(HOLD_WRITES)
+        head.confirm()
+        head.expect(lambda: head.run("return Boolean(window.release)")).to_be_true()
+        self.check_screen(head, "running-batch")
+        head.driver.back()
+        head.wait_until_gone("#question[open]")
+        head.run("release()")
+        head.expect_text("#class-status").to_contain("interrompeu")
+        self.assertEqual(sum(self.spaces("archived").values()), 1)
+        head.driver.back()
+        head.wait_until_gone("dialog[open]")
+        head.expect(lambda: head.run("return location.hash")).to_remain(place)
 
     def test_class_without_a_teacher_returns_with_a_warning(self):
         head = self.head

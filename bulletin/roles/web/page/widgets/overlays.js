@@ -1,10 +1,12 @@
 // @ts-check
-// Dialogs, menus and the drawer on a phone: Back closes the topmost, and all of them stay above the keyboard.
+// Dialogs, and a phone's menus and drawer: Back closes the topmost, and all of them stay above the keyboard.
 //
 // Opening one adds an entry to the history. Closing it otherwise leaves that entry, because going back would
 // race with a navigation. Back and Forward skip such an entry later.
 
-const OVERLAYS = 'dialog[open], #curtain:not([hidden]), #me[aria-expanded=true]';
+const ON_PHONE = 'dialog[open], #curtain:not([hidden]), #me[aria-expanded=true]';
+// Beside a panel, the user moves between conversations, and Back must retrace those steps.
+const ON_DESKTOP = 'dialog[open]:not(.beside)';
 
 function closeOnBack() {
   const isPhone = matchMedia('(max-width: 48rem), (pointer: coarse)');
@@ -14,10 +16,11 @@ function closeOnBack() {
   let state = history.state;
   let address = location.href; // the page may have replaced it since the pair was made
   const update = () => {
-    const now = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(OVERLAYS));
-    open = [...new Set([...open, ...now])].filter((each) => each.isConnected && each.matches(OVERLAYS));
+    const overlays = isPhone.matches ? ON_PHONE : ON_DESKTOP;
+    const now = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(overlays));
+    open = [...new Set([...open, ...now])].filter((each) => each.isConnected && each.matches(overlays));
     address = location.href;
-    if (!open.length || !isPhone.matches || history.state?.above) return;
+    if (!open.length || history.state?.above) return;
     const from = history.state?.from; // see navigation.js
     state = { from, above: Date.now() };
     history.replaceState({ from, below: state.above }, '');

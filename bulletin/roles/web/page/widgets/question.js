@@ -16,10 +16,12 @@ export function reason(error) {
  * `fields` are properties of inputs, each with a label. send(...values) is called for the answer. If it throws because the board refuses,
  * the dialog stays and says why. `user` is for password managers. `details` come after the help.
  * Without `send`, it is a notice, which has no Cancel. `isDestructive` makes the button red.
+ * `busyCancel` is the label of Cancel while `send` runs. It is Close by default, since a request can't be called back.
  */
 export function question({ title, help = /** @type {string | Node} */ (''), user = '',
   details = /** @type {HTMLElement[]} */ ([]), fields = /** @type {object[]} */ ([]), button,
-  send = /** @type {Function | null} */ (null), focusesCancel = false, isDestructive = false }) {
+  send = /** @type {Function | null} */ (null), focusesCancel = false, isDestructive = false,
+  busyCancel = say('close') }) {
   const dialog = find('question');
   const problem = element('p', { className: 'error', role: 'alert' });
   const inputs = fields.map(({ label, ...properties }) => element('input', { required: true, dir: 'auto', ...properties }));
@@ -37,7 +39,7 @@ export function question({ title, help = /** @type {string | Node} */ (''), user
   form.onsubmit = async (event) => {
     event.preventDefault();
     answer.disabled = true;
-    cancel.textContent = say('close'); // a request can't be called back
+    cancel.textContent = busyCancel;
     problem.textContent = '';
     try {
       await send?.(...inputs.map((input) => input.value));

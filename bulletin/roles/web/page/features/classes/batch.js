@@ -28,6 +28,7 @@ export const preview = (spaces, describe = () => []) =>
 /**
  * Changes one space at a time, so that other people's posts wait for at most one.
  * A refusal doesn't hold up the other spaces, but is thrown at the end. An outage is thrown at once.
+ * Closing the dialog of `progress` stops the batch before the next space.
  * @param {Replies.Space[]} spaces
  * @param {(space: Replies.Space) => Promise<unknown>} change
  * @param {HTMLProgressElement} progress
@@ -36,6 +37,7 @@ export async function changeEach(spaces, change, progress) {
   const refusals = [];
   Object.assign(progress, { hidden: false, value: 0, max: 100 });
   for (const [index, space] of spaces.entries()) {
+    if (!progress.closest('dialog[open]')) throw new Refused({ description: say('stopped') });
     try {
       await change(space);
     } catch (error) {
@@ -70,7 +72,7 @@ export function askToRun(list, texts, run) {
       for (const each of details) each.inert = false;
     }
   };
-  question({ ...texts, details: [...details, progress], send, focusesCancel: true });
+  question({ ...texts, details: [...details, progress], send, focusesCancel: true, busyCancel: say('stop') });
 }
 
 /**
