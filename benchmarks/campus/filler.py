@@ -41,9 +41,9 @@ from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.spaces import CreateSpace
 from bulletin.core.operations.table import Write
 from bulletin.core.operations.threads import MarkThread
-from bulletin.core.server.auth.passwords import SALT_BYTES, verifier_of
+from bulletin.core.server.auth.passwords import ARGON2ID, SALT_BYTES, verifier_of
 from bulletin.core.store.records import post_key
-from bulletin.roles.server.service import derive_key
+from bulletin.roles.server.password_hashing import derive_key
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY, DATABASE_FILE, SEARCH_INDEX_FILE
@@ -110,7 +110,7 @@ class CampusFiller(DatabaseFiller):
         self.post_keys: list[int] = []
         self._ids = count()
         self._time = time.time() - (180 * population.semesters - 170) * _DAY
-        salt = os.urandom(SALT_BYTES)
+        salt = ARGON2ID + os.urandom(SALT_BYTES)
         self._verifier = verifier_of(salt, derive_key(population.password.encode(), salt))
 
     def _propose(self, user, draft, findings=NO_FINDINGS, auth=AuthMethod.TOKEN) -> None:

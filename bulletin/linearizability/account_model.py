@@ -498,6 +498,8 @@ class Accounts:
         elif verifier is None and not (is_admitted or self._is_invited(new_token.invite, time)):
             return Code.WRONG_INVITE
         self._add_token(user, new_token, time)
+        if new_token.rehashed_verifier:
+            self.values["senha", user, ""] = new_token.rehashed_verifier
         return None
 
     def may_claim_name(self, user: str, invite: str) -> bool:

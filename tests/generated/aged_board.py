@@ -6,7 +6,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
-from bulletin.roles.server.service import derive_key
+from bulletin.roles.server.password_hashing import derive_key
 from bulletin.storage.recovery.backup import back_up
 from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard
 from tests.generated.restoring import save_disk

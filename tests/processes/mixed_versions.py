@@ -67,12 +67,23 @@ class Workload(SampleUsers):
     def __init__(self, board, administer, folder, level=PREVIOUS_LEVEL):
         super().__init__(board)
         self.administer, self.folder, self.level, self.rounds = administer, folder, level, 0
+        self._accounts = ["ana"]
         for user in ("ana", "bia", ADMINISTRATOR):
             self.log_in(user)
         administer("user", ADMINISTRATOR, "admin")
 
     def log_in(self, user):
         self.notes["tokens"][user] = self.call(user, "login", password=PASSWORD)["token"]
+
+    def check_passwords(self):
+        """Create an account, then check that every such account's password and first token still work."""
+        self._accounts.append(f"conta-{len(self._accounts)}")
+        self.log_in(self._accounts[-1])
+        for user in self._accounts:
+            for _ in range(2):  # The first login may replace the verifier.
+                assert self.call(None, "login", user=user, password=PASSWORD)["token"]
+            assert self.call(None, "login", user=user, password="wrong")["erro"] == "senha_errada"
+            assert self.call(user, "login")["status"] == "sucesso"
 
     def write_every_kind(self):
         self.rounds += 1

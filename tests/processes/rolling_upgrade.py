@@ -203,6 +203,7 @@ class Operator:
         first = len(self.site.acknowledged_at)
         yield
         self.workload.write_every_kind()
+        self.workload.check_passwords()
 
         def equal_tables():
             tables = [read_tables(server_directory(machine)) for machine in self.machines]

@@ -34,7 +34,9 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {}
+LOG_ADDITIONS = {
+    "1.rehashed_verifier": "a login sets it only from level 24",
+}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 
@@ -90,6 +92,7 @@ class RollingUpgradeTests(SynchronousTestCase):
 
         def write_and_compare(level):
             workload.write_every_kind()
+            workload.check_passwords()
             until(
                 lambda: (
                     (tables := read_tables(board.data(one))) == read_tables(board.data(two))

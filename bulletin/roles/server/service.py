@@ -1,7 +1,6 @@
 """The Twisted service that runs one server."""
 
 import contextlib
-import hashlib
 import shutil
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -39,6 +38,7 @@ from bulletin.roles.server.configured_settings import ConfiguredSettings
 from bulletin.roles.server.key_fetcher import KeyFetcher
 from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
+from bulletin.roles.server.password_hashing import derive_key, require_argon2id
 from bulletin.roles.server.push_gateway import WebPushGateway
 from bulletin.roles.server.self_check import SelfCheck
 from bulletin.roles.server.sockets import ServerSockets
@@ -84,17 +84,6 @@ TRACE_HINTS: Final = 20
 """How often a server with ``--data-pool`` mentions ``--trace``: ``docker attach`` shows no earlier output."""
 
 _log = Logger()
-
-
-def derive_key(password: bytes, salt: bytes) -> bytes:
-    """Derive a key from a password with scrypt, which takes about 0.1 s and 32 MiB.
-
-    OWASP recommends p=3, which would make guessing three times slower, but every login too. With p=1, a class
-    of forty can log in at once within a few seconds on two cores.
-
-    Changing the parameters would invalidate all stored passwords.
-    """
-    return hashlib.scrypt(password, salt=salt, n=2**15, r=8, p=1, maxmem=64 * MIB, dklen=64)
 
 
 def _warn(note: str) -> None:
@@ -178,6 +167,7 @@ class ServerRole(Role):
 
     def open(self) -> None:
         """Open the store, then the sockets. If the disk is too full for that, retry periodically."""
+        require_argon2id()
         try:
             store = self._make_store(self._call_from_thread, self._disk_failed)
             opened = store.open()

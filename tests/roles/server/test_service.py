@@ -4,6 +4,7 @@ from concurrent.futures import Executor, Future
 from random import Random
 
 import msgpack
+from cryptography.exceptions import UnsupportedAlgorithm
 from twisted.internet.task import Clock
 from twisted.logger import capturedLogs
 from twisted.trial.unittest import SynchronousTestCase
@@ -36,7 +37,7 @@ from bulletin.core.wire.reference import (
     ReferenceMessage,
 )
 from bulletin.monitoring.health import Health
-from bulletin.roles.server import Options, service
+from bulletin.roles.server import Options, password_hashing, service
 from bulletin.roles.server.service import DISK_CHECK_INTERVAL_SECONDS, ServerRole
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
@@ -432,6 +433,16 @@ class ServiceTests(SynchronousTestCase):
     @staticmethod
     def raise_disk_full(_store):
         raise StoreFull("The disk is full: free 18 MiB there.")
+
+    def test_server_without_argon2id_refuses_to_start(self):
+        def unsupported(*_arguments, **_options):
+            raise UnsupportedAlgorithm("This version of OpenSSL does not support argon2id")
+
+        self.patch(password_hashing, "Argon2id", unsupported)
+        error = self.assertRaises(StartError, self.make_server("alfa").startService)
+        self.assertIn("Argon2id", str(error))
+        self.assertEqual(self.stderr, [str(error)])
+        self.reactor.pump([0, 0])
 
     def test_data_directory_of_another_server_is_refused(self):
         self.become_ready()

@@ -19,7 +19,7 @@ from bulletin.core.operations.imports import ImportChannel, ImportPost, ImportUs
 from bulletin.core.operations.replies import Result
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import Write
-from bulletin.core.server.auth.passwords import SALT_BYTES, verifier_of
+from bulletin.core.server.auth.passwords import SALT_BYTES, SCRYPT, verifier_of
 from bulletin.i18n import UserError
 from bulletin.runtime.media_types import guess_media_type
 
@@ -51,7 +51,9 @@ class Writer:
     async def _create_users(self) -> None:
         plan, target = self._plan, self._target
         await self.require(
-            ImportUser(author.name, plan.export, verifier_of(token_bytes(SALT_BYTES), token_bytes(32)))
+            ImportUser(
+                author.name, plan.export, verifier_of(SCRYPT + token_bytes(SALT_BYTES), token_bytes(32))
+            )
             for author in target.new_authors(plan)
         )
         named = {name for name, person in target.people.items() if person.display_name}

@@ -148,6 +148,7 @@ class NewToken(Payload):
     :param request: identifies the request that uses the link, and its retries.
     :param setup: with a setup link, the board's name, its policy, its first channel and, optionally, its channel policy.
     :param has_fixed_expiry: whether the client chose the token's lifetime, which rules out renewals.
+    :param rehashed_verifier: a stronger verifier of the unchanged password, or empty. It revokes nothing.
     """
 
     checked_verifier_hash: bytes
@@ -160,6 +161,7 @@ class NewToken(Payload):
     request: bytes = b""
     setup: tuple[str, ...] | list[str] = ()
     has_fixed_expiry: bool = False
+    rehashed_verifier: bytes = b""
 
 
 def _check_user_name(board: BoardState, actor: Actor, _command: Command, _new_token: object) -> None:
@@ -247,6 +249,9 @@ def _issue_token(
     if link is not None:
         _use_link(settings, actor, new_token, link)
     _store_token(settings, actor, new_token)
+    # An administrator's login skips the comparison above, and must not undo a password change either.
+    if new_token.rehashed_verifier and new_token.checked_verifier_hash == settings.users.verifier_hash(user):
+        settings.set(PASSWORD, user, "", new_token.rehashed_verifier)
     if new_token.verifier and (is_administrator or link is not None):
         _undo_intrusion(settings, actor, is_by_mail=new_token.link in settings.get_all(MAILED_LINK, user))
     if is_administrator and new_token.verifier:

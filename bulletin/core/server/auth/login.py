@@ -29,7 +29,9 @@ from bulletin.core.operations.texts import normalize_secret
 from bulletin.core.server.auth.invitation_codes import looks_generated
 from bulletin.core.server.auth.passwords import (
     SALT_BYTES,
+    SCRYPT,
     device_key_of,
+    function_of_level,
     is_device_key,
     matches_verifier,
     salt_of,
@@ -78,7 +80,7 @@ class PasswordLogins:
         except Refusal as refusal:
             if refusal.code is not Code.NOT_AUTHORIZED or login.password is None:
                 raise
-        return await self._try_log_in(request, login, board)  # The password was changed concurrently.
+        return await self._try_log_in(request, login, board)  # The verifier was replaced concurrently.
 
     async def use_link(self, context: RequestContext, operation: ResetPassword | SetUp) -> Result:
         """Log in with a setup or reset link."""
@@ -145,6 +147,7 @@ class PasswordLogins:
                 raise refusal
         verifier, known = settings.get(PASSWORD, user), settings.users.verifier_hash(user)
         new_password, key = login.new or login.password, b""
+        function, rehashed_password = function_of_level(board.level), None
         lane = LoginLane.KNOWN_DEVICE if is_local or link_fields else LoginLane.NEW_ACCOUNT
         if is_reset:
             # A user who forgot the password may be locked out by wrong guesses.
@@ -153,11 +156,15 @@ class PasswordLogins:
             device = self._known_device(request, login, verifier, board)
             lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
             key, new_password = await self._check_password(request, login, verifier, device, lane)
+            if login.new is None and verifier.startswith(SCRYPT) and function != SCRYPT:
+                rehashed_password = login.password
         new_verifier = b""
-        if new_password is not None:
+        if (password := new_password or rehashed_password) is not None:
             # A retried login gets the same salt, and therefore the key that is already cached.
-            salt = blake2b(user.encode() + known, key=self._salt_key, digest_size=SALT_BYTES).digest()
-            key = await Derive(normalize_secret(new_password), salt, lane)
+            unique = blake2b(user.encode() + known, key=self._salt_key, digest_size=SALT_BYTES).digest()
+            salt = function + unique
+            # The token derives from the new key, because a retry may find only the new verifier.
+            key = await Derive(normalize_secret(password), salt, lane)
             new_verifier = verifier_of(salt, key)
         now = self._now()
         time = self._time.read(now)
@@ -166,12 +173,13 @@ class PasswordLogins:
         token = token_of(key, request.retry_id, login.device, days, time)
         new_token = NewToken(
             known,
-            new_verifier,
+            b"" if rehashed_password else new_verifier,
             token_id(token),
             login.device,
             expires_at,
             invite_hash_for(login.invite, board),
             has_fixed_expiry=login.days is not None and board.level >= RENEWAL_LEVEL,
+            rehashed_verifier=new_verifier if rehashed_password else b"",
             **link_fields,
         )
         # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.

@@ -1,8 +1,9 @@
 """Verifies passwords, and derives tokens and device keys.
 
 A memory-hard function derives a *key* from a password and a salt. That takes about 0.1 s, so it runs in
-threads outside the core. The board stores a *verifier*: a version byte, the salt, and the first half of the
-key. The second half is never stored, and tokens are derived from it.
+threads outside the core. As in crypt(3), the salt begins with a byte that names the function. The board stores
+a *verifier*: the salt, and the first half of the key. The second half is never stored, and tokens are derived
+from it.
 """
 
 import unicodedata
@@ -21,7 +22,10 @@ TOKEN_BYTES: Final = 24
 
 _DEVICE_ID_LENGTH: Final = 16
 
-_VERSION: Final = b"\1"
+SCRYPT: Final = b"\1"
+ARGON2ID: Final = b"\2"
+
+ARGON2ID_LEVEL: Final = 24
 
 DeriveKey = Callable[[bytes, bytes, Callable[[bytes | None], object]], object]
 """Takes a password, a salt and a callback. The callback later receives the key, or None if the derivation failed."""
@@ -37,12 +41,17 @@ def stored_forms(secret: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys((normalize_secret(secret), secret, unicodedata.normalize("NFD", secret))))
 
 
+def function_of_level(level: int) -> bytes:
+    """Return the first byte of new salts. Below `ARGON2ID_LEVEL`, a server may know only scrypt."""
+    return ARGON2ID if level >= ARGON2ID_LEVEL else SCRYPT
+
+
 def verifier_of(salt: bytes, key: bytes) -> bytes:
-    return _VERSION + salt + key[: len(key) // 2]
+    return salt + key[: len(key) // 2]
 
 
 def salt_of(verifier: bytes) -> bytes:
-    return verifier[1 : 1 + SALT_BYTES]
+    return verifier[: 1 + SALT_BYTES]
 
 
 def matches_verifier(verifier: bytes, key: bytes) -> bool:
