@@ -119,6 +119,17 @@ _LIMITS: Final = _SIZES | _SHARES | _CAPACITY
 """The setting and the description of each option of ``limits``."""
 
 
+async def _keep_teacher_quota(admin: Admin, of_teachers: int, of_others: int) -> None:
+    """Restore the teachers' larger quota, which follows the accounts' once only that one is set.
+
+    The parameters are the quotas before the change.
+    """
+    if of_teachers > of_others and (await fetch_settings(admin))[TEACHER_QUOTA] < of_teachers:
+        await send_request(admin, SetSetting("", TEACHER_QUOTA, "", "", of_teachers))
+        message = N_("Teachers and administrators keep their {size}. To change that, use --teacher-space.")
+        admin.show.notice(message, size=f"{of_teachers / MIB:g} MiB")
+
+
 @command(
     "limits",
     N_(
@@ -143,10 +154,13 @@ async def limits(
     for user, value in ((exempt, True), (unexempt, None)):
         if user is not None:
             await send_request(admin, SetSetting("", RATE_EXEMPT, "", user, value))
+    before = await fetch_settings(admin)
     for name, (setting, _) in _LIMITS.items():
         limit = given[name.replace("-", "_")]
         if limit is not None:
             await send_request(admin, SetSetting("", setting, "", "", limit))
+    if given["account_space"] and not given["teacher_space"]:
+        await _keep_teacher_quota(admin, before.get(TEACHER_QUOTA, 0), before.get(USER_QUOTA, 0))
     current = await fetch_settings(admin)
     # A server of an earlier version has no shares.
     known = {name: current[setting] for name, (setting, _) in _LIMITS.items() if setting in current}

@@ -296,6 +296,21 @@ class AdminCommandTests(SynchronousTestCase):
         _, (after,) = self.admin("limits", "--file-max", "500M", "--open-space=2gib", "--board-groups=200")
         self.assertEqual(after, before | {"file_max": 500 << 20, "open_space": 2 << 30, "board_groups": 200})
 
+    def quotas(self, *words):
+        _, (limits,) = self.admin("limits", *words)
+        return limits["account_space"] >> 30, limits["teacher_space"] >> 30
+
+    def test_account_quota_does_not_lower_the_teachers(self):
+        self.admin("purpose", "school")
+        self.assertEqual(self.quotas(), (1, 16))
+        self.assertEqual(self.quotas("--account-space", "2G"), (2, 16))
+        self.assertEqual(self.quotas("--account-space", "3G", "--teacher-space", "4G"), (3, 4))
+
+    def test_teachers_without_a_larger_quota_follow_the_account_quota(self):
+        self.admin("purpose", "school")
+        self.assertEqual(self.quotas("--account-space", "20G"), (20, 20))
+        self.assertEqual(self.quotas("--account-space", "2G"), (2, 2))
+
     def test_audit_log_lists_administrator_and_moderator_actions(self):
         self.assertEqual(self.admin("log"), (0, []))
         token = self.assert_succeeds("login", user="ana", password="segredo")["token"]
