@@ -28,9 +28,11 @@ def options(columns="", words=""):
     return COLUMNS.parse(columns) if columns else {}, WORDS.parse(words) if words else Words()
 
 
-def leavers(text, erases=True, ignored="", labels=(), **given):
+def leavers(text, erases=True, ignored="", labels=(), lines=(), **given):
     ignored = HEADINGS.parse(ignored)
-    return read_leavers(text, USERS, *options(**given), erases=erases, ignored=ignored, labels=labels).names
+    return read_leavers(
+        text, USERS, *options(**given), erases=erases, ignored=ignored, skipped_lines=lines, labels=labels
+    ).names
 
 
 def enrolled(text, **given):
@@ -152,6 +154,15 @@ class TableTests(SynchronousTestCase):
         ):
             self.assertEqual(chosen("user,{}\nana,{}\nbia,{}".format(heading, *codes)), expected, codes)
 
+    def test_last_row_that_counts_the_others_is_a_footer(self):
+        table = "space,user,role\n7A,ana,teacher\n7A,bia,student\n7B,bia,student\n7B,eva,student\n"
+        for footer in "Total,4", "Total,3 alunos,", "Total,,4", ",4", "Total de linhas: 4", "Total,Total,4":
+            read = EnrolmentReader().read(table + footer)
+            self.assertEqual((len(read.rows), read.footers), (4, ["6"]), footer)
+        for row in "8A,zeca", "Arte,20239999", "Arte,40", "Arte,4,student", "7B,4":
+            self.assertEqual(len(enrolled(table + row)), 5, row)
+        self.assertEqual(enrolled("space,user,role\nArte,1\nArte,3\nCoro,2"), ["1", "3", "2"])
+
     def test_del_of_moodle_means_leaving_one_class(self):
         for heading in "operation", "Ação", "status", "User status":
             text = f"{heading},role,user,course\nadd,student,ana,7A\ndel,student,bia,7A"
@@ -238,6 +249,44 @@ class LeaverTests(SynchronousTestCase):
             self.assertRaises(UserError, leavers, header + rows.format("Formado", status))
         for header in headers[:2]:
             self.assertEqual(leavers(header + rows.format("Formada", "Jubilado")), ["20231001", "20231002"])
+
+    def test_status_in_only_some_cells_of_another_column_is_refused(self):
+        rows = "20231001\t{}\n20231002\t8A\n20231003\t8B"
+        for header, cell in product(
+            ("Matrícula\tTurma\n", "Matrícula\tNome\n", ""),
+            ("Formado", "Concluído", "Cursando", "9A (transferida)", "Formado em 2026"),
+        ):
+            text = header + rows.format(cell)
+            self.assertIn("--ignore-columns", str(self.assertRaises(UserError, leavers, text)), text)
+            self.assertEqual(len(leavers(text, ignored="2")), 3)
+        for cell in "Maria del Carmen", "Active Learning":
+            self.assertEqual(len(leavers("user\tTurma\n" + rows.format(cell), labels={"Active Learning"})), 3)
+
+    def test_accounts_below_a_line_that_is_no_person_are_refused(self):
+        for template, lines in (
+            (
+                "Matrícula;Nome\n20231001;Aluna Um\n{}\n20231002;Aluno Dois",
+                ("REPROVADOS - NÃO APAGAR;", ";NÃO APAGAR", "Ficam;Ficam", "8º ano;ficam", "---;---"),
+            ),
+            ("user;Situação\nana;Formada\n{}\nbia;Formada", ("Ficam", "Ainda não;", ";Conferir")),
+            ("Formandos\n20231001\n{}\n20231002", ("Ficam", "8B", "2027", "20231003 fica")),
+            ("\nana\n{}\nbia", ("Estes ficam", "REPROVADOS", "ficam:", "-----", "# ficam", "ativo")),
+        ):
+            for text, erases in product(map(template.format, lines), (True, False)):
+                self.assertIn(
+                    "--skip-lines 3", str(self.assertRaises(UserError, leavers, text, erases)), text
+                )
+                self.assertEqual(sum(name in USERS for name in leavers(text, erases, lines={3})), 2)
+
+    def test_leaver_without_an_account_or_a_title_or_a_total_is_no_interruption(self):
+        for text in (
+            "20231001\n20239999\n2023999-X\n20231002",
+            "ana\nzeca.reis2\nZeca\nd'avila\nbia",
+            "Formandos de 2026:\nana\nbia\nTotal: 2",
+            "Matrícula;Nome\n20231001;Aluna Um\n20239999;\n;Zeca dos Reis\n20231002;Aluno Dois\nTotal;3",
+            "user;Nome;Turma\nzeca;Zeca Reis;7A\nana;Aluna Um;7A\n;RUI REIS;7A\nbia;Aluno Dois;7B",
+        ):
+            self.assertEqual(sum(name in USERS for name in leavers(text)), 2, text)
 
     def test_table_that_is_not_understood_is_refused(self):
         for text in (

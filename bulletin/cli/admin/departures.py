@@ -117,6 +117,7 @@ async def remove_or_erase_listed(
     words: Words,
     *,
     ignored: Collection[str],
+    skipped_lines: Collection[int],
     erases: bool,
     keep_webhooks: bool,
     **flags: bool,
@@ -130,7 +131,14 @@ async def remove_or_erase_listed(
     spellings = {name for each in accounts for name in _spellings(each)}
     labels = {_as_cell(cell) for each in accounts for cell in (each.latest_space, each.person.display_name)}
     names, columns = read_leavers(
-        text, spellings, named, words, erases=erases, ignored=ignored, labels=labels
+        text,
+        spellings,
+        named,
+        words,
+        erases=erases,
+        ignored=ignored,
+        skipped_lines=skipped_lines,
+        labels=labels,
     )
     if columns.used:
         show.line(describe_columns(show, columns))

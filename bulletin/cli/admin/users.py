@@ -10,7 +10,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_people_pages, fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import export_user
-from bulletin.cli.lists.options import COLUMNS, HEADINGS, WORDS, Words
+from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Action, Argument, command
@@ -78,7 +78,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
     return True if action == "remove" else None
 
 
-_LIST_OPTIONS: Final = "names-from", "columns", "ignore-columns", "map", "dry-run", "yes"
+_LIST_OPTIONS: Final = "names-from", "columns", "ignore-columns", "skip-lines", "map", "dry-run", "yes"
 _ACTIONS: Final = (
     Action("reset", N_("print a link with which the user chooses a new password")),
     Action("password", N_("set a random password")),
@@ -122,6 +122,7 @@ _ACTIONS: Final = (
         Option("names-from", TEXT, N_("remove or erase the people in this file, instead of NAME")),
         Option("columns", COLUMNS, N_("with --names-from: the headings, as in user=Login,status=Phase")),
         Option("ignore-columns", HEADINGS, N_("with --names-from: the columns that don't say who is meant")),
+        Option("skip-lines", LINES, N_("with --names-from: the numbers of the lines to skip, as in 3,17")),
         Option("map", WORDS, N_("with --names-from: what other statuses mean, as in G=left-school")),
         Option("dry-run", FLAG, N_("with --names-from: only show the people")),
         Option("latest-space", FLAG, N_("list everybody with their latest space, to help write that file")),
@@ -136,6 +137,7 @@ async def users(
     *,
     names_from: str | None,
     ignore_columns: set[str] | None,
+    skip_lines: set[int] | None,
     latest_space: bool,
     dry_run: bool,
     **options: Any,
@@ -157,6 +159,7 @@ async def users(
             columns,
             words,
             ignored=ignore_columns or (),
+            skipped_lines=skip_lines or (),
             erases=name == "erase",
             yes=options["yes"],
             dry_run=dry_run,

@@ -5,9 +5,10 @@ from collections import Counter
 from collections.abc import Container, Sequence
 from typing import Final
 
+from bulletin.core.board.text.name_words import words_of
 from bulletin.core.class_lists.headings import Column, Header
 from bulletin.core.class_lists.rows import keyword
-from bulletin.core.class_lists.status import is_likely_status
+from bulletin.core.class_lists.status import Status, is_likely_status, meaning
 
 _KINDS: Final = {
     *(Column.NAME, Column.SURNAME, Column.EMAIL),
@@ -31,6 +32,7 @@ _CODE: Final = re.compile(r"\d{5}|\d ?[^\W\d]|[^\W\d][ -]?\d")
 _MARK: Final = re.compile(r"[x\W]*|ok|s|sim|n|nao|y|yes|no|true|false|verdadeiro|falso|0|1")
 """The keywords with which people tick rows, including symbols such as ✓."""
 _ADDRESS: Final = re.compile(r"\S@\S")
+_ABBREVIATION_LENGTH_MAX: Final = 4
 
 
 def has_descriptive_heading(header: Header, index: int) -> bool:
@@ -45,6 +47,20 @@ def has_selecting_cells(cells: Sequence[str]) -> bool:
     """
     words = Counter(keyword(cell) for cell in cells if cell)
     return len(set(cells)) > 1 and (all(map(_MARK.fullmatch, words)) or is_likely_status("", words))
+
+
+def has_partial_status(cells: Sequence[str], labels: Container[str]) -> bool:
+    """Return whether only some cells state a status, as "Formado" or "Formado em 2026" does among classes.
+
+    :param labels: the board's display names and spaces, whose single words mean nothing.
+    """
+
+    def statuses(cell: str) -> frozenset[Status]:
+        # The "del" of "Maria del Carmen" is not Moodle's.
+        words = [] if cell in labels else [w for w in words_of(cell) if len(w) > _ABBREVIATION_LENGTH_MAX]
+        return frozenset(map(meaning, {keyword(cell), *words})) - {Status.UNKNOWN}
+
+    return len(set(map(statuses, set(cells)))) > 1
 
 
 def has_descriptive_cells(cells: Sequence[str], labels: Container[str], *, may_be_spaces: bool) -> bool:

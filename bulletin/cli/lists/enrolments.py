@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 import attrs
 
 from bulletin.cli.lists.files import check_shape
+from bulletin.cli.lists.odd_rows import is_footer
 from bulletin.cli.lists.options import ROLES, Words, as_argument
 from bulletin.core.board.text import validation
 from bulletin.core.class_lists.end_dates import has_passed
@@ -81,6 +82,7 @@ class Enrolments:
     :param columns: by the name of each file of an export. A single file's name is empty.
     :param titles: by the name of the space.
     :param is_delta: whether the export declares that it has only changes.
+    :param footers: the file and line of each last row that only counts the others.
     """
 
     rows: list[Enrolment] = attrs.Factory(list)
@@ -88,6 +90,7 @@ class Enrolments:
     columns: dict[str, ColumnUse] = attrs.Factory(dict)
     titles: dict[str, str] = attrs.Factory(dict)
     is_delta: bool = False
+    footers: list[str] = attrs.Factory(list)
 
 
 class Record(NamedTuple):
@@ -132,6 +135,12 @@ class EnrolmentReader:
             for course in courses
         }
         is_canvas = not {"courseid", "sectionid"}.isdisjoint(header.keywords)
+        first = next(iter(courses.values()))
+        space, user = first[Column.SPACE], first[Column.USER]
+        if table.rows and is_footer(
+            table.rows[-1], table.rows[:-1], space=space, user=user, role=first.get(Column.ROLE)
+        ):
+            result.footers.append(self._place(table.rows.pop()))
         for row in table.rows:
             check_shape(table, row)
             for course, positions in courses.items():
@@ -141,10 +150,12 @@ class EnrolmentReader:
                     enrolment = self._enrolment(row, cells, verdict, is_canvas=is_canvas)
                     result.rows.append(self._checked(row, enrolment))
         result.columns[self.file] = table.column_use(i for each in courses.values() for i in each.values())
-        user = next(iter(courses.values()))[Column.USER]
         if self.users is None and user not in header.find(Column.USER, Column.STUDENT_NUMBER):
             result.id_heading = table.heading(user)
         return result
+
+    def _place(self, row: Row) -> str:
+        return f"{self.file}:{row.line}".removeprefix(":")
 
     def _header_error(self, text: str) -> UserError:
         """Say which columns the likeliest header lacks."""
@@ -255,9 +266,8 @@ class EnrolmentReader:
         if has_space and has_user:
             return enrolment
         if enrolment.status is not Status.ACTIVE:
-            place = f"{self.file}:{row.line}".removeprefix(":")
             return enrolment._replace(
-                space=space if has_space else "", user=user if has_user else "", place=place
+                space=space if has_space else "", user=user if has_user else "", place=self._place(row)
             )
         if not (space and user):
             message = N_("Line {line} lacks the space or the user. Complete it, or remove it.")

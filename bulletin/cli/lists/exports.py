@@ -92,6 +92,7 @@ class _Export:
         with self._reading(name) as text:
             part = reader.read(text)
         self._result.rows += part.rows
+        self._result.footers += part.footers
         self._result.columns |= part.columns
         self._result.id_heading = self._result.id_heading or part.id_heading
         self._result.titles |= {space: record.text for space, record in reader.classes.items()}

@@ -7,9 +7,11 @@ from typing import Final, NamedTuple
 from bulletin.cli.lists.descriptive_columns import (
     has_descriptive_cells,
     has_descriptive_heading,
+    has_partial_status,
     has_selecting_cells,
 )
 from bulletin.cli.lists.files import check_shape
+from bulletin.cli.lists.odd_rows import interruptions
 from bulletin.cli.lists.options import Words, as_argument
 from bulletin.core.class_lists.headings import FLAGS, Column, Header
 from bulletin.core.class_lists.rows import Row, keyword, split_rows
@@ -23,6 +25,7 @@ from bulletin.transport.endpoints import quote_input
 _IDENTIFIERS: Final = Column.STUDENT_NUMBER, Column.EMAIL, Column.USER_ID
 _ROW_NUMBER: Final = re.compile(r"\d{1,4}")
 _NO_LINE: Final = 0
+_LINES_SHOWN_MAX: Final = 20
 _STILL_THERE: Final = N_(
     "Nothing was changed. In line {line}, {given} under {heading} does not say that the person has left. "
     "Delete the rows of those who stay."
@@ -34,6 +37,10 @@ _GUESSED: Final = N_(
 _UNKNOWN_COLUMNS: Final = N_(
     "Nothing was changed, because these columns may say who is meant: {headings}. "
     "Delete the rows of those who stay. Then, to act on every row, add --ignore-columns {columns}"
+)
+_INTERRUPTED: Final = N_(
+    "Nothing was changed, because these lines are unlike the other rows, and may say that the people below "
+    "them stay: {lines}. Delete the rows of those who stay. To skip only these lines, add --skip-lines {numbers}"
 )
 _ONLY_A_FLAG: Final = N_(
     "Nothing was changed. In line {line}, {given} under {heading} may be temporary, or concern only one "
@@ -66,12 +73,14 @@ def read_leavers(
     *,
     erases: bool,
     ignored: Collection[str] = (),
+    skipped_lines: Container[int] = (),
     labels: Container[str] = (),
 ) -> Leavers:
     """Read a table's column of user names or, without a header, each line up to its first tab.
 
     :param users: every spelling that means an account.
     :param ignored: the value of ``--ignore-columns``.
+    :param skipped_lines: the value of ``--skip-lines``.
     :param labels: the board's display names and spaces, which a list without a header may have after a tab.
     """
     header, found = split_table(text, lambda each: _is_header(each, users), named)
@@ -80,24 +89,24 @@ def read_leavers(
         rows = list(split_rows(text, "\t"))  # A user name may have a comma.
         header = _numbered_header(rows, named)
     skipped = header.ignore(ignored)
+    rows = [row for row in rows if row.line not in skipped_lines]
     table = Table(header, rows, words.statuses, is_wary=True)
     if header.row.line != _NO_LINE:
         for row in table.rows:
             check_shape(table, row)
     index = _user_column(table, users)
-    names = []
-    for row in table.rows:
-        if name := normalize_name(row.cell(index)):
-            names.append(name)
-            # A line with neither an account nor a status is a title or a total.
-            if name in users or any(row.cell(each.position) for each in table.status_columns):
-                _check_status(table, row, Status.LEFT_SCHOOL if erases else Status.LEFT)
-    if not names:
+    names = [normalize_name(row.cell(index)) for row in table.rows]
+    _check_one_block(table, names, users)
+    for row, name in zip(table.rows, names, strict=True):
+        # A line with neither an account nor a status is a title or a total.
+        if name in users or (name and any(row.cell(each.position) for each in table.status_columns)):
+            _check_status(table, row, Status.LEFT_SCHOOL if erases else Status.LEFT)
+    if not any(names):
         raise UserError(N_("The list names nobody. Give one person in each line."))
     if not table.status_columns:  # Otherwise each row has said that the person has left.
         _check_other_columns(table, {index, *skipped}, labels)
     columns = table.column_use([index]) if len(table.header.keywords) > 1 else ColumnUse()
-    return Leavers(list(dict.fromkeys(names)), columns)
+    return Leavers(list(dict.fromkeys(filter(None, names))), columns)
 
 
 def _is_header(header: Header, users: Container[str]) -> bool:
@@ -155,6 +164,24 @@ def _column_argument(header: Header, index: int) -> str:
     return word if word != "-" and keyword(word) == header.keywords[index] else str(index + 1)
 
 
+def _check_one_block(table: Table, names: list[str], users: Container[str]) -> None:
+    """Refuse a list in which accounts follow a line such as "These stay"."""
+    # A plain list may begin with a title, and a header may have a second row.
+    is_plain = table.header.row.line == _NO_LINE
+    start = next(
+        (position for position, name in enumerate(names) if (name in users if is_plain else name)), 0
+    )
+    if odd := interruptions(table.rows[start:], names[start:], users)[:_LINES_SHOWN_MAX]:
+        texts = (" ".join(dict.fromkeys(filter(None, row.cells))) for row in odd)
+        raise UserError(
+            _INTERRUPTED,
+            lines=", ".join(
+                f"{row.line} ({quote_input(text)})" for row, text in zip(odd, texts, strict=True)
+            ),
+            numbers=",".join(str(row.line) for row in odd),
+        )
+
+
 def _check_other_columns(table: Table, explained: Container[int], labels: Container[str]) -> None:
     """Refuse a column that may choose among the rows, as an X under "Formado" does."""
     header = table.header
@@ -162,10 +189,12 @@ def _check_other_columns(table: Table, explained: Container[int], labels: Contai
 
     def is_harmless(index: int) -> bool:
         cells = [row.cell(index) for row in table.rows]
-        if is_plain or not header.row.cells[index]:
-            return has_descriptive_cells(cells, labels, may_be_spaces=is_plain and index == 1)
         if header.kinds.get(index) is Column.STATUS:
             return True  # It is unread only because of ``--columns status=-``.
+        if has_partial_status(cells, labels):
+            return False
+        if is_plain or not header.row.cells[index]:
+            return has_descriptive_cells(cells, labels, may_be_spaces=is_plain and index == 1)
         return has_descriptive_heading(header, index) and not has_selecting_cells(cells)
 
     if unknown := [i for i in range(len(header.keywords)) if not (i in explained or is_harmless(i))]:

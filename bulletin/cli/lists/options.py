@@ -1,4 +1,4 @@
-"""``--columns``, ``--ignore-columns`` and ``--map``, which explain a table's headings and words."""
+"""The options that explain a table's headings, words and lines, such as ``--columns`` and ``--map``."""
 
 from collections.abc import Mapping
 from typing import Final, NamedTuple
@@ -10,7 +10,7 @@ from bulletin.core.class_lists.rows import keyword
 from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import OptionType
+from bulletin.runtime.option_types import OptionType, integer
 
 _NAMEABLE: Final = {Column.SPACE, Column.USER, Column.ROLE, Column.STATUS, Column.END}
 ROLES: Final = {"owner": OWNER, "moderator": MODERATOR, "member": MEMBER, "none": OUTSIDER}
@@ -57,6 +57,10 @@ def _parse_map(text: str) -> Words:
     )
 
 
+def _parse_lines(text: str) -> set[int]:
+    return set(map(integer(1, 10**9).parse, map(str.strip, _items(text))))
+
+
 def as_argument(cell: str) -> str:
     """Spell a heading or a word for these options, so that no shell needs quotes around it."""
     if cell.replace("_", "").isalnum():
@@ -67,4 +71,5 @@ def as_argument(cell: str) -> str:
 
 COLUMNS: Final = OptionType(_parse_columns, repeatable=True)
 HEADINGS: Final = OptionType(lambda text: set(filter(None, map(keyword, _items(text)))), repeatable=True)
+LINES: Final = OptionType(_parse_lines, repeatable=True)
 WORDS: Final = OptionType(_parse_map, repeatable=True)

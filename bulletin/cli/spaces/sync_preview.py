@@ -73,6 +73,9 @@ def show_preview(show: Printer, enrolments: Enrolments, plans: Sequence[SpacePla
     say_doubtful(show, [plan.name for plan, signs in pending if signs.doubts])
     _show_skipped_users(show, plans)
     _show_inactive_rows(show, enrolments.rows)
+    for place in enrolments.footers:
+        show.say(N_("Line {line} was skipped, because it only counts the other rows."), line=place)
+        show.record(type="skipped", reason="footer", users=[], lines=[place])
     if removal is not Removal.NOBODY:
         _show_omitted_staff(show, plans, removal)
 

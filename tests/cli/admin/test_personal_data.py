@@ -103,6 +103,14 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertEqual(self.run_command(*words, "--ignore-columns", "Formado"), 0, self.err)
         self.assertEqual(self.shown("erased")[0]["users"], ["bia"])
 
+    def test_line_between_accounts_stops_an_erasure_until_it_is_skipped(self):
+        self.token("rui")
+        words = "users", "--names-from", self.write("left.txt", "bia\nThese stay:\nrui"), "erase", "--yes"
+        self.assertEqual(self.run_command(*words), 1)
+        self.assertIn("--skip-lines 2", str(self.err))
+        self.assertEqual(self.run_command(*words, "--skip-lines", "2,3"), 0, self.err)
+        self.assertEqual(self.shown("erased")[0]["users"], ["bia"])
+
     def test_dry_run_lists_first_those_who_do_not_look_like_graduates(self):
         for name in "vera", "rui":
             self.token(name)
