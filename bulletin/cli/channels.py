@@ -8,6 +8,8 @@ from bulletin.cli import (
 )
 from bulletin.cli.arguments import CHANNEL, LOCAL
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.lists.groups import GroupChoice
+from bulletin.cli.lists.options import ONLY
 from bulletin.cli.members import read_list_from_stdin
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.post_warnings import warn_if_archived
@@ -105,11 +107,17 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
     ),
     CHANNEL,
     Argument(N_("COMMAND"), "words", optional=True, many=True),
-    options=(YES, moderation.DELETE_RECENT),
+    options=(YES, ONLY, moderation.DELETE_RECENT),
     actions=moderation.CHANNEL_ACTIONS,
 )
 async def channel(
-    client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool, delete_recent: bool
+    client: CommandRunner,
+    channel: str,
+    words: tuple[str, ...],
+    *,
+    yes: bool,
+    only: Mapping[str, set[str]] | None,
+    delete_recent: bool,
 ) -> None:
     change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
     if users == ["-"] and not values:
@@ -119,7 +127,9 @@ async def channel(
         await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)
         return
     if change:
-        await moderation.apply_subcommand(client, channel, change, values, users)
+        await moderation.apply_subcommand(
+            client, channel, change, values, users, GroupChoice(only or {}, yes)
+        )
         if author:
             await moderation.delete_recent(client, author)
     try:

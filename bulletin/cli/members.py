@@ -4,7 +4,10 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from typing import Final
 
+import attrs
+
 from bulletin.cli.last_teacher import warn_before_leaving_staff
+from bulletin.cli.lists.groups import GroupChoice, left_out_groups, notify_of_groups
 from bulletin.cli.lists.preview import notify_of_columns
 from bulletin.cli.output import CommandContext, name_list, shown_name
 from bulletin.cli.parser import Argument, command
@@ -17,10 +20,11 @@ from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, MODERATOR, ROLE
+from bulletin.core.class_lists.groups import Group
 from bulletin.core.class_lists.table import SEPARATOR, ColumnUse
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.core.operations.directory import ClassListEntry
+from bulletin.core.operations.directory import ClassListEntry, ClassListRead
 from bulletin.core.operations.people_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
@@ -37,11 +41,12 @@ def read_list_from_stdin() -> str:
 
 
 async def resolve_people(
-    host: CommandContext, words: Sequence[str], *, removes: bool = False
+    host: CommandContext, words: Sequence[str], *, removes: bool = False, choice: GroupChoice | None = None
 ) -> list[Person]:
     """Return the people whom the words name, once each. A word is a user name, a display name, or a class list.
 
     :param removes: whether these people will lose access, so that a table may list those who have left.
+    :param choice: the command's options for a table's groups, if it has any.
     :raises Refused: a name is nobody's.
     :raises UserError: an entry is uncertain, or several are wrong.
     """
@@ -50,6 +55,7 @@ async def resolve_people(
     people = await board.people_named(*dict.fromkeys(names))
     has_sso = await _has_sso(board)
     entries: list[ClassListEntry] = []
+    groups: list[Group] = []
     for word in words:
         if word in people and has_sso:
             await _check_unclaimed(board, word)
@@ -57,7 +63,14 @@ async def resolve_people(
         if user in people:
             entries.append(ClassListEntry(word, (user,)))
         else:
-            entries += await _read_list(host, word, removes=removes)
+            read = await board.preview_class_list(word, adding=not removes)
+            notify_of_columns(host.show, ColumnUse(read.used, read.guessed, read.ignored))
+            read, of_table = _choose_groups(read, choice or GroupChoice())
+            notify_of_groups(host.show, of_table, choice)
+            entries += _usable_entries(host, read, removes=removes)
+            groups += of_table
+    if choice:
+        choice.check(groups)
     if problems := [entry for entry in entries if len(entry.users) != 1]:
         raise await _list_error(board, problems)
     users = dict.fromkeys(entry.users[0] for entry in entries)
@@ -65,10 +78,22 @@ async def resolve_people(
     return [people[user] for user in users if user in people]
 
 
-async def _read_list(host: CommandContext, text: str, *, removes: bool) -> Sequence[ClassListEntry]:
-    """Return a class list's entries, after saying how its table was read."""
-    show, read = host.show, await host.board.preview_class_list(text, adding=not removes)
-    notify_of_columns(show, ColumnUse(read.used, read.guessed, read.ignored))
+def _choose_groups(read: ClassListRead, choice: GroupChoice) -> tuple[ClassListRead, list[Group]]:
+    """Return a class list with only the chosen groups' entries, and all its groups."""
+    groups = [Group(each.heading, each.value, each.rows, each.chosen) for each in read.groups]
+    if choice.is_unattended:
+        included = {position for entry in read.entries for position in entry.groups}
+        return read, [each._replace(is_chosen=position in included) for position, each in enumerate(groups)]
+    groups = choice.apply(groups)
+    unchosen = left_out_groups(groups)
+    rows = [*read.entries, *(attrs.evolve(each, status="") for each in read.left_out if each.groups)]
+    entries = tuple(each for each in rows if unchosen.isdisjoint(each.groups))
+    left_out = tuple(each for each in read.left_out if not each.groups)
+    return attrs.evolve(read, entries=entries, left_out=left_out), groups
+
+
+def _usable_entries(host: CommandContext, read: ClassListRead, *, removes: bool) -> Sequence[ClassListEntry]:
+    """Return the entries to act on, after naming the rows that are left out."""
     if unknown := list(dict.fromkeys(entry.status for entry in read.entries if entry.status)):
         template = N_(
             "Nothing was changed, because these statuses are unknown: {words}. "
@@ -80,7 +105,7 @@ async def _read_list(host: CommandContext, text: str, *, removes: bool) -> Seque
         return entries
     rows = "; ".join(f"{each.entry} ({each.status})" for each in left_out)
     if not removes:
-        show.notice(N_("Left out because of their status or role: {rows}"), rows=rows)
+        host.show.notice(N_("Left out because of their status or role: {rows}"), rows=rows)
         return entries
     if entries:
         template = N_(
@@ -148,7 +173,9 @@ def _unconfirmed_error(person: Person) -> UserError:
     return UserError(template, name=person.name, shown=person.display_name or person.name)
 
 
-async def set_roles(host: CommandContext, channel: str, role: Value, words: Sequence[str]) -> None:
+async def set_roles(
+    host: CommandContext, channel: str, role: Value, words: Sequence[str], choice: GroupChoice | None
+) -> None:
     """Give a role to the people in a list, or with None remove theirs. If a name is wrong, nothing changes."""
     board = host.board
     if len(words) == 1 and not SEPARATOR.search(words[0]) and not await _has_sso(board):
@@ -158,7 +185,7 @@ async def set_roles(host: CommandContext, channel: str, role: Value, words: Sequ
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:  # it may be a display name
                 raise
-    people = await resolve_people(host, words, removes=role is None)
+    people = await resolve_people(host, words, removes=role is None, choice=choice)
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     if role is not None:

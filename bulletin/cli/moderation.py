@@ -5,6 +5,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
+from bulletin.cli.lists.groups import GroupChoice
+from bulletin.cli.lists.options import ONLY
 from bulletin.cli.members import reporting_demoted_bots, resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import YES, Action, CommandParser
@@ -111,6 +113,7 @@ _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 _OPTIONS_BY_SUBCOMMAND: Final = {
     **dict.fromkeys(("trash", "delete"), (YES.name,)),
+    **dict.fromkeys(("member", "moderator", "owner"), (ONLY.name, YES.name)),
     **dict.fromkeys(("mute", "ban", "remove"), (DELETE_RECENT.name,)),
 }
 CHANNEL_ACTIONS: Final = tuple(
@@ -144,9 +147,14 @@ def parse_subcommand(words: Sequence[str], program: CommandParser) -> tuple[str,
 
 
 async def apply_subcommand(
-    host: CommandContext, channel: str, change: str, values: Mapping[str, str], users: Sequence[str]
+    host: CommandContext,
+    channel: str,
+    change: str,
+    values: Mapping[str, str],
+    users: Sequence[str],
+    choice: GroupChoice | None = None,
 ) -> None:
-    """Change a channel. The last three parameters are the result of `parse_subcommand`."""
+    """Change a channel. ``change``, ``values`` and ``users`` are the result of `parse_subcommand`."""
     board = host.board
     if change in get_args(ChannelKind):
         await board.set_channel_kind(channel, cast("ChannelKind", change))
@@ -154,7 +162,7 @@ async def apply_subcommand(
     setting, value = setting_for(change, values)
     if setting == ROLE:
         async with reporting_demoted_bots(host, channel, value):
-            await set_roles(host, channel, value, users)
+            await set_roles(host, channel, value, users, choice)
     else:
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
     if setting not in (KEEP_DAYS, KEEP_POSTS):

@@ -22,6 +22,7 @@ from bulletin.core.operations.directory import (
     FOUND_DEFAULT,
     FOUND_MAX,
     ClassListEntry,
+    ClassListGroup,
     ClassListRead,
     FindPeople,
     ListPartners,
@@ -61,7 +62,8 @@ async def closest_user(name: str, find: Callable[[FindPeople], Awaitable[PeopleF
 
 def _to_wire(entries: "list[Entry]") -> tuple[ClassListEntry, ...]:
     return tuple(
-        ClassListEntry(each.text, tuple(each.users), each.is_partial, each.status) for each in entries
+        ClassListEntry(each.text, tuple(each.users), each.is_partial, each.status, each.groups)
+        for each in entries
     )
 
 
@@ -145,7 +147,7 @@ class DirectoryOperations(CommunityOperations):
         return list((await self.preview_class_list(text, adding=adding)).entries)
 
     async def preview_class_list(self, text: str, *, adding: bool = False) -> ClassListRead:
-        """Like `read_class_list`, but also return which columns were used, and which rows were left out."""
+        """Like `read_class_list`, but also return the columns used, the rows left out, and their groups."""
         if not isinstance(text, str):
             raise wrong_type("the list as a str, with a person in each line", text)
         too_long = Refused(Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG), "")
@@ -163,10 +165,11 @@ class DirectoryOperations(CommunityOperations):
 
         names, today = _index(await self._everybody()), datetime.now(UTC).date().isoformat()
         try:
-            found, columns, left_out = read_class_list(text, names, adding=adding, today=today)
+            found, columns, left_out, groups = read_class_list(text, names, adding=adding, today=today)
         except ListTooLong:
             raise too_long from None
-        return ClassListRead(_to_wire(found), (), *columns, _to_wire(left_out))
+        wire_groups = tuple(ClassListGroup(*each) for each in groups)
+        return ClassListRead(_to_wire(found), (), *columns, _to_wire(left_out), wire_groups)
 
     async def partners(self) -> list[str]:
         """Return the users with whom this user has exchanged private messages, sorted."""

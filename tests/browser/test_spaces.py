@@ -166,6 +166,39 @@ class TermTests(BrowserCase):
         self.check_screen(teacher, "picker-long-names")
         self.assertEqual((is_title_cut, teacher.run(IS_CUT, "[role=option] bdi")), (False, False))
 
+    def test_teacher_ticks_the_groups_of_a_pasted_table(self):
+        teacher, chips = self.teacher, "#space-members .chips li"
+        self.write("root", "set", setting="politica", value="contas")
+        for user in "bia", "duda", "rui", "vera":
+            self.register(user)
+        self.write("marta", "create_space", space="9B")
+        teacher.open("/#9B")
+        log_in(teacher)
+        click(teacher, "#space-open")
+        field = teacher.find("#space-members .picker input")
+
+        teacher.paste(
+            field, "Login;Perfil;Turma\nbia;Aluno;A\nduda;Aluno;B\nrui;Responsável;A\nzeca;Responsável;B"
+        )
+        wait_for_texts(teacher, chips, ["bia", "duda"])
+        wait_for_texts(teacher, ".row-groups label:has(:checked)", ["Aluno 2", "A 2", "B 2"])
+        self.check_screen(teacher, "picker-groups")
+        _, guardians, _, class_b = teacher.find_all(".row-groups input")
+        guardians.click()
+        wait_for_texts(teacher, "#space-members .report .unknown button", ["zeca"])
+        class_b.click()
+        wait_for_texts(teacher, chips, ["bia", "rui"])
+        wait_for_texts(teacher, "#space-members .report .unknown", [])
+
+        teacher.paste(field, "Login;Papel\nduda;Aluna\nvera;Ouvinte")
+        wait_for_texts(teacher, chips, ["bia", "rui", "duda"])
+        click(
+            teacher, ".row-groups input:not(:checked)", "#space-members .add:has(.row-groups input) > button"
+        )
+        teacher.wait_until_gone(".row-groups input")
+        roster = self.write("marta", "space_members", space="9B")
+        self.assertCountEqual(roster["members"], ["bia", "rui", "duda", "vera"])
+
     def create_classes(self):
         teacher = self.teacher
         teacher.open()

@@ -12,8 +12,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.lists import files, sheet_xml, workbook
 from bulletin.cli.lists.enrolments import Cause, EnrolmentReader
 from bulletin.cli.lists.exports import read_enrolments
+from bulletin.cli.lists.groups import GroupChoice
 from bulletin.cli.lists.leavers import read_leavers
-from bulletin.cli.lists.options import COLUMNS, HEADINGS, WORDS, Words
+from bulletin.cli.lists.options import COLUMNS, HEADINGS, ONLY, WORDS, Words
 from bulletin.core.board.settings import MEMBER, OWNER
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.class_lists.reader import read_class_list
@@ -172,6 +173,47 @@ class TableTests(SynchronousTestCase):
         (row,) = EnrolmentReader().read("operation,role,user,course\ndel,student,bia,7A").rows
         self.assertEqual(row.status, Status.LEFT)
         self.assertEqual(chosen("del,student,bia,7A\ndel,student,ana,7A"), [])
+
+
+class GroupTests(SynchronousTestCase):
+    def read(self, heading, cells):
+        rows = (f"u{number},{cell}" for number, cell in enumerate(cells.split("/")))
+        return read_class_list("\n".join([f"user,{heading}", *rows]), NameIndex.of(USERS), adding=True)
+
+    def test_known_words_decide_which_groups_are_chosen_at_first(self):
+        for heading, cells, expected in (
+            ("Perfil", "Aluno/ALUNO/Responsável/Professor", "+Aluno:2 -Responsável:1 +Professor:1"),
+            ("Tipo", "Aluna/Mãe/", "+Aluna:1 -Mãe:1 +:1"),
+            ("Perfil", "Alunos/Responsável", "+Alunos:1 -Responsável:1"),
+            ("Vínculo", "Titular/Titular/Dependente", "+Titular:2 +Dependente:1"),
+            ("Role", "Students/Students/Teacher/Guardian", "+Students:2 +Teacher:1 -Guardian:1"),
+            ("Role", "Students/Parents/Parents/Teacher", "-Parents:2 -Students:1 +Teacher:1"),
+            ("Role", "Teacher/Teacher/Secretary", "+Teacher:2 -Secretary:1"),
+            ("Role", "Student/Mother/Mother", "-Mother:2 +Student:1"),
+            ("Access", "Member/Admin/Admin", "+Admin:2 +Member:1"),
+            ("Allergies", "none/none/nuts", "+none:2 +nuts:1"),
+            ("Contact", "Parent/Parent/Guardian", "+Parent:2 +Guardian:1"),
+            ("Perfil,Situação", "Aluno,Ativo/Aluno,Trancado", "+Aluno:1"),
+            ("Nota", "7/8/9", ""),
+            ("Escola", "A/A/A", ""),
+        ):
+            groups = self.read(heading, cells).groups
+            shown = (f"{'+' if each.is_chosen else '-'}{each.value}:{each.rows}" for each in groups)
+            self.assertEqual(" ".join(shown), expected)
+
+    def test_only_a_row_that_a_choice_may_admit_has_groups(self):
+        read = self.read("Turma,Role,Status", "7A,Aluno,/7B,Mãe,/7B,Aluno,Trancado/7B,Aluno,")
+        values = [[read.groups[i].value for i in each.groups] for each in (*read.entries, *read.left_out)]
+        self.assertEqual(values, [["Aluno", "7A"], ["Aluno", "7B"], ["Mãe", "7B"], []])
+
+    def test_sync_neither_enrols_nor_removes_a_group_that_is_left_out(self):
+        text = "space,user,role,Perfil\n7A,ana,,Aluno\n7A,bia,,Responsável"
+        for choice, statuses in (
+            (GroupChoice(), [Status.ACTIVE, Status.UNKNOWN]),
+            (GroupChoice(yes=True), [Status.ACTIVE, Status.ACTIVE]),
+            (GroupChoice(ONLY.kind.parse("Perfil=Responsável"), yes=True), [Status.UNKNOWN, Status.ACTIVE]),
+        ):
+            self.assertEqual([row.status for row in EnrolmentReader(choice=choice).read(text).rows], statuses)
 
 
 UNKNOWN_HEADINGS = st.sampled_from(

@@ -123,6 +123,23 @@ class SpaceTests(SpaceCase):
         self.run_as("ana", "space remove 7A", table)
         self.assertEqual(list(self.roster("7A")), ["ana"])
 
+    def test_options_choose_among_the_groups_of_a_class_list(self):
+        table = "user,Perfil\nbia,Aluno\ncaio,Responsável"
+        self.run_as("ana", "create --private lab")
+        for options, added in (
+            ("", ["bia"]),
+            ("--yes", ["bia", "caio"]),
+            ("--yes --only perfil=aluno", ["bia"]),
+            ("--only Perfil=Responsavel", ["caio"]),
+        ):
+            (plan,) = self.records("ana", f"space member 7A --dry-run {options}", table)
+            self.assertEqual(plan["users"], added)
+            self.assertIn("Responsável (1)", str(self.screen.stderr_lines))
+        self.run_as("ana", "space member 7A --only Prefil=Aluno", table, status=1)
+        self.run_as("ana", "channel lab member --only Role=Mãe", "user,Role\nbia,Aluno\ncaio,Mãe")
+        self.run_as("caio", "history lab")
+        self.run_as("bia", "history lab", status=1)
+
     def test_roles_and_end_dates_leave_nobody_out_unless_the_caller_is_adding(self):
         text = "user,role,end_date\nbia,student,1969-06-30\ncaio,guardian,"
         read = self.board.do("read_class_list", token=self.tokens["ana"], text=text)

@@ -6,6 +6,7 @@
     sheet_xml           a sheet's merged cells, hidden rows and size
     options             ``--columns`` and ``--map``
     preview             says which columns were used
+    groups              chooses among a table's groups of rows, and prints them
     enrolments          the rows of ``space sync``
     exports             joins the files of OneRoster, Microsoft SDS and Canvas
     leavers             the names of ``user --names-from``

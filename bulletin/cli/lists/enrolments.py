@@ -13,10 +13,12 @@ from typing import Final, NamedTuple
 import attrs
 
 from bulletin.cli.lists.files import check_shape
+from bulletin.cli.lists.groups import GroupChoice, left_out_groups
 from bulletin.cli.lists.odd_rows import is_footer
 from bulletin.cli.lists.options import ROLES, Words, as_argument
 from bulletin.core.board.text import validation
 from bulletin.core.class_lists.end_dates import has_passed
+from bulletin.core.class_lists.groups import Group, join_columns, sort_by_other_columns
 from bulletin.core.class_lists.headings import NO_COLUMN, Column, Header
 from bulletin.core.class_lists.roles import OUTSIDER, ROLE_OF_MOODLE_TYPE, role_of
 from bulletin.core.class_lists.rows import Row, keyword
@@ -43,6 +45,7 @@ class Cause(StrEnum):
     PENDING = auto()
     GUESSED_STATUS = auto()
     OUTSIDER = auto()
+    GROUP = auto()
     ROLE_ID = auto()
     ENDED = auto()
     CLASS_CLOSED = auto()
@@ -91,6 +94,7 @@ class Enrolments:
     titles: dict[str, str] = attrs.Factory(dict)
     is_delta: bool = False
     footers: list[str] = attrs.Factory(list)
+    groups: list[Group] = attrs.Factory(list)
 
 
 class Record(NamedTuple):
@@ -119,6 +123,7 @@ class EnrolmentReader:
     named: Mapping[Column, str] = attrs.Factory(dict)
     words: Words = attrs.Factory(Words)
     today: str = ""
+    choice: GroupChoice = attrs.Factory(GroupChoice)
     file: str = ""
     role: str = ""
     users: Mapping[str, Record] | None = None
@@ -141,18 +146,32 @@ class EnrolmentReader:
             table.rows[-1], table.rows[:-1], space=space, user=user, role=first.get(Column.ROLE)
         ):
             result.footers.append(self._place(table.rows.pop()))
+        used = {index for each in courses.values() for index in each.values()}
+        result.groups, unchosen = self._choose_groups(table, used)
         for row in table.rows:
             check_shape(table, row)
             for course, positions in courses.items():
                 cells = {kind: tidy(row.cell(index)) for kind, index in positions.items()}
                 if cells[Column.SPACE] or not course:
                     verdict = table.verdict(row, statuses[course])
-                    enrolment = self._enrolment(row, cells, verdict, is_canvas=is_canvas)
+                    enrolment = self._enrolment(
+                        row, cells, verdict, is_canvas=is_canvas, unchosen=unchosen.get(row.line)
+                    )
                     result.rows.append(self._checked(row, enrolment))
-        result.columns[self.file] = table.column_use(i for each in courses.values() for i in each.values())
+        result.columns[self.file] = table.column_use(used)
         if self.users is None and user not in header.find(Column.USER, Column.STUDENT_NUMBER):
             result.id_heading = table.heading(user)
         return result
+
+    def _choose_groups(self, table: Table, used: set[int]) -> tuple[list[Group], dict[int, Doubt]]:
+        """Return the groups in the other columns, and by line number the group that leaves a row out."""
+        groups, positions = join_columns(sort_by_other_columns(table, table.rows, used))
+        if self.choice.is_unattended:
+            groups = [each._replace(is_chosen=True) for each in groups]
+        groups = self.choice.apply(groups)
+        doubts = {i: Doubt(Cause.GROUP, groups[i].value, groups[i].heading) for i in left_out_groups(groups)}
+        rows = zip(table.rows, positions, strict=False)
+        return groups, {row.line: doubts[i] for row, of_row in rows for i in of_row if i in doubts}
 
     def _place(self, row: Row) -> str:
         return f"{self.file}:{row.line}".removeprefix(":")
@@ -206,7 +225,13 @@ class EnrolmentReader:
         return [kind for kind, each in found.items() if len(each) > 1 or (kind in required and not each)]
 
     def _enrolment(
-        self, row: Row, cells: Mapping[Column, str], verdict: Verdict, *, is_canvas: bool
+        self,
+        row: Row,
+        cells: Mapping[Column, str],
+        verdict: Verdict,
+        *,
+        is_canvas: bool,
+        unchosen: Doubt | None,
     ) -> Enrolment:
         space, user = cells[Column.SPACE], cells[Column.USER]
         if not space and (section := self.sections.get(cells.get(Column.SECTION, ""))):
@@ -218,7 +243,7 @@ class EnrolmentReader:
         outsider = Doubt(Cause.OUTSIDER, stated) if role == OUTSIDER else None
         if verdict.status >= Status.LEFT:
             return Enrolment(space, user, "", Status.LEFT, outsider)
-        doubt = outsider or _doubt_of_status(verdict) or self._doubt(row, cells, space, user)
+        doubt = outsider or unchosen or _doubt_of_status(verdict) or self._doubt(row, cells, space, user)
         if is_canvas and not doubt and not (space and user):
             doubt = Doubt(Cause.NO_SIS_ID)  # A course or an account that was made by hand has none.
         if not (doubt or stated or role) and (role_id := cells.get(Column.ROLE_ID)):

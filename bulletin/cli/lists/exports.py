@@ -92,6 +92,7 @@ class _Export:
         with self._reading(name) as text:
             part = reader.read(text)
         self._result.rows += part.rows
+        self._result.groups += part.groups
         self._result.footers += part.footers
         self._result.columns |= part.columns
         self._result.id_heading = self._result.id_heading or part.id_heading

@@ -10,7 +10,7 @@ from bulletin.core.class_lists.rows import keyword
 from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import OptionType, integer
+from bulletin.runtime.option_types import Option, OptionType, integer
 
 _NAMEABLE: Final = {Column.SPACE, Column.USER, Column.ROLE, Column.STATUS, Column.END}
 ROLES: Final = {"owner": OWNER, "moderator": MODERATOR, "member": MEMBER, "none": OUTSIDER}
@@ -57,6 +57,15 @@ def _parse_map(text: str) -> Words:
     )
 
 
+def _parse_groups(text: str) -> dict[str, set[str]]:
+    groups: dict[str, set[str]] = {}
+    for heading, equals, group in (each.partition("=") for each in _items(text)):
+        if not (equals and keyword(heading)):
+            raise UsageError(N_("give each group with its heading, as in Profile=Student,Profile=Teacher"))
+        groups.setdefault(keyword(heading), set()).add(keyword(group))
+    return groups
+
+
 def _parse_lines(text: str) -> set[int]:
     return set(map(integer(1, 10**9).parse, map(str.strip, _items(text))))
 
@@ -73,3 +82,8 @@ COLUMNS: Final = OptionType(_parse_columns, repeatable=True)
 HEADINGS: Final = OptionType(lambda text: set(filter(None, map(keyword, _items(text)))), repeatable=True)
 LINES: Final = OptionType(_parse_lines, repeatable=True)
 WORDS: Final = OptionType(_parse_map, repeatable=True)
+ONLY: Final = Option(
+    "only",
+    OptionType(_parse_groups, repeatable=True),
+    N_("the groups of a table's rows to add, as in Profile=Student,Profile=Teacher"),
+)

@@ -1,10 +1,11 @@
 """The subcommands of ``space`` that list spaces, and create and manage one."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.last_teacher import warn_before_leaving_staff, warn_before_revocation
+from bulletin.cli.lists.groups import GroupChoice
 from bulletin.cli.members import (
     check_nobody_left_out,
     read_list_from_stdin,
@@ -86,9 +87,16 @@ async def create(client: CommandRunner, name: str) -> None:
     client.show.notice(message, command=command(client, "link", name))
 
 
-async def _people(client: CommandRunner, words: Sequence[str], *, removes: bool) -> list[Person]:
+async def _people(
+    client: CommandRunner,
+    words: Sequence[str],
+    *,
+    removes: bool,
+    only: Mapping[str, set[str]] | None = None,
+    yes: bool = False,
+) -> list[Person]:
     given = [read_list_from_stdin() + "\n"] if words == ("-",) else words
-    people = await resolve_people(client, given, removes=removes)
+    people = await resolve_people(client, given, removes=removes, choice=GroupChoice(only or {}, yes))
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return people
@@ -102,9 +110,10 @@ def _show_dry_run(client: CommandRunner, users: Sequence[str], **fields: object)
 
 
 async def set_roles(
-    role: str | None, client: CommandRunner, space: str, words: Sequence[str], *, dry_run: bool
+    role: str | None, client: CommandRunner, space: str, words: Sequence[str], *, dry_run: bool, **choice: Any
 ) -> None:
-    board, show, people = client.board, client.show, await _people(client, words, removes=role is None)
+    board, show = client.board, client.show
+    people = await _people(client, words, removes=role is None, **choice)
     if role is not None:
         check_members(people)
     # A class list includes the teacher, whom adding it must not demote.
@@ -222,8 +231,10 @@ async def rename(client: CommandRunner, space: str, title: str) -> None:
     await show_space(client, space)
 
 
-async def allow_invites(client: CommandRunner, words: Sequence[str], *, allowed: bool, dry_run: bool) -> None:
-    people = await _people(client, words, removes=not allowed)
+async def allow_invites(
+    client: CommandRunner, words: Sequence[str], *, allowed: bool, dry_run: bool, **choice: Any
+) -> None:
+    people = await _people(client, words, removes=not allowed, **choice)
     if not allowed and (await client.board.settings(mine=True))[ADMINISTRATOR]:
         leaving = [each.name for each in people if each.may_invite and not each.is_administrator]
         await warn_before_revocation(client.show, lambda query: client.board.ask(query, SpaceList), leaving)

@@ -5,7 +5,7 @@ from typing import Any, Final
 
 from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.lists.options import COLUMNS, WORDS
+from bulletin.cli.lists.options import COLUMNS, ONLY, WORDS
 from bulletin.cli.parser import DRY_RUN, YES, Argument, command, subcommand
 from bulletin.cli.spaces import actions, clearing, trash
 from bulletin.cli.spaces.selection import resolve_space
@@ -20,6 +20,13 @@ _SPACES: Final = Argument(N_("SPACE"), "spaces", many=True)
 _USERS: Final = Argument(N_("USER"), "words", many=True)
 _TITLE: Final = Argument(N_("TITLE"), "title")
 _NUMBER: Final = Argument(N_("NUMBER"), "number")
+_ADDING: Final = (
+    DRY_RUN,
+    ONLY,
+    Option(
+        "yes", FLAG, N_("without --only: leave a table's rows out only for their role, status or end date")
+    ),
+)
 
 _ROSTER_CHANGES: Final = (
     ("member", MEMBER, N_("add users as members")),
@@ -43,7 +50,14 @@ _SUBCOMMANDS: Final = (
         Argument(N_("NAME"), "name"),
     ),
     *(
-        subcommand(name, partial(actions.set_roles, role), summary, _SPACE, _USERS, options=(DRY_RUN,))
+        subcommand(
+            name,
+            partial(actions.set_roles, role),
+            summary,
+            _SPACE,
+            _USERS,
+            options=_ADDING if role else (DRY_RUN,),
+        )
         for name, role, summary in _ROSTER_CHANGES
     ),
     subcommand(
@@ -165,7 +179,7 @@ _SUBCOMMANDS: Final = (
         partial(actions.allow_invites, allowed=True),
         N_("let these users' links create accounts (administrators)"),
         _USERS,
-        options=(DRY_RUN,),
+        options=_ADDING,
     ),
     subcommand(
         "deny-invites",
@@ -182,6 +196,7 @@ _SUBCOMMANDS: Final = (
         options=(
             Option("columns", COLUMNS, N_("the headings, as in space=Class,user=Login")),
             Option("map", WORDS, N_("what other roles and statuses mean, as in P=owner,W=left")),
+            ONLY,
             Option("adopt", FLAG, N_("take over the spaces whose creator is no administrator")),
             Option("reset", FLAG, N_("remove the spaces' mutes, retention limits and non-owners' webhooks")),
             Option(

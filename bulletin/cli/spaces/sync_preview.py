@@ -47,6 +47,7 @@ _CAUSES: Final = {
         "or name the right column. Other status columns are then ignored."
     ),
     Cause.OUTSIDER: N_("The role '{cell}' gives no access. To change that, add --map {word}=member."),
+    Cause.GROUP: N_("The group '{cell}' under '{heading}' is left out."),
     Cause.ROLE_ID: N_("The role_id {cell} is unknown. Say what it means, as in --map {word}=member."),
     Cause.ENDED: N_("The end date {cell} has passed. With --columns end=- it is ignored."),
     Cause.CLASS_CLOSED: N_("The class has the status '{cell}'."),

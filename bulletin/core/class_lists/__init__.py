@@ -8,6 +8,7 @@
     roles       the words for teachers, students, and people outside the class
     end_dates   the date on which an enrolment ends
     table       finds the header, and reads each row's status
+    groups      the columns that sort the rows into a few groups, such as pupils and guardians
     people      looks names up
     reader      decides whom each row of a class list means
 

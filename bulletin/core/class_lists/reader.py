@@ -8,10 +8,11 @@ from typing import Final, NamedTuple
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.class_lists.end_dates import has_passed
+from bulletin.core.class_lists.groups import Group, join_columns, sort_by_other_columns, sort_by_role
 from bulletin.core.class_lists.headings import Column
 from bulletin.core.class_lists.people import CANDIDATES_MAX, ListTooLong, People, unique
-from bulletin.core.class_lists.roles import ROLE_COLUMNS, withheld_roles
-from bulletin.core.class_lists.rows import CELL_LENGTH_MAX, bare
+from bulletin.core.class_lists.roles import ROLE_COLUMNS, read_roles
+from bulletin.core.class_lists.rows import CELL_LENGTH_MAX, Row, bare
 from bulletin.core.class_lists.status import Status
 from bulletin.core.class_lists.table import (
     SEPARATOR,
@@ -46,12 +47,14 @@ class Entry(NamedTuple):
 
     :param is_partial: whether the text is only a part of somebody's name, or the row leaves a doubt.
     :param status: the status, role or end date because of which the row gives no access.
+    :param groups: the positions of the row's groups. A row has none if choosing them can't give it access.
     """
 
     text: str
     users: list[str]
     is_partial: bool = False
     status: str = ""
+    groups: tuple[int, ...] = ()
 
 
 class Reading(NamedTuple):
@@ -60,6 +63,7 @@ class Reading(NamedTuple):
     entries: list[Entry]
     columns: ColumnUse
     left_out: list[Entry]
+    groups: list[Group]
 
 
 class _Row(NamedTuple):
@@ -93,7 +97,8 @@ def read_class_list(
         entries.append(_finished(entry, people))
         if len(entries) > ENTRIES_MAX:
             raise ListTooLong
-    return Reading(entries, reader.columns, [_finished(entry, people) for entry in reader.left_out])
+    left_out = [_finished(entry, people) for entry in reader.left_out]
+    return Reading(entries, reader.columns, left_out, reader.groups)
 
 
 def _finished(entry: Entry, people: People) -> Entry:
@@ -128,6 +133,7 @@ class _Reader:
         self._lines = list(islice(rows, ENTRIES_MAX + TITLE_ROWS_MAX + 1))
         self.columns = ColumnUse()
         self.left_out: list[Entry] = []
+        self.groups: list[Group] = []
 
     def entries(self) -> Iterator[Entry]:
         lines = self._lines
@@ -278,23 +284,22 @@ class _Reader:
         ):
             raise ListTooLong
         self.columns = table.column_use(chain(*columns, roles, ends))
-        withheld = (
-            withheld_roles(table.header, table.rows, self._people.check_deadline)
+        stated_roles, withheld = (
+            read_roles(table.header, table.rows, self._people.check_deadline)
             if roles
-            else [""] * len(table.rows)
+            else ([""] * len(table.rows), set())
         )
-        for row, role in zip(table.rows, withheld, strict=True):
+        role_by_line = {row.line: role for row, role in zip(table.rows, stated_roles, strict=True)}
+        groups_by_line = self._sort(table, role_by_line, withheld) if self._adding else {}
+        for row, role in zip(table.rows, stated_roles, strict=True):
             if table.has_extra_cells(row):
                 yield (self._undecided if statuses or roles or ends else self._unlabelled)(
                     self._row(row.text, row.cells)
                 )
                 continue
-            entry, (status, stated, *_) = self._labelled(row.cells, columns), table.verdict(row)
-            for index in ends:
-                end = row.cell(index)
-                if status is Status.ACTIVE and end and has_passed(end, self._today) is not False:
-                    status, stated = Status.PENDING, f"{table.heading(index)}: {end}"
-            if status is Status.ACTIVE and role:
+            entry = self._labelled(row.cells, columns)._replace(groups=groups_by_line.get(row.line, ()))
+            status, stated = self._status(table, row, ends)
+            if status is Status.ACTIVE and role in withheld:
                 self.left_out.append(entry._replace(status=role))
             elif status is Status.ACTIVE:
                 yield entry
@@ -302,6 +307,37 @@ class _Reader:
                 yield Entry(f"{entry.text} (status: {stated}?)", [], status=stated)
             else:
                 self.left_out.append(entry._replace(status=stated))
+
+    def _status(self, table: Table, row: Row, ends: list[int]) -> tuple[Status, str]:
+        """Return a row's status, and the cell that states it. An end date that has passed counts too."""
+        self._people.check_deadline()
+        status, stated, *_ = table.verdict(row)
+        for index in ends:
+            end = row.cell(index)
+            if status is Status.ACTIVE and end and has_passed(end, self._today) is not False:
+                return Status.PENDING, f"{table.heading(index)}: {end}"
+        return status, stated
+
+    def _sort(self, table: Table, roles: dict[int, str], withheld: set[str]) -> dict[int, tuple[int, ...]]:
+        """Find the groups of the active rows. Like ``roles``, the result is by the rows' line numbers."""
+        header = table.header
+        ends, role_columns = header.find(Column.END), header.find(*ROLE_COLUMNS)
+        rows = [
+            row
+            for row in table.rows
+            if not table.has_extra_cells(row) and self._status(table, row, ends)[0] is Status.ACTIVE
+        ]
+        by_role = None
+        if role_columns:
+            by_role = sort_by_role(
+                table.heading(role_columns[0]), [roles[row.line] for row in rows], withheld
+            )
+        if by_role is None:  # Then no choice can admit these rows.
+            rows = [row for row in rows if roles[row.line] not in withheld]
+        used = {*header.find(*chain(*_IDENTIFIERS)), *role_columns, *ends}
+        others = sort_by_other_columns(table, rows, used, self._people.check_deadline)
+        self.groups, positions = join_columns([by_role, *others] if by_role else others)
+        return {row.line: each for row, each in zip(rows, positions, strict=False)}
 
     def _labelled(self, cells: list[str], columns: list[list[int]]) -> Entry:
         people = self._people

@@ -1,7 +1,8 @@
 """The words that schools' systems have for roles."""
 
 import re
-from collections.abc import Callable, Sequence
+from collections import Counter
+from collections.abc import Callable, Container, Iterable, Sequence
 from functools import lru_cache
 from typing import Final
 
@@ -42,8 +43,45 @@ def role_of(word: str) -> str | None:
     return next((role for role, words in _WORDS.items() if re.fullmatch(words, word)), None)
 
 
-def withheld_roles(header: Header, rows: Sequence[Row], check_deadline: Callable[[], None]) -> list[str]:
-    """Return for each row of a class list the role because of which it adds nobody, or an empty string."""
+def _is_of_school(cell: str, role: str) -> bool:
+    """Return whether a cell has a word for this role that no team would use, such as "student" for a member."""
+    word = keyword(cell)
+    return role_of(word) == role and not _OF_ANY_GROUP.fullmatch(word)
+
+
+def _has_pupils(cells: Iterable[str]) -> bool:
+    return any(_is_of_school(cell, "member") for cell in cells)
+
+
+def unchosen_cells(counts: Counter[str]) -> set[str]:
+    """Return the groups to leave out at first, in a column whose heading doesn't say that it holds roles."""
+    if _has_pupils(counts):
+        return {cell for cell in counts if cell and role_of(keyword(cell)) in (None, OUTSIDER)}
+    outsiders = {cell for cell in counts if _is_of_school(cell, OUTSIDER)}
+    # If that is everybody, the column describes the pupils' contacts, or the list is meant for guardians.
+    return outsiders if len(outsiders) < len(counts) else set()
+
+
+def unchosen_roles(counts: Counter[str], withheld: Container[str]) -> set[str]:
+    """Return the groups to leave out at first, in a column of roles.
+
+    If no pupils are known, a single unknown role that outnumbers the teachers is taken for them.
+    """
+    unchosen = {cell for cell in counts if cell in withheld}
+    unknown = [cell for cell in unchosen if not role_of(keyword(cell))]
+    admitted = sum(rows for cell, rows in counts.items() if cell not in unchosen)
+    if len(unknown) == 1 and counts[unknown[0]] > admitted and not _has_pupils(counts):
+        unchosen.remove(unknown[0])
+    return unchosen
+
+
+def read_roles(
+    header: Header, rows: Sequence[Row], check_deadline: Callable[[], None]
+) -> tuple[list[str], set[str]]:
+    """Return the deciding role of each row of a class list, and the roles that add nobody.
+
+    A row adds somebody if one of its courses has none of the latter.
+    """
     numbers = sorted(set(map(header.course_of, header.find(Column.SPACE, *ROLE_COLUMNS))) - {""})
     courses = [_Course(header, number) for number in numbers or [""]]
     stated = []
@@ -52,8 +90,9 @@ def withheld_roles(header: Header, rows: Sequence[Row], check_deadline: Callable
         stated.append([each.roles(row) for each in courses if each.is_in(row)] or [courses[0].roles(row)])
     cells = {role for of_row in stated for of_course in of_row for role in of_course}
     withheld = _without_access(cells, names_courses=bool(header.find(Column.SPACE, Column.SECTION)))
-    found = ([min(withheld.intersection(of_course), default="") for of_course in of_row] for of_row in stated)
-    return [roles[0] if all(roles) else "" for roles in found]
+    is_withheld = withheld.__contains__
+    deciding = [min((max(each, key=is_withheld) for each in of_row), key=is_withheld) for of_row in stated]
+    return deciding, withheld
 
 
 class _Course:

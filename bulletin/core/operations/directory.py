@@ -103,12 +103,28 @@ class ClassListEntry:
     :param users: whom the entry may mean. It chooses somebody only if there is exactly one.
     :param partial: whether it means nobody for certain, but its words occur in somebody's name.
     :param status: the status, role or end date because of which it gives no access, or empty.
+    :param groups: the positions of its groups in the reply's ``groups``.
     """
 
     entry: Annotated[str, Field("entry", string, "", always=True)]
     users: Annotated[tuple[str, ...], Field("users", _NAMES)]
     partial: Annotated[bool, Field("partial", FLAG, default=False)] = False
     status: Annotated[str, Field("status", string, "")] = ""
+    groups: Annotated[tuple[int, ...], Field("groups", list_of(_COUNT), ())] = ()
+
+
+@value
+class ClassListGroup:
+    """The rows of a table that have one value under a heading.
+
+    :param rows: their number, without those that a status or an end date leaves out.
+    :param chosen: whether to suggest adding them.
+    """
+
+    heading: Annotated[str, Field("heading", string)]
+    value: Annotated[str, Field("value", string, "", always=True)]
+    rows: Annotated[int, Field("rows", _COUNT)]
+    chosen: Annotated[bool, Field("chosen", FLAG)]
 
 
 @value
@@ -119,6 +135,7 @@ class ClassListRead(Reply):
     :param guessed: the headings of those that were read as a status only because of their cells.
     :param ignored: the other headings.
     :param left_out: the rows that give no access. They are not among the ``entries``.
+    :param groups: with ``adding``, the groups among which a user may choose. They don't change the other fields.
     """
 
     entries: Annotated[tuple[ClassListEntry, ...], objects_field("entries", ClassListEntry)]
@@ -129,6 +146,7 @@ class ClassListRead(Reply):
     left_out: Annotated[
         tuple[ClassListEntry, ...], objects_field("left_out", ClassListEntry, default=())
     ] = ()
+    groups: Annotated[tuple[ClassListGroup, ...], objects_field("groups", ClassListGroup, default=())] = ()
 
 
 @operation(

@@ -25,6 +25,7 @@ from bulletin.core.operations.channel_replies import MentionReport, ReplyCounts,
 from bulletin.core.operations.contact import ContactChecked, ContactPreview, Unsupervised
 from bulletin.core.operations.directory import (
     ClassListEntry,
+    ClassListGroup,
     ClassListRead,
     Partners,
     PeopleFound,
@@ -186,7 +187,11 @@ EXAMPLES = {
     ),
     MovePreview: MovePreview(("ana",), ("bia",)),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
-    ClassListRead: ClassListRead((ClassListEntry("Ana", (), partial=True),), ()),
+    ClassListRead: ClassListRead(
+        (ClassListEntry("Ana", (), partial=True, groups=(0,)),),
+        (),
+        groups=(ClassListGroup("Perfil", "", 1, False),),
+    ),
     SeenBy: SeenBy(1, ("ana",), ("bia",)),
     Partners: Partners(("ana",)),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),

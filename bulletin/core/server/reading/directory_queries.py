@@ -22,6 +22,7 @@ from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.directory import (
     CLASS_LIST_BYTES_MAX,
     ClassListEntry,
+    ClassListGroup,
     ClassListRead,
     FindPeople,
     ListPartners,
@@ -174,11 +175,13 @@ def _class_list_reply(board: StateMachine, request: Request, page: ClassListPage
     def to_wire(entry: Entry) -> ClassListEntry:
         # Somebody may have been erased while the list was being read.
         users = tuple(entry.users) if all(map(board.names.is_listed, entry.users)) else ()
-        return ClassListEntry(entry.text, users, entry.is_partial, entry.status)
+        return ClassListEntry(entry.text, users, entry.is_partial, entry.status, entry.groups)
 
-    entries = tuple(map(to_wire, page.reading.entries))
-    people = _profiles(board, request, (user for each in entries for user in each.users))
-    return ClassListRead(entries, people, *page.reading.columns, tuple(map(to_wire, page.reading.left_out)))
+    entries, left_out = tuple(map(to_wire, page.reading.entries)), tuple(map(to_wire, page.reading.left_out))
+    choosable = chain(entries, (each for each in left_out if each.groups))
+    people = _profiles(board, request, (user for each in choosable for user in each.users))
+    groups = tuple(ClassListGroup(*each) for each in page.reading.groups)
+    return ClassListRead(entries, people, *page.reading.columns, left_out, groups)
 
 
 @resolves(ListPartners, Askers.MEMBERS)

@@ -973,6 +973,13 @@ declare namespace Replies {
     users: string[];
     partial?: boolean;
     status?: string;
+    groups?: number[];
+  }
+  interface ClassListGroup {
+    heading: string;
+    value: string;
+    rows: number;
+    chosen: boolean;
   }
   interface ClassListRead {
     entries: ClassListEntry[];
@@ -981,6 +988,7 @@ declare namespace Replies {
     guessed?: string[];
     ignored?: string[];
     left_out?: ClassListEntry[];
+    groups?: ClassListGroup[];
   }
   interface ContactChecked {
     allowed: boolean;

@@ -9,6 +9,7 @@ import { isUnsupported, readClassList } from '../../state/people-requests.js';
 import { PeopleSearch } from '../../state/people-search.js';
 import { reason } from '../question.js';
 import { avatar } from './avatar.js';
+import { GroupChooser } from './groups.js';
 import { say } from './sentences.js';
 
 const SEPARATOR = /[,;\t\r\n]/;
@@ -46,6 +47,7 @@ export class PeoplePicker {
    * @type {Partial<Replies.ClassListRead>}
    */
   #table = {};
+  #groups = new GroupChooser((before, after) => this.#regroup(before, after));
   #chips = element('ul', { 'aria-label': say('chosen') });
   #list = element('ul', { role: 'listbox', 'aria-label': say('suggestions'), tabIndex: -1, hidden: true });
   #nobody = element('p', { className: 'muted nobody', role: 'status' });
@@ -69,7 +71,7 @@ export class PeoplePicker {
     });
     const field = element('div', { className: 'chips', onclick: () => this.input.focus() }, this.#chips, this.input);
     /** @type {HTMLElement} */
-    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#report, this.#nobody);
+    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#groups.element, this.#report, this.#nobody);
     this.input.oninput = () => (SEPARATOR.test(this.input.value) ? this.#take(this.input.value) : this.#suggest());
     this.input.onpaste = (event) => this.#paste(event);
     this.input.onkeydown = (event) => this.#key(event);
@@ -91,6 +93,7 @@ export class PeoplePicker {
     this.#chosen.clear();
     this.#problems.clear();
     this.#table = {};
+    this.#groups.show({});
     this.#reading = new Set();
     this.#failure = '';
     this.#search.update(null);
@@ -101,6 +104,8 @@ export class PeoplePicker {
   /** @param {string[]} users */
   remove(...users) {
     for (const user of users) this.#chosen.delete(user);
+    // Once a form has sent everybody, unticking a group would not take its people out again.
+    if (users.length && !this.#chosen.size) this.#groups.show({});
     this.#show();
   }
 
@@ -140,16 +145,13 @@ export class PeoplePicker {
   async #read(text, completion) {
     const reading = this.#reading;
     try {
-      const { entries, ...table } = await readClassList(this.board, text);
+      const table = await readClassList(this.board, text);
       if (reading !== this.#reading) return false; // the picker may be another channel's by now
       if (table.used) this.#table = table;
-      for (const { entry, users, partial, status } of entries) {
-        const [user = completion, rival] = users;
-        if (status) this.#problems.set(entry, 'status');
-        else if (rival || !user) this.#problems.set(entry, rival ? 'ambiguous' : partial ? 'partial' : 'unknown');
-        else if (!this.options.skips(user)) this.#chosen.add(user);
-      }
-      return entries.every(({ users }) => users.length === 1);
+      const entries = table.used ? this.#groups.show(table) : table.entries;
+      this.#add(entries, completion);
+      // The user must see the groups before the form is sent.
+      return !table.groups && entries.every(({ users }) => users.length === 1);
     } catch (error) {
       if (reading !== this.#reading) return false;
       const isList = SEPARATOR.test(text);
@@ -157,6 +159,35 @@ export class PeoplePicker {
       if (!isList) this.input.value ||= text;
       return false;
     }
+  }
+
+  /**
+   * @param {Replies.ClassListEntry[]} entries
+   * @param {string} [completion]
+   */
+  #add(entries, completion) {
+    for (const { entry, users, partial, status } of entries) {
+      const [user = completion, rival] = users;
+      if (status) this.#problems.set(entry, 'status');
+      else if (rival || !user) this.#problems.set(entry, rival ? 'ambiguous' : partial ? 'partial' : 'unknown');
+      else if (!this.options.skips(user)) this.#chosen.add(user);
+    }
+  }
+
+  /**
+   * Follows a change of the ticked rows. What the user did with the other rows stays.
+   * @param {Replies.ClassListEntry[]} before
+   * @param {Replies.ClassListEntry[]} after
+   */
+  #regroup(before, after) {
+    const [earlier, ticked] = [new Set(before), new Set(after)];
+    const staying = new Set(after.flatMap(({ users }) => (users.length === 1 ? users : [])));
+    for (const { entry, users } of before.filter((row) => !ticked.has(row))) {
+      if (users.length !== 1) this.#problems.delete(entry);
+      else if (!staying.has(users[0])) this.#chosen.delete(users[0]);
+    }
+    this.#add(after.filter((row) => !earlier.has(row)));
+    this.#show();
   }
 
   get #finder() {
@@ -304,7 +335,7 @@ export class PeoplePicker {
       return entries.length ? [element('p', { className: kind }, say(kind), ...buttons, ...rest(entries))] : [];
     });
     if (leftOut.length) lines.push(element('p', { className: 'left-out' }, say('leftOut', { names: leftOut.slice(0, PROBLEMS_SHOWN).join(', ') }), ...rest(leftOut)));
-    const inactive = this.#table.left_out ?? [];
+    const inactive = this.#table.left_out?.filter((row) => !row.groups) ?? [];
     if (inactive.length) {
       const names = inactive.slice(0, PROBLEMS_SHOWN).map((row) => `${row.entry} (${row.status})`).join('; ');
       lines.push(element('p', { className: 'inactive' }, say('inactive', { names }), ...rest(inactive)));

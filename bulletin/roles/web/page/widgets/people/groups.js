@@ -1,0 +1,44 @@
+// @ts-check
+// The groups into which a pasted table's columns sort its rows, with a checkbox for each.
+
+import { element } from '../../basics/dom.js';
+import { say } from './sentences.js';
+
+/** @typedef {Replies.ClassListEntry} Row */
+
+export class GroupChooser {
+  /** @type {Row[]} */
+  #rows = [];
+  /** @type {HTMLInputElement[]} In the order of the reply's groups. */
+  #boxes = [];
+  /** @type {HTMLElement} */
+  element = element('div', { className: 'row-groups', hidden: true });
+
+  /** @param {(before: Row[], after: Row[]) => void} changed Gets the ticked rows before and after a change. */
+  constructor(changed) {
+    this.changed = changed;
+  }
+
+  /**
+   * Shows a table's groups, and returns the rows that are ticked at first.
+   * @param {Partial<Replies.ClassListRead>} table
+   */
+  show({ entries = [], left_out: leftOut = [], groups = [] }) {
+    // A row that only its role leaves out has groups, and can be ticked.
+    this.#rows = [...entries, ...leftOut.filter((row) => row.groups).map((row) => ({ ...row, status: '' }))];
+    this.#boxes = groups.map(({ chosen }) => element('input', { type: 'checkbox', checked: chosen }));
+    const labels = groups.map(({ value, rows }, index) =>
+      element('label', { className: 'tick' }, this.#boxes[index], element('bdi', {}, value || say('emptyGroup')), ' ', element('span', { className: 'muted' }, `${rows}`)));
+    const headings = new Set(groups.map(({ heading }) => heading));
+    this.element.replaceChildren(...[...headings].map((heading) =>
+      element('fieldset', {}, element('legend', {}, say('groups', { heading })), ...labels.filter((_, index) => groups[index].heading === heading))));
+    this.element.hidden = !groups.length;
+    let ticked = this.#ticked();
+    this.element.onchange = () => this.changed(ticked, (ticked = this.#ticked()));
+    return ticked;
+  }
+
+  #ticked() {
+    return this.#rows.filter(({ groups = [] }) => groups.every((index) => this.#boxes[index].checked));
+  }
+}
