@@ -61,6 +61,11 @@ def _parse_readable_paths(text: str) -> tuple[Path, ...]:
 FILE: Final = Option(
     "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to attach; may be repeated")
 )
+DESCRIPTION: Final = Option(
+    "description",
+    OptionType(lambda text: tuple(text.split("\0")), repeatable=True),
+    N_("describes a file for people who can't see it; give one for each --file, in the same order"),
+)
 
 
 def limit_option(default: int) -> Option:

@@ -7,18 +7,31 @@ from typing import Any
 
 from bulletin import invocation
 from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
-from bulletin.cli.arguments import CHANNEL, CHOICES, EMOJI, FILE, ID, NUMBER, POST_TEXT, RECEIPT, REPLY, USER
+from bulletin.cli.arguments import (
+    CHANNEL,
+    CHOICES,
+    DESCRIPTION,
+    EMOJI,
+    FILE,
+    ID,
+    NUMBER,
+    POST_TEXT,
+    RECEIPT,
+    REPLY,
+    USER,
+)
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.parser import Argument, command
 from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy
 from bulletin.core.errors import N_
 from bulletin.core.operations.replies import Posted
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option
 from bulletin.system import SYSTEM
 
 
-@command("post", "", CHANNEL, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), needs_user=True)
+@command("post", "", CHANNEL, POST_TEXT, options=(FILE, DESCRIPTION, REPLY, ID, RECEIPT), needs_user=True)
 async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
     await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
@@ -26,7 +39,7 @@ async def publish(client: CommandRunner, channel: str, text: str, reply: int | N
         await warn_about_mentions(client.board, client.show, channel, text)
 
 
-@command("send", "", USER, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), needs_user=True)
+@command("send", "", USER, POST_TEXT, options=(FILE, DESCRIPTION, REPLY, ID, RECEIPT), needs_user=True)
 async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.send, user, text, reply=reply or 0)
     await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
@@ -73,7 +86,12 @@ async def _post(
     id: str | None,  # noqa: A002 - the name of the option
     file: Sequence[Path] | None,
     receipt: bool,
+    description: Sequence[str] | None = None,
 ) -> None:
+    if description:
+        if len(description) != len(file or ()):
+            raise UsageError(N_('give one --description for each --file, or "" for a file without one'))
+        post = partial(post, descriptions=description)
     posted = await client.post(post, id, file or ())
     client.show.posted(message, client.board.spelled(stream), posted, receipt=receipt)
 

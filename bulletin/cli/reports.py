@@ -10,6 +10,7 @@ from bulletin.cli.arguments import CHANNEL, NUMBER
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import Argument, command
+from bulletin.client.attachments import with_description
 from bulletin.client.connection import Refused
 from bulletin.client.downloads import save
 from bulletin.client.space_names import fetch_space_names
@@ -136,7 +137,8 @@ def _describe(show: Printer, found: Report, label: str) -> Iterator[str]:
         yield "  " + show.translate(N_("Responsible: {user}"), user=shown_name(found.accused))
     caption, _ = split_attachment_lines(found.message, found.files)
     yield from (f"  > {escape_controls(line)}" for line in caption.splitlines())
-    yield from ("  " + show.translate(N_("Attachment: {name}"), name=file.name) for file in found.files)
+    for file in found.files:
+        yield "  " + show.translate(N_("Attachment: {name}"), name=with_description(file.name, file))
     if found.reason:
         yield "  " + show.translate(N_("Reason: {reason}"), reason=found.reason)
 

@@ -50,7 +50,15 @@ from bulletin.client.deletions import outlast_deletion
 from bulletin.client.downloads import save
 from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown_arguments
 from bulletin.client.outages import retry_in_handler
-from bulletin.client.outgoing_files import Files, PostUploader, Progress, is_final, sources_of
+from bulletin.client.outgoing_files import (
+    Descriptions,
+    Files,
+    PostUploader,
+    Progress,
+    descriptions_of,
+    is_final,
+    sources_of,
+)
 from bulletin.client.polls import refused_option
 from bulletin.client.reports import ReportOperations
 from bulletin.client.suggestions import closest_match
@@ -110,6 +118,7 @@ class PostOptions(TypedDict, total=False):
 
     id: str | None
     files: Files
+    descriptions: Descriptions
     progress: Progress
 
 
@@ -370,6 +379,7 @@ class Board(ReportOperations, TrashOperations, BotOperations):
 
         :param reply: the number of the post that this one replies to.
         :param extras: ``files=["plano.pdf", ("notas.csv", data)]`` attaches files from disk and from memory.
+            ``descriptions=["A map of the school", ""]`` describes them, for people who can't see them.
             ``id="…"`` makes the post idempotent: posts with the same id take effect once. ``progress=…`` is
             called with a file's name, its size, and the number of bytes sent so far.
         """
@@ -464,7 +474,9 @@ class Board(ReportOperations, TrashOperations, BotOperations):
             id_ = id_ or token_hex(16)  # The session's counter would show a gap between named posts.
         else:
             request, file_secret = attrs.evolve(request, secret=self._secret_for(id_)), ""
-        if not (sources := sources_of(extras.get("files"))):
+        sources = sources_of(extras.get("files"))
+        descriptions = descriptions_of(extras.get("descriptions"), len(sources))
+        if not sources:
             return await self._ask_to_post(request, id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
         settings, progress = await self.settings(mine=True), extras.get("progress", lambda *_: None)
@@ -474,6 +486,9 @@ class Board(ReportOperations, TrashOperations, BotOperations):
         attached, page = await uploader.upload_all(sources), settings.get(PAGE_URL) or ""
 
         def post_with(files: tuple[Attachment, ...]) -> Awaitable[Posted]:
+            files = tuple(
+                attrs.evolve(file, description=text) for file, text in zip(files, descriptions, strict=True)
+            )
             message = _with_attachment_lines(request.message, files, page)
             return self._ask_to_post(attrs.evolve(request, message=message, files=files), id_)
 

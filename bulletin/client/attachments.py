@@ -150,12 +150,20 @@ def format_size(size: float) -> str:
 
 
 def text_with_attachments(text: str, files: Sequence[File], page: str = "") -> str:
-    """Return the text of a post, followed by a line for each attachment with its name, any URL, and its size.
+    """Return the text of a post, followed by a line for each attachment: name, URL, size and description.
 
     :param page: the current URL of the web page, if known. The text has the one from when it was posted.
     """
     body, lines = split_attachment_lines(text, files)
     if page:
         lines = {file.id: attachment_line(page, file.id, file.name) for file in files}
-    file_lines = (f"{lines.get(file.id, file.name)} ({format_size(file.size)})" for file in files)
+    file_lines = (
+        with_description(f"{lines.get(file.id, file.name)} ({format_size(file.size)})", file)
+        for file in files
+    )
     return "\n".join(filter(None, (body, *file_lines)))
+
+
+def with_description(label: str, file: File) -> str:
+    """Return an attachment's label, followed on the same line by its description, if it has one."""
+    return f"{label}: {' '.join(file.description.split())}" if file.description else label

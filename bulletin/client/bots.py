@@ -20,7 +20,7 @@ from bulletin.client.cursor_file import CursorFile
 from bulletin.client.dispatcher import BACKLOG_MAX, Dispatcher, Feed, Handler, describe, suppress_interrupt
 from bulletin.client.mistakes import log
 from bulletin.client.outages import RETRY_SECONDS, outlast_outage
-from bulletin.client.outgoing_files import Files, sources_of
+from bulletin.client.outgoing_files import Descriptions, Files, sources_of
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code
@@ -69,7 +69,14 @@ class BotOperations(ConversationOperations):
     """The position after the last post that `updates` yielded or `serve` finished."""
 
     @abstractmethod
-    async def _post(self, request: Publish | Send, *, id: str, files: Files) -> Posted: ...  # noqa: A002
+    async def _post(
+        self,
+        request: Publish | Send,
+        *,
+        id: str,
+        files: Files,
+        descriptions: Descriptions,  # noqa: A002
+    ) -> Posted: ...
 
     async def identify(self) -> str:
         """Set `user` to the holder of the token, and return that name."""
@@ -243,13 +250,19 @@ class BotOperations(ConversationOperations):
         return True
 
     async def reply(
-        self, post: Published, text: str | bytes = "", *, files: Files = (), key: str | None = None
+        self,
+        post: Published,
+        text: str | bytes = "",
+        *,
+        files: Files = (),
+        descriptions: Descriptions = (),
+        key: str | None = None,
     ) -> Posted | None:
         """Reply to a post in its channel, or privately to a private message. This waits out an outage.
 
         A program that handles the post again after a restart does not reply twice, even with another text.
 
-        :param files: as for `publish`.
+        :param files: like ``descriptions``, as for `publish`.
         :param key: identifies this reply among the user's replies to the post. If one with this key exists,
             it is returned unchanged; with an empty receipt if its content differs. Replies without a key are
             identified by their order within a run.
@@ -269,8 +282,9 @@ class BotOperations(ConversationOperations):
         if post.channel is None:
             partner = post.stream if post.user == self.user else post.user
             request = Send(self.user, partner, text, reply=post.clock)
+        send = partial(self._post, request, id=id_, files=sources, descriptions=descriptions)
         try:
-            return await outlast_outage(self.link, partial(self._post, request, id=id_, files=sources))
+            return await outlast_outage(self.link, send)
         except OSError:
             if self._reply_counts.get(post.clock) == label:
                 self._reply_counts[post.clock] -= 1  # an apology for the file takes this reply's place
@@ -293,7 +307,7 @@ class BotOperations(ConversationOperations):
                 "An earlier run has already replied to %s. If this is another reply, give it a key.",
                 describe(post),
             )
-        elif code in _UNANSWERABLE or refused.refusal.field == "message":
+        elif code in _UNANSWERABLE or refused.refusal.field in {"message", "descricao"}:
             log.warning("No reply to %s was posted. %s", describe(post), refused)
         else:
             raise refused

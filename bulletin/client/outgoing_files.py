@@ -13,7 +13,7 @@ from typing import IO, Any, Final
 import attrs
 from twisted.internet.defer import CancelledError
 
-from bulletin.client.arguments import wrong_type
+from bulletin.client.arguments import clean_text, wrong_type
 from bulletin.client.attachments import cancel_uploads, format_size, upload
 from bulletin.client.connection import BoardConnection, Refused
 from bulletin.client.mistakes import log
@@ -32,6 +32,9 @@ An id cannot be used again once its upload has been cancelled or evicted by the 
 
 Files = Sequence[str | Path | tuple[str, bytes | str | IO[Any]]]
 """Attachments as callers pass them: each is a path, or a name with the content."""
+
+Descriptions = str | Sequence[str | None]
+"""A text for each of the `Files`. A single file needs no list."""
 
 Source = Path | tuple[str, bytes]
 
@@ -62,6 +65,18 @@ def _source_of(file: object) -> Source:
                 raise wrong_type(f"the content of {name!r} as bytes, a str or an open file", content)
             return name, content.encode() if isinstance(content, str) else bytes(content)
     raise wrong_type(_EXPECTED, file)
+
+
+def descriptions_of(descriptions: object, count: int) -> list[str]:
+    """Check a ``descriptions`` argument for ``count`` files. Return a text for each file, which may be empty."""
+    if not descriptions:
+        return [""] * count
+    texts = [descriptions] if isinstance(descriptions, str) else descriptions
+    if not isinstance(texts, list | tuple) or not all(isinstance(text, str | None) for text in texts):
+        raise wrong_type("the descriptions as a list of texts, in the order of the files", descriptions)
+    if len(texts) != count:
+        raise ValueError(f"Got {len(texts)} descriptions for {count} files. Pass '' for a file without one.")
+    return [clean_text(text or "") for text in texts]
 
 
 def is_final(refused: Refused) -> bool:

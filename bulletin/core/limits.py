@@ -68,7 +68,11 @@ FILE_LIMIT_DEFAULT: Final = 1_000_000
 FILES_PER_POST: Final = 20
 
 FILE_NAME_BYTES_MAX: Final = 1 * KIB
-"""Maximum length of a file name, in bytes of UTF-8. Operating systems allow 255 characters."""
+"""Maximum length of a file's name and description together, in bytes of UTF-8.
+
+Operating systems allow names of 255 characters. A higher limit would keep two of the largest posts from
+fitting into `PAGE_BYTES_MAX`.
+"""
 
 ID_BYTES_MAX: Final = 64
 """Maximum length of a request's ``id``, in bytes of UTF-8."""

@@ -217,7 +217,7 @@ def _content_of_sso_request(request: Write) -> RequestContent:
 def _extras(request: Publish | Send) -> bytes | None:
     if not (request.reply or request.files or request.secret):
         return None
-    files = tuple([file.id, file.name, file.type, file.width, file.height] for file in request.files)
+    files = tuple(file.entry() for file in request.files)
     return PostExtras(request.reply, _hash_of(request.secret), files).pack()
 
 

@@ -62,6 +62,18 @@ class AttachmentTests(CommandTestCase):
         )
         self.assertIn("plan.pdf (197 kB)", self.run_command("history", "geral")[1])
 
+    def test_each_description_is_shown_with_its_file(self):
+        (other := self.file.with_name("map.png")).write_bytes(b"x")
+        files = "--file", str(self.file), "--file", str(other)
+        self.run_command("publish", *files, "--description", "A map", "geral", "oi", status=2)
+        self.assertEqual(self.board.texts(), [])
+        descriptions = "--description", "", "--description", "A map\nof the school"
+        self.run_command("publish", *files, *descriptions, "geral", "oi")
+        self.run_command("edit", "geral", "1", "new text")
+        for command in (("history", "geral"), ("search", "school")):
+            shown = "\n".join(self.run_command(*command))
+            self.assertRegex(shown, r"plan.pdf \(197 kB\)\n.*map.png \(1 B\): A map of the school")
+
     def test_upload_and_download_show_their_progress_on_a_terminal(self):
         for command in (self.post, ("download", "--to", str(self.folder / "saved"), "geral", "1")):
             terminal = TtyBuffer()

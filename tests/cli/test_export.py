@@ -133,6 +133,15 @@ class ExportTests(CommandTestCase):
         lines = Path(result["jsonl"]).read_text().splitlines()
         self.assertEqual([json.loads(line).get("mencoes") for line in lines], [None, ["ana"], ["ana maria"]])
 
+    def test_description_is_exported_as_text(self):
+        (picture := self.folder / "map.png").write_bytes(b"x")
+        self.run_command("publish", "--file", str(picture), "--description", MARKUP, "geral", "see")
+        result = self.export()["geral"]
+        page = Page(Path(result["html"]))
+        self.assertIn(MARKUP, page.text)
+        self.assertFalse(page.names & {"script", "onerror"})
+        self.assertEqual(json.loads(Path(result["jsonl"]).read_text())["arquivos"][0]["descricao"], MARKUP)
+
     def test_pins_are_marked_and_a_reply_does_not_repeat_the_name_in_its_quotation(self):
         self.run_command("publish", "geral", "question")
         self.run_command("publish", "--reply", "1", "geral", "@ana answer")

@@ -40,6 +40,7 @@ from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
 from bulletin.cli.unread import mark_read, mark_unread
+from bulletin.client.api import PostOptions
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import StreamKind
@@ -384,13 +385,24 @@ def _strip_variation_selector(emoji: str) -> str:
 
 
 @command("arquivo", "file", N_("send a file, with an optional message"), PATH, OPTIONAL_TEXT, listed=False)
-async def file(session: Session, paths: tuple[Path, ...], text: str | None, partner: str = "") -> None:
+async def file(
+    session: Session, paths: tuple[Path, ...], text: str | None, partner: str = "", description: str = ""
+) -> None:
+    extras: PostOptions = {"files": paths, "descriptions": description}
     if partner:
-        posted = await session.board.send(partner, text or "", files=paths)
+        posted = await session.board.send(partner, text or "", **extras)
         session.show.posted(N_("Sent to {stream} as #{seq}."), partner, posted)
         await session.people.check_privacy(partner)
     else:
-        await session.board.publish(session.outbox.require_channel(), text or "", files=paths)
+        await session.board.publish(session.outbox.require_channel(), text or "", **extras)
+
+
+@command(
+    "descrever", "describe", N_("send a file, with a description for people who can't see it"), PATH, TEXT,
+    listed=False,
+)  # fmt: skip
+async def describe(session: Session, paths: tuple[Path, ...], text: str, partner: str = "") -> None:
+    await file(session, paths, None, partner, description=text)
 
 
 @command("baixar", "download", N_("save the files of message #NUMBER"), NUMBER, listed=False)
@@ -454,13 +466,13 @@ async def escalate(session: Session, seq: int, text: str | None) -> None:
     await reports.report(session, session.outbox.require_channel(), seq, [text or ""], to_admins=True)
 
 
-_CONVERSATION_COMMANDS: Final = (reply, react, file, download, delete, edit, report)
+_CONVERSATION_COMMANDS: Final = (reply, react, file, describe, download, delete, edit, report)
 
 
 @command(
     "com",
     "with",
-    N_("use /reply, /react, /file, /download, /report, /edit or /delete on private messages"),
+    N_("use /reply, /react, /file, /describe, /download, /report, /edit or /delete on private messages"),
     USER,
     Argument(N_("COMMAND"), "line", is_text=True),
     listed=False,
@@ -469,7 +481,10 @@ async def with_(session: Session, user: str, line: str) -> None:
     parsed = parse_line(line if line.startswith("/") else f"/{line}", session.show.language)
     if not isinstance(parsed, ParsedCommand) or parsed.command.run not in _CONVERSATION_COMMANDS:
         raise UserError(
-            N_("Only /reply, /react, /file, /download, /report, /edit and /delete work on private messages.")
+            N_(
+                "Only /reply, /react, /file, /describe, /download, /report, /edit and /delete work on private "
+                "messages."
+            )
         )
     await parsed.command.run(session, partner=await session.board.resolve_user(user), **parsed.values)
 

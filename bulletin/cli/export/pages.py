@@ -210,9 +210,10 @@ class ConversationPage:
         if path is None:
             return element("li", name, " ", element("small", self._show.translate(N_("(deleted)"))))
         url = _url(path.relative_to(path.parts[0]))
-        picture = start_tag("img", src=url, alt="", loading="lazy") if file.type in _PICTURE_TYPES else ""
-        link = element("a", picture, name, href=url)
-        return element("li", link, " ", element("small", format_size(file.size)))
+        picture = start_tag("img", src=url, alt=file.description, loading="lazy")
+        link = element("a", picture if file.type in _PICTURE_TYPES else "", name, href=url)
+        caption = element("div", file.description, class_="text", dir="auto") if file.description else ""
+        return element("li", link, " ", element("small", format_size(file.size)), caption)
 
 
 def _heading(conversation: Conversation) -> tuple[str, ...]:

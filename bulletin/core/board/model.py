@@ -29,6 +29,7 @@ class File:
     :param type: the media type, as declared by the sender.
     :param size: the size in bytes.
     :param width: the width of an image in pixels, or 0 for other files.
+    :param description: the sender's plain text for people who can't see or hear the file, or empty.
     """
 
     id: str
@@ -37,6 +38,7 @@ class File:
     size: int
     width: int = 0
     height: int = 0
+    description: str = ""
 
 
 Reactions = tuple[tuple[str, tuple[str, ...]], ...]

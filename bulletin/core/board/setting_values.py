@@ -193,6 +193,7 @@ class StoredFile(NamedTuple):
     :param stream: the channel or inbox of the post that the file is attached to; empty while it is
         unattached.
     :param position: the file's index among the post's attachments.
+    :param description: None if it has none, so that the row has the form that levels before 24 know.
     """
 
     owner: str
@@ -205,6 +206,7 @@ class StoredFile(NamedTuple):
     width: int = 0
     height: int = 0
     position: int = 0
+    description: str | None = None
 
     @property
     def is_held(self) -> bool:

@@ -7,6 +7,8 @@ import re
 from collections.abc import Sequence
 from typing import Annotated, Final
 
+import attrs
+
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import anonymous_posts
 from bulletin.core.board.outcome import Answer
@@ -17,7 +19,7 @@ from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.input_checks.imitations import ChannelName, NameUse
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import REPLY
-from bulletin.core.operations.files import FILES, Attachment, hex_id
+from bulletin.core.operations.files import FILES, Attachment, WriteWithFiles, hex_id
 from bulletin.core.operations.replies import Posted, Reply
 from bulletin.core.operations.request_fields import CHANNEL, MESSAGE, OPTIONAL_USER, SEQ
 from bulletin.core.operations.table import Write, operation
@@ -39,7 +41,7 @@ def _neutral_name(name: str, number: int) -> str:
 
 @operation("perguntar anonimamente", "ask_anonymously", result=Posted, budget=budgets.WRITE, first_level=21)
 @value
-class AskAnonymously(Write):
+class AskAnonymously(WriteWithFiles):
     """A request to begin a thread under a pseudonym. With ``reply``, its asker follows up.
 
     :param files: they are renamed, so ``Ana Souza.pdf`` becomes ``1.pdf``. Their ids must be random.
@@ -55,7 +57,7 @@ class AskAnonymously(Write):
 
     def draft(self) -> Draft:
         names = {file.id: _neutral_name(file.name, number) for number, file in enumerate(self.files, 1)}
-        files = tuple((file.id, names[file.id], file.type, file.width, file.height) for file in self.files)
+        files = tuple(attrs.evolve(file, name=names[file.id]).entry() for file in self.files)
         caption, lines = split_attachment_lines(self.message.rstrip(), self.files)
         message = "\n".join(filter(None, [caption, *(names[id_] for id_ in names if id_ in lines)]))
         post = anonymous_posts.AnonymousPost(self.public_id, self.reply, files)

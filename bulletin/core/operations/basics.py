@@ -24,7 +24,7 @@ from bulletin.core.limits import (
 )
 from bulletin.core.notifications.quiet_hours import find_zone
 from bulletin.core.operations import budgets
-from bulletin.core.operations.files import FILES, Attachment, CancelUpload, Download, Upload  # noqa: F401
+from bulletin.core.operations.files import FILES, Attachment, CancelUpload, Download, Upload, WriteWithFiles  # noqa: F401
 from bulletin.core.operations.replies import (
     Amended,
     ChannelCreated,
@@ -271,7 +271,7 @@ class ListChannels(Query):
 
 @operation("publicar mensagem", "publish", result=Posted, budget=budgets.WRITE)
 @value
-class Publish(Write):
+class Publish(WriteWithFiles):
     """A request to post to a channel."""
 
     user: Annotated[str, USER]
@@ -291,7 +291,7 @@ class Publish(Write):
 
 @operation("enviar mensagens para um usuario especifico", "message", result=Posted, budget=budgets.WRITE)
 @value
-class Send(Write):
+class Send(WriteWithFiles):
     """A request to send a private message. Here ``reply`` is the ``clock`` of a message, not its ``seq``."""
 
     user: Annotated[str, _SENDER]
@@ -312,7 +312,7 @@ class Send(Write):
 def _extras_of(request: Publish | Send) -> posts.PostExtras | None:
     if not (request.secret or request.reply or request.files):
         return None
-    files = tuple([file.id, file.name, file.type, file.width, file.height] for file in request.files)
+    files = tuple(file.entry() for file in request.files)
     return posts.PostExtras(request.reply, secret_of(request.secret), files)
 
 

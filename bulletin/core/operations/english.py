@@ -32,6 +32,7 @@ FIELDS: Final = {
     "largura": "width", "altura": "height", "enquete": "poll", "pergunta": "question", "opcoes": "options",
     "varias": "multiple", "contagens": "counts", "votantes": "voters", "votos": "votes",
     "em_massa": "bulk_deleted", "hora_corrigida": "corrected_time", "mencao_resposta": "reply_mention",
+    "descricao": "description",
     # errors
     "erro": "error", "definitivo": "definite", "tente_em": "retry_after",
     "campo": "field", "motivo": "reason",

@@ -1,16 +1,19 @@
 """Requests that upload and download files, and the attachments of a post."""
 
 from base64 import b64decode
-from typing import Annotated, Final
+from typing import Annotated, Any, Final
+
+import attrs
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import is_file_id
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.handlers import uploads
 from bulletin.core.board.text import validation
-from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.limits import (
     CLOCK_MAX,
+    FILE_NAME_BYTES_MAX,
     FILES_PER_POST,
     PIECE_BYTES,
 )
@@ -55,6 +58,9 @@ MEDIA_TYPE_BYTES_MAX: Final = 128
 """Maximum length of a media type. Those of office documents have up to 80 bytes."""
 
 
+DESCRIPTION_LEVEL: Final = 24
+
+
 def hex_id(raw: object, field: str) -> str:
     """Validate an id of 32 hexadecimal digits."""
     if not is_file_id(raw):
@@ -73,18 +79,48 @@ def _media_type(raw: object, field: str) -> str:
 def _files(raw: object, field: str) -> tuple["Attachment", ...]:
     if not isinstance(raw, list) or len(raw) > FILES_PER_POST:
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-    return list_of(object_of(Attachment))(raw, field)
+    return tuple(map(_check_description, list_of(object_of(Attachment))(raw, field)))
+
+
+def _check_description(file: "Attachment") -> "Attachment":
+    if validation.is_blank(file.description):  # It would leave a picture without a name.
+        return attrs.evolve(file, description="")
+    room = FILE_NAME_BYTES_MAX - len(file.name.encode())
+    check = validation.Text(room, forbidden=validation.CONTROL_IN_TEXT, subject=Subject.DESCRIPTION)
+    check(file.description, "descricao")
+    return file
 
 
 @value
 class Attachment:
-    """An uploaded file that a request attaches to its post."""
+    """An uploaded file that a request attaches to its post.
+
+    :param description: plain text for people who can't see or hear the file. It needs level 24.
+    """
 
     id: Annotated[str, Field("id", hex_id)]
     name: Annotated[str, Field("nome name", validation.file_name)]
     type: Annotated[str, Field("tipo type", _media_type, UNKNOWN_TYPE)]
     width: Annotated[int, number_field("largura width", 0, PIXELS_MAX, 0)] = 0
     height: Annotated[int, number_field("altura height", 0, PIXELS_MAX, 0)] = 0
+    description: Annotated[str, Field("descricao description", string, "")] = ""
+
+    def entry(self) -> list[Any]:
+        """Return its form in a command. Without a description, that is the form of earlier levels."""
+        entry = [self.id, self.name, self.type, self.width, self.height]
+        return [*entry, self.description] if self.description else entry
+
+
+class WriteWithFiles(Write):
+    """Base class of the requests that post attachments."""
+
+    __slots__ = ()
+
+    files: tuple[Attachment, ...]
+
+    def first_level(self) -> int:
+        is_described = any(file.description for file in self.files)
+        return DESCRIPTION_LEVEL if is_described else self.operation.first_level
 
 
 _FILE: Final = Field("arquivo file", hex_id)

@@ -5,8 +5,6 @@ Importing this module adds them to the table of operations in :mod:`bulletin.cor
 
 from typing import Annotated, Final
 
-import attrs
-
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.content.reactions import EMOJIS_MAX
 from bulletin.core.board.handlers import imports
@@ -17,7 +15,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import valid_emoji
-from bulletin.core.operations.files import FILES, Attachment
+from bulletin.core.operations.files import FILES, Attachment, WriteWithFiles
 from bulletin.core.operations.replies import Noted, Reply
 from bulletin.core.operations.request_fields import (
     CHANNEL,
@@ -99,7 +97,7 @@ class ImportChannel(Write):
 
 @operation("importar mensagem", "import_post", result=Noted, budget=budgets.WRITE)
 @value
-class ImportPost(Write):
+class ImportPost(WriteWithFiles):
     """A request to add a channel's imported post ``number``. Its ``timestamp`` is the original time."""
 
     user: Annotated[str, USER]
@@ -112,7 +110,7 @@ class ImportPost(Write):
     reactions: Annotated[Reactions, Field("reacoes reactions", _reactions, (), pack=dict)] = ()
 
     def draft(self) -> Draft:
-        files = tuple([*attrs.astuple(file)] for file in self.files)
+        files = tuple(file.entry() for file in self.files)
         new = imports.NewPost(self.source, self.number, self.reply, files, self.reactions)
         return imports.IMPORT_POST.draft(self.channel, new, self.message)
 

@@ -127,6 +127,7 @@ FILE_FIELDS: Final = (
     ("size", Field("tamanho", _SIZE)),
     ("width", Field("largura", _SIZE, 0)),
     ("height", Field("altura", _SIZE, 0)),
+    ("description", Field("descricao", string, "")),
 )
 POLL_FIELDS: Final = (
     ("question", Field("pergunta", validation.message)),
@@ -390,6 +391,8 @@ def _pack_file(file: File) -> dict[str, Any]:
     fields: dict[str, Any] = {"id": file.id, "nome": file.name, "tipo": file.type, "tamanho": file.size}
     if file.width and file.height:
         fields["largura"], fields["altura"] = file.width, file.height
+    if file.description:
+        fields["descricao"] = file.description
     return fields
 
 

@@ -31,7 +31,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.operations.basics import Publish
 from bulletin.core.operations.english import with_english_names
-from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment
+from bulletin.core.operations.files import FILES
 from bulletin.core.operations.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import ReadLevel
@@ -194,6 +194,7 @@ def _build_post(
 ) -> Publish:
     scheme = "https" if request.isSecure() else "http"
     line = attachment_line(page or f"{scheme}://{header(request, 'host')}", id_, name)
-    text = "\n".join(filter(None, (dict(query_fields(request)).get("message"), line)))
-    content_type = guess_media_type(name) or UNKNOWN_TYPE
-    return Publish(user, channel, text, files=(Attachment(id_, name, content_type),))
+    fields = dict(query_fields(request))
+    text = "\n".join(filter(None, (fields.get("message"), line)))
+    file = {"id": id_, "name": name, "type": guess_media_type(name), "description": fields.get("description")}
+    return Publish(user, channel, text, files=FILES.read({"files": [file]}))

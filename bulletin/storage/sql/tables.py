@@ -533,12 +533,13 @@ def with_attachments(connection: apsw.Connection, posts: Iterable[Post]) -> set[
 
 
 def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
-    """Return the text that search matches for a post, including the names of its attachments.
+    """Return the text that search matches for a post, including its attachments' names and descriptions.
 
     :raises RowDamaged: a row is damaged.
     """
     files = read_attachments(connection, post)
-    return searchable_text(post.message, [(id_, file.name) for id_, file in files.items()])
+    labels = [(id_, " ".join(filter(None, (file.name, file.description)))) for id_, file in files.items()]
+    return searchable_text(post.message, labels)
 
 
 def read_attachments(connection: apsw.Connection, post: Post) -> dict[str, StoredFile]:

@@ -290,6 +290,12 @@ class ReplyReactionAndFileTests(AuthenticatedTestCase):
         self.type("/download 1", seconds=1)  # a post without files
         self.assertEqual(len(self.errors), 2)
 
+    def test_file_is_posted_with_a_description(self):
+        (file := self.folder / "map.png").write_text("x")
+        self.type(f"/describe {file} A map of the school", seconds=1)
+        posted = self.board.do("history", channel="geral")["messages"][-1]
+        self.assertEqual(posted["arquivos"][0]["descricao"], "A map of the school")
+
     def test_path_may_be_written_as_terminals_paste_a_dropped_file(self):
         for name, typed in (
             ("a b (1)\u202fPM", "{}/a\\ b\\ \\(1\\)\u202fPM"),

@@ -53,6 +53,14 @@ class BodyTests(WebTestCase):
         self.assert_refused_unread(405, "/api/login")
         self.assert_refused_unread(403, UPLOAD, Origin="https://other.example.org")
 
+    def test_upload_can_have_a_description(self):
+        self.assert_refused_unread(400, f"{UPLOAD}&description={'x' * 1020}")
+        connection = self.send_headers(f"{UPLOAD}&description=Um%20gr%C3%A1fico", length=1)
+        self.send(connection, b"x")
+        self.assertEqual(connection.status, 200)
+        (post,) = self.board.do("history", channel="geral")["messages"]
+        self.assertEqual(post["arquivos"][0]["descricao"], "Um gráfico")
+
     def test_upload_without_permission_is_refused_unread(self):
         self.assert_refused_unread(400, "/api/files/a")
         self.assert_refused_unread(401, "/api/files/a?user=ana")

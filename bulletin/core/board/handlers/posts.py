@@ -63,7 +63,8 @@ class PostExtras(Payload):
         Lamport clock in a private conversation. It is 0 if this post is not a reply.
     :param secret: the hash of the secret that lets the sender edit the post for a while; empty if there is
         none.
-    :param files: the id, name, media type, width and height of each attachment.
+    :param files: the id, name, media type, width and height of each attachment. From level 24, a description
+        may follow.
     :param poll_options: if the post is a poll, the number of its options (see
         :mod:`bulletin.core.board.content.polls`).
     """
@@ -205,12 +206,14 @@ def check_extras(board: BoardState, actor: Actor, stream: StreamHead, extras: Po
 
 
 def attach_files(settings: BoardSettings, stream: str, seq: int, extras: PostExtras) -> None:
-    for place, (id_, name, type_, width, height) in enumerate(extras.files):
+    for place, (id_, name, type_, width, height, *description) in enumerate(extras.files):
         stored = settings.get(FILE, id_)
         assert stored is not None
         attached = stored._replace(
             stream=stream, seq=seq, name=name, type=type_, width=width, height=height, position=place
         )
+        if description:
+            attached = attached._replace(description=description[0])
         settings.set(FILE, id_, "", attached)
 
 

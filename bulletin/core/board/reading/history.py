@@ -317,8 +317,9 @@ def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPag
 
 def as_quote(post: Post) -> Post:
     """Reduce a post to what a reply shows of it."""
+    undescribed = (attrs.evolve(file, description="") for file in post.files)
     files, _ = take_within_size(
-        post.files, lambda file: len(file.id + file.name + file.type), QUOTE_CHARACTERS_MAX
+        undescribed, lambda file: len(file.id + file.name + file.type), QUOTE_CHARACTERS_MAX
     )
     message = post.message[:QUOTE_CHARACTERS_MAX]
     return attrs.evolve(
@@ -337,7 +338,7 @@ def post_bytes(post: Post) -> int:
     for user in post.mentions or ():
         size += len(user.encode())
     for file in post.files:
-        size += len(file.id) + len(file.name.encode()) + len(file.type)
+        size += len(file.id) + len(file.name.encode()) + len(file.type) + len(file.description.encode())
     if post.poll is not None:
         size += len(post.message.encode()) + votes_bytes(post.poll.votes)
     if post.reactions:

@@ -45,7 +45,7 @@ class Files:
         ids = self.of_post(stream, seq)
         stored = {id_: file for id_ in ids if (file := self._store.get(FILE, id_)) is not None}
         return tuple(
-            File(id_, file.name, file.type, file.size, file.width, file.height)
+            File(id_, file.name, file.type, file.size, file.width, file.height, file.description or "")
             for id_, file in sorted(stored.items(), key=lambda item: item[1].position)
         )
 
