@@ -73,9 +73,9 @@ class BotOperations(ConversationOperations):
         self,
         request: Publish | Send,
         *,
-        id: str,
+        id: str,  # noqa: A002
         files: Files,
-        descriptions: Descriptions,  # noqa: A002
+        descriptions: Descriptions,
     ) -> Posted: ...
 
     async def identify(self) -> str:

@@ -169,7 +169,8 @@ declare namespace Requests {
     & Must<'nome' | 'name', string>
     & May<'tipo' | 'type', string>
     & May<'largura' | 'width', number>
-    & May<'altura' | 'height', number>;
+    & May<'altura' | 'height', number>
+    & May<'descricao' | 'description', string>;
   type AuditExport =
     & May<'user', string>
     & Must<'qual' | 'which', string>
@@ -1035,6 +1036,7 @@ declare namespace Replies {
     tamanho: number;
     largura?: number;
     altura?: number;
+    descricao?: string;
   }
   interface FileRead {
     nome: string;
