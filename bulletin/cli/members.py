@@ -64,8 +64,8 @@ async def resolve_people(
             entries.append(ClassListEntry(word, (user,)))
         else:
             read = await board.preview_class_list(word, adding=not removes)
-            notify_of_columns(host.show, ColumnUse(read.used, read.guessed, read.ignored))
             read, of_table = _choose_groups(read, choice or GroupChoice())
+            notify_of_columns(host.show, ColumnUse(read.used, read.guessed, read.ignored), of_table)
             notify_of_groups(host.show, of_table, choice)
             entries += _usable_entries(host, read, removes=removes)
             groups += of_table

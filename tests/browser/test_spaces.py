@@ -181,7 +181,7 @@ class TermTests(BrowserCase):
             field, "Login;Perfil;Turma\nbia;Aluno;A\nduda;Aluno;B\nrui;Responsável;A\nzeca;Responsável;B"
         )
         wait_for_texts(teacher, chips, ["bia", "duda"])
-        wait_for_texts(teacher, ".row-groups label:has(:checked)", ["Aluno 2", "A 2", "B 2"])
+        wait_for_texts(teacher, ".row-groups label:has(:checked)", ["Aluno (2)", "A (2)", "B (2)"])
         self.check_screen(teacher, "picker-groups")
         _, guardians, _, class_b = teacher.find_all(".row-groups input")
         guardians.click()

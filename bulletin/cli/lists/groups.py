@@ -79,6 +79,4 @@ def notify_of_groups(show: Printer, groups: Sequence[Group], choice: GroupChoice
     )
     show.notice(N_("To choose the groups yourself, list them as in --only {option}"), option=option)
     if not choice.yes and left_out_groups(groups):
-        show.notice(
-            N_("With --yes and without --only, only a column such as 'role' leaves groups out.")
-        )
+        show.notice(N_("With --yes and without --only, only a column such as 'role' leaves groups out."))

@@ -67,7 +67,9 @@ _NEW_ROLES: Final = {
 
 def show_preview(show: Printer, enrolments: Enrolments, plans: Sequence[SpacePlan], removal: Removal) -> None:
     for file, columns in enrolments.columns.items():
-        show.line((f"{shown_name(file)}: " if file else "") + describe_columns(show, columns))
+        show.line(
+            (f"{shown_name(file)}: " if file else "") + describe_columns(show, columns, enrolments.groups)
+        )
     pending = [(plan, _signs_of_use(plan)) for plan in plans if plan.has_work]
     for plan, signs in sorted(pending, key=lambda each: not each[1].doubts):
         _show_plan(show, plan, signs)

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Sequence
+from itertools import islice, zip_longest
 from typing import Final, NamedTuple
 
 from bulletin.core.class_lists.roles import role_of, unchosen_cells, unchosen_roles
@@ -70,10 +71,10 @@ def sort_by_other_columns(
     statuses = {each.position for each in table.status_columns}
 
     def candidates() -> Iterator[SortingColumn]:
-        for index in range(min(len(table.header.keywords), max((len(row.cells) for row in rows), default=0))):
+        columns = zip_longest(*(row.cells for row in rows), fillvalue="")
+        for index, cells in enumerate(islice(columns, len(table.header.keywords))):
             check_deadline()
-            cells = [] if index in used or index in statuses else [row.cell(index) for row in rows]
-            if 0 < len(set(cells)) <= ROLES_MAX:
+            if index not in used and index not in statuses and len(set(cells)) <= ROLES_MAX:
                 column = _sort(table.heading(index), cells, unchosen_cells)
                 if 1 < len(column.groups) <= min(GROUPS_MAX, len(rows) - 1) or _has_roles(column):
                     yield column

@@ -289,16 +289,19 @@ class _Reader:
             if roles
             else ([""] * len(table.rows), set())
         )
-        role_by_line = {row.line: role for row, role in zip(table.rows, stated_roles, strict=True)}
-        groups_by_line = self._sort(table, role_by_line, withheld) if self._adding else {}
-        for row, role in zip(table.rows, stated_roles, strict=True):
+        rows = [
+            (row, role, *self._status(table, row, ends))
+            for row, role in zip(table.rows, stated_roles, strict=True)
+        ]
+        active = {row.line: role for row, role, status, _ in rows if status is Status.ACTIVE}
+        groups_by_line = self._sort(table, active, withheld) if self._adding else {}
+        for row, role, status, stated in rows:
             if table.has_extra_cells(row):
                 yield (self._undecided if statuses or roles or ends else self._unlabelled)(
                     self._row(row.text, row.cells)
                 )
                 continue
             entry = self._labelled(row.cells, columns)._replace(groups=groups_by_line.get(row.line, ()))
-            status, stated = self._status(table, row, ends)
             if status is Status.ACTIVE and role in withheld:
                 self.left_out.append(entry._replace(status=role))
             elif status is Status.ACTIVE:
@@ -319,14 +322,13 @@ class _Reader:
         return status, stated
 
     def _sort(self, table: Table, roles: dict[int, str], withheld: set[str]) -> dict[int, tuple[int, ...]]:
-        """Find the groups of the active rows. Like ``roles``, the result is by the rows' line numbers."""
+        """Find the groups, and return each active row's by its line number.
+
+        :param roles: the role of each active row, by its line number.
+        """
         header = table.header
         ends, role_columns = header.find(Column.END), header.find(*ROLE_COLUMNS)
-        rows = [
-            row
-            for row in table.rows
-            if not table.has_extra_cells(row) and self._status(table, row, ends)[0] is Status.ACTIVE
-        ]
+        rows = [row for row in table.rows if row.line in roles and not table.has_extra_cells(row)]
         by_role = None
         if role_columns:
             by_role = sort_by_role(

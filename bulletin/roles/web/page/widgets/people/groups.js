@@ -28,7 +28,7 @@ export class GroupChooser {
     this.#rows = [...entries, ...leftOut.filter((row) => row.groups).map((row) => ({ ...row, status: '' }))];
     this.#boxes = groups.map(({ chosen }) => element('input', { type: 'checkbox', checked: chosen }));
     const labels = groups.map(({ value, rows }, index) =>
-      element('label', { className: 'tick' }, this.#boxes[index], element('bdi', {}, value || say('emptyGroup')), ' ', element('span', { className: 'muted' }, `${rows}`)));
+      element('label', { className: 'tick' }, this.#boxes[index], element('bdi', {}, value || say('emptyGroup')), ' ', element('span', { className: 'muted' }, `(${rows})`)));
     const headings = new Set(groups.map(({ heading }) => heading));
     this.element.replaceChildren(...[...headings].map((heading) =>
       element('fieldset', {}, element('legend', {}, say('groups', { heading })), ...labels.filter((_, index) => groups[index].heading === heading))));

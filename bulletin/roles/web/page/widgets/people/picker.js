@@ -147,7 +147,8 @@ export class PeoplePicker {
     try {
       const table = await readClassList(this.board, text);
       if (reading !== this.#reading) return false; // the picker may be another channel's by now
-      if (table.used) this.#table = table;
+      const ignored = table.ignored?.filter((each) => !table.groups?.some(({ heading }) => heading === each));
+      if (table.used) this.#table = { ...table, ignored: ignored?.length ? ignored : undefined };
       const entries = table.used ? this.#groups.show(table) : table.entries;
       this.#add(entries, completion);
       // The user must see the groups before the form is sent.
