@@ -1,14 +1,9 @@
 """The encryption options, and the key file in the format of :mod:`zmq.auth.certs`."""
 
 import re
-import struct
 from contextlib import suppress
 from pathlib import Path
 from typing import ClassVar, Final
-
-import zmq
-from zmq.auth import load_certificate
-from zmq.utils import z85
 
 from bulletin import invocation
 from bulletin.core.errors import N_
@@ -17,7 +12,7 @@ from bulletin.runtime.option_types import FILE, FLAG, Option, OptionType
 from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.private_files import replace_private
 from bulletin.system import SYSTEM
-from bulletin.transport.curve import CurveKeys, encrypted_endpoint
+from bulletin.transport.curve import CurveKeys, encrypted_endpoint, generate_keys, key_to_bytes, load_keys
 from bulletin.transport.endpoints import parse_endpoint, quote_input
 
 _SHELL_SAFE_KEY: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
@@ -33,10 +28,10 @@ secret-key = "{secret}"
 
 def create_key_file(file: Path) -> CurveKeys:
     """Generate a key pair and write it to a file that only its owner can read."""
-    public, secret = zmq.curve_keypair()
-    while not _SHELL_SAFE_KEY.fullmatch(public):
-        public, secret = zmq.curve_keypair()
-    keys = CurveKeys(public, secret, file)
+    keys = generate_keys()
+    while not _SHELL_SAFE_KEY.fullmatch(keys.public):
+        keys = generate_keys()
+    keys = CurveKeys(keys.public, keys.secret, file)
     write_key_file(keys)
     return keys
 
@@ -60,10 +55,8 @@ def read_key_file(file: Path) -> CurveKeys:
             raise UsageError(
                 N_("other users can read the secret key in {file}. Run: chmod 600 {file}"), file=file
             )
-        with suppress(ValueError, zmq.ZMQError):
-            public, secret = load_certificate(file)
-            if secret is not None and zmq.curve_public(secret) == public:
-                return CurveKeys(public, secret, file)
+        if keys := load_keys(file):
+            return keys
     except FileNotFoundError:
         command = invocation.command(invocation.ADMIN, "keys", SYSTEM.quote(str(file)))
         template = N_("there is no key file {file}. Create it with: {command}")
@@ -75,8 +68,8 @@ def read_key_file(file: Path) -> CurveKeys:
 
 def _parse_public_key(text: str) -> CurveKeys:
     key = text.strip()
-    with suppress(ValueError, KeyError, struct.error):
-        if len(z85.decode(key.encode("ascii"))) == 32:
+    with suppress(ValueError):
+        if len(key_to_bytes(key.encode("ascii"))) == 32:
             return CurveKeys(key.encode())
     template = N_(
         "{given} is not a valid public key. Ask the board's administrator, who can print it with the "

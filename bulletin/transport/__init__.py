@@ -1,7 +1,8 @@
-"""Wraps ZeroMQ sockets for Twisted, on top of txZMQ. No other package uses a ZeroMQ socket directly.
+"""Wraps ZeroMQ sockets for Twisted, on top of txZMQ. No other package of a board imports ZeroMQ.
 
 `connection` has the base class of all sockets and the loop that reads them; `sockets` has the socket types
 that the roles use, and `binding` binds them to endpoints. `tap` lets the laboratory intercept their messages.
+`blocking` serves the few requests that are made without the reactor.
 
 Pitfalls:
 

@@ -6,11 +6,14 @@ have the public key, with which they authenticate the board.
 This module must not import txZMQ, because option modules import it.
 """
 
+import struct
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 import attrs
 import zmq
+from zmq.utils import z85
 
 from bulletin.transport.endpoints import IPC
 
@@ -62,6 +65,38 @@ class CurveKeys:
     def internal_port_options(self) -> SocketOptions:
         """Return the options for a port that accepts only the board's own roles."""
         return (*self.client_port_options(), (zmq.ZAP_DOMAIN, ROLES_ZAP_DOMAIN))
+
+
+def generate_keys() -> CurveKeys:
+    """Return a new random key pair."""
+    return CurveKeys(*zmq.curve_keypair())
+
+
+def load_keys(file: Path) -> CurveKeys | None:
+    """Return the key pair in a file in the format of :mod:`zmq.auth.certs`, or None if it has no valid one."""
+    from zmq.auth import load_certificate  # noqa: PLC0415 - slow to import, and most programs have no key file
+
+    with suppress(ValueError, zmq.ZMQError):
+        public, secret = load_certificate(file)
+        if secret is not None and zmq.curve_public(secret) == public:
+            return CurveKeys(public, secret, file)
+    return None
+
+
+def key_to_bytes(key: bytes) -> bytes:
+    """Decode a key from Z85.
+
+    :raises ValueError: it is not valid Z85.
+    """
+    try:
+        return z85.decode(key)
+    except (KeyError, struct.error) as error:
+        raise ValueError("not valid Z85") from error
+
+
+def key_from_bytes(raw: bytes) -> bytes:
+    """Encode a key's 32 bytes in Z85."""
+    return z85.encode(raw)
 
 
 def encrypted_endpoint(endpoint: str) -> str:

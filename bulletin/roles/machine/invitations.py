@@ -18,7 +18,6 @@ from secrets import token_bytes
 from typing import Annotated, Any, Final, Self
 
 import attrs
-from zmq.utils import z85
 
 from bulletin.core.board.text.validation import Text
 from bulletin.core.errors import N_, Refusal
@@ -56,7 +55,7 @@ from bulletin.roles.machine.topology_file import (
 )
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.version import version
-from bulletin.transport.curve import CurveKeys
+from bulletin.transport.curve import CurveKeys, key_from_bytes, key_to_bytes
 
 INVITATIONS_FILE: Final = "invitations.json"
 
@@ -87,7 +86,7 @@ class Secret:
         return sha256(self.token).hexdigest()
 
     def encode(self) -> str:
-        return base64.b32encode(z85.decode(self.board_key) + self.token).decode().lower()
+        return base64.b32encode(key_to_bytes(self.board_key) + self.token).decode().lower()
 
     @classmethod
     def parse(cls, text: str) -> Self:
@@ -96,7 +95,7 @@ class Secret:
         if not re.fullmatch("[A-Z2-7]{80}", letters):  # do not echo the text: it may be nearly right
             raise UsageError("this is not a whole secret; copy all 80 characters that 'add-machine' printed")
         raw = base64.b32decode(letters)
-        return cls(z85.encode(raw[:-TOKEN_BYTES]), raw[-TOKEN_BYTES:])
+        return cls(key_from_bytes(raw[:-TOKEN_BYTES]), raw[-TOKEN_BYTES:])
 
 
 @attrs.frozen

@@ -10,7 +10,6 @@ from secrets import token_hex
 from typing import Final
 
 import attrs
-import zmq
 
 from bulletin.core.errors import Refusal
 from bulletin.core.reference.registration import ReferenceRecord
@@ -33,6 +32,7 @@ from bulletin.storage.offline.siblings import find_board_id
 from bulletin.storage.recovery.replacement import REFERENCE_DIRECTORY
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
 from bulletin.system.paths import exists
+from bulletin.transport import blocking
 from bulletin.transport.curve import CurveKeys
 
 PROBE_TIMEOUT_SECONDS: Final = 3.0
@@ -127,16 +127,11 @@ def refuse_copy_of_running_machine(directory: Path, topology: Topology, keys: Cu
     own = topology.own
     if len(topology.machines) == 1 or has_address(own.host):
         return
-    context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
-    try:
-        dealer = context.socket(zmq.DEALER)
-        for option, value in (*keys.connect_options(), (zmq.IPV6, ":" in own.host)):
-            dealer.set(option, value)
-        dealer.connect(own.endpoint(Port.GOSSIP))
-        dealer.send(topology.encode())
-        reply = dealer.recv() if dealer.poll(int(1000 * PROBE_TIMEOUT_SECONDS)) else b""
-    finally:
-        context.destroy(0)
+    target = {own.endpoint(Port.GOSSIP): keys.connect_options()}
+    with closing(
+        blocking.ask(target, [topology.encode()], ipv6=":" in own.host, timeout=PROBE_TIMEOUT_SECONDS)
+    ) as replies:
+        reply = next(filter(None, replies), b"")
     with suppress(Refusal):  # no agent of this board has answered
         if Topology.decode(reply).own_id == own.id:
             raise UsageError(

@@ -7,15 +7,11 @@ The file ``joining`` holds the machine's id from before the request until all re
 exists, the join can be repeated, and a plain start is refused instead of creating a second board.
 """
 
-import errno
 import socket
-import time
+from contextlib import closing
 from pathlib import Path
 from secrets import token_hex
 from typing import Final
-
-import zmq
-from zmq.utils.monitor import recv_monitor_message
 
 from bulletin.core.errors import Refusal
 from bulletin.roles.machine.invitations import (
@@ -37,6 +33,7 @@ from bulletin.runtime.key_options import write_key_file
 from bulletin.runtime.option_types import HostPort
 from bulletin.storage.disk.directory_lock import sync
 from bulletin.system.paths import exists
+from bulletin.transport import blocking
 from bulletin.transport.curve import CurveKeys
 
 JOINING_FILE: Final = "joining"
@@ -109,31 +106,16 @@ def _own_address(inviter: HostPort) -> str:
 def exchange(inviter: HostPort, secret: Secret, request: JoinRequest) -> Admitted | Rejected:
     """Send the request over a connection that only the holder of the board's secret key can accept."""
     port = inviter.port + Port.JOINING
-    context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
+    target = {f"tcp://{inviter.host}:{port}": CurveKeys(secret.board_key).connect_options()}
+    ipv6 = ":" in inviter.host + request.host
     try:
-        dealer = context.socket(zmq.DEALER)
-        for option, value in (
-            *CurveKeys(secret.board_key).connect_options(),
-            (zmq.IPV6, ":" in inviter.host + request.host),
-        ):
-            dealer.set(option, value)
-        monitor = dealer.get_monitor_socket(
-            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
-        )
-        dealer.connect(f"tcp://{inviter.host}:{port}")
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while readable := zmq.select([dealer, monitor], [], [], max(0.0, deadline - time.monotonic()))[0]:
-            if dealer in readable:
-                return JOIN_REPLIES.decode(dealer.recv())
-            event = recv_monitor_message(monitor)
-            if event["event"] == zmq.EVENT_HANDSHAKE_SUCCEEDED:
-                dealer.send(JOIN_REQUESTS.encode(request))
-            elif event["value"] in {errno.EPIPE, errno.ECONNRESET}:  # how a peer with another key reacts
-                return Rejected(Rejection.WRONG)
+        with closing(
+            blocking.ask(target, [JOIN_REQUESTS.encode(request)], ipv6=ipv6, timeout=TIMEOUT_SECONDS)
+        ) as replies:
+            for reply in replies:
+                return Rejected(Rejection.WRONG) if reply is None else JOIN_REPLIES.decode(reply)
     except Refusal:
         raise UsageError("{host} runs another version. Install the same one", host=inviter.host) from None
-    finally:
-        context.destroy(0)
     raise UsageError(
         "{host} does not answer on port {port}. Check that the board is running there, that "
         "'add-machine' was run there, and that no firewall blocks the port. Then run this command again",
