@@ -222,10 +222,15 @@ class Leader:
         if self._is_heartbeat_due or self._own.next <= last:
             self._own.next = last + 1
             node.send_after_sync(node.member, AppendAccepted(node.term, last))
-        successor = self._successor
-        if successor is not None and successor.match == last and self._is_heartbeat_due:
-            node.send_to_peer(successor.member, TimeoutNow(node.term))
+        if self._is_heartbeat_due:
+            self._continue_leadership_transfer()
         self._is_heartbeat_due = False
+
+    def _continue_leadership_transfer(self) -> None:
+        """Tell the successor, if there is one, to start an election once it has the whole log."""
+        successor = self._successor
+        if successor is not None and successor.match == self._raft_log.last:
+            self._node.send_to_peer(successor.member, TimeoutNow(self._node.term))
 
     # Followers
 
@@ -233,26 +238,35 @@ class Leader:
         node, raft_log = self._node, self._raft_log
         prev_index = follower.next - 1
         if prev_index < raft_log.first - 1:
-            node.send_to_peer(
-                follower.member,
-                LogTrimmed(node.term, raft_log.first - 1, raft_log.term_of(raft_log.first - 1)),
-            )
+            self._ask_to_fetch_snapshot(follower)
             return
-        records: list[bytes] = []
-        room = min(
-            MESSAGE_BYTES,
-            WINDOW_BYTES - raft_log.bytes_after(follower.received) + raft_log.bytes_after(prev_index),
-        )
-        while follower.next <= raft_log.last and room > 0:
-            records.append(raft_log.record(follower.next))
-            room -= len(records[-1])
-            follower.next += 1
+        records = self._take_records(follower)
         if records or self._is_heartbeat_due:
             prev_term = raft_log.term_of(prev_index)
             message = AppendEntries(
                 node.term, prev_index, prev_term, node.commit, follower.match, self._trimmable, records
             )
             node.send_to_peer(follower.member, message)
+
+    def _ask_to_fetch_snapshot(self, follower: Progress) -> None:
+        """Tell a follower that the entries that it lacks are no longer in the log."""
+        trimmed = self._raft_log.first - 1
+        message = LogTrimmed(self._node.term, trimmed, self._raft_log.term_of(trimmed))
+        self._node.send_to_peer(follower.member, message)
+
+    def _take_records(self, follower: Progress) -> list[bytes]:
+        """Return the follower's next records, as many as flow control allows, and advance its ``next``."""
+        raft_log = self._raft_log
+        records: list[bytes] = []
+        room = min(
+            MESSAGE_BYTES,
+            WINDOW_BYTES - raft_log.bytes_after(follower.received) + raft_log.bytes_after(follower.next - 1),
+        )
+        while follower.next <= raft_log.last and room > 0:
+            records.append(raft_log.record(follower.next))
+            room -= len(records[-1])
+            follower.next += 1
+        return records
 
     def handle_ack(self, sender: bytes, match: int) -> None:
         """Record that a member has synced all entries up to ``match``, and advance the commit index."""

@@ -7,7 +7,7 @@ Event handlers only record pending work. :meth:`Node.turn_ended` does that work 
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS
@@ -273,32 +273,13 @@ class Node(Elector):
     def _on_append_entries(self, sender: bytes, message: AppendEntries) -> None:
         """Append the leader's entries if this log has the entry that precedes them, with the same term."""
         raft_log = self.raft_log
-        prev_index, prev_term, records = message.prev_index, message.prev_term, message.records
         self._recognize_leader(sender)
         self.holds.hold(LEADER_HOLD, message.trimmable, self.now)
-        if self.has_lost_entries:
+        if not self._has_acknowledged_entries(message):
             return
-        if raft_log.last < message.acknowledged:
-            raft_log.mark_lost()
-            return
-        already_trimmed = raft_log.first - 1 - prev_index
-        if already_trimmed > 0:  # these entries are in the tables already
-            check_continues(raft_log, self.commit, prev_index, prev_term)
-            for record in records[:already_trimmed]:
-                check_continues(raft_log, self.commit, *write_ahead_log.verify_record(record))
-            records = records[already_trimmed:]
-            prev_index, prev_term = raft_log.first - 1, raft_log.term_of(raft_log.first - 1)
+        prev_index, prev_term, records = self._without_trimmed_entries(message)
         if prev_index > raft_log.last or raft_log.term_of(prev_index) != prev_term:
-            # A restored backup may be long enough, but from an earlier leader.
-            if prev_index <= message.acknowledged:
-                raft_log.mark_lost()
-            else:
-                check_continues(raft_log, self.commit, prev_index, prev_term)
-            self.events["append_rejected"] += 1
-            match_hint = raft_log.last
-            if prev_index <= raft_log.last:
-                match_hint = raft_log.first_index_of_term(raft_log.term_of(prev_index)) - 1
-            self.send_to_peer(sender, AppendRejected(self.term, max(match_hint, self.commit)))
+            self._reject_entries(sender, prev_index, prev_term, message.acknowledged)
             return
         self.snapshot_source = None
         for record in records:
@@ -312,6 +293,40 @@ class Node(Elector):
         self.send_after_sync(self.member, AppendAccepted(self.term, match))
         self.send_after_sync(sender, AppendAccepted(self.term, match))
         self.advance_commit(message.commit)
+
+    def _has_acknowledged_entries(self, message: AppendEntries) -> bool:
+        """Return whether the log still has all that it acknowledged. A disk restored from a backup may not."""
+        if self.has_lost_entries:
+            return False
+        if self.raft_log.last < message.acknowledged:
+            self.raft_log.mark_lost()
+            return False
+        return True
+
+    def _without_trimmed_entries(self, message: AppendEntries) -> tuple[int, int, Sequence[bytes]]:
+        """Return a message's preceding index and term, and its records, without those that are in the tables."""
+        raft_log = self.raft_log
+        already_trimmed = raft_log.first - 1 - message.prev_index
+        if already_trimmed <= 0:
+            return message.prev_index, message.prev_term, message.records
+        check_continues(raft_log, self.commit, message.prev_index, message.prev_term)
+        for record in message.records[:already_trimmed]:
+            check_continues(raft_log, self.commit, *write_ahead_log.verify_record(record))
+        return raft_log.first - 1, raft_log.term_of(raft_log.first - 1), message.records[already_trimmed:]
+
+    def _reject_entries(self, leader: bytes, prev_index: int, prev_term: int, acknowledged: int) -> None:
+        """Tell the leader that the preceding entry is missing or differs, and from which index to retry."""
+        raft_log = self.raft_log
+        # A restored backup may be long enough, but from an earlier leader.
+        if prev_index <= acknowledged:
+            raft_log.mark_lost()
+        else:
+            check_continues(raft_log, self.commit, prev_index, prev_term)
+        self.events["append_rejected"] += 1
+        match_hint = raft_log.last
+        if prev_index <= raft_log.last:
+            match_hint = raft_log.first_index_of_term(raft_log.term_of(prev_index)) - 1
+        self.send_to_peer(leader, AppendRejected(self.term, max(match_hint, self.commit)))
 
     def _on_append_accepted(self, sender: bytes, match: int) -> None:
         if sender == self.member:

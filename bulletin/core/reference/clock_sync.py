@@ -289,7 +289,7 @@ class ClockRounds:
         """Adjust the board's time from this round's measurements, and send each server its clock correction."""
         is_first = self.clock.state(now) is SyncState.NEVER
         votes = {name: trip for name, trip in trips.items() if self._servers[name].votes}
-        agreed = self._agreed_offset([*votes.values()], is_first=is_first)
+        agreed = (self._first_offset if is_first else self._agreed_offset)([*votes.values()])
         for name, trip in trips.items():
             self._servers[name].trip = trip
         if agreed is None and is_first:
@@ -298,25 +298,34 @@ class ClockRounds:
             )
             return
         change = 0.0 if agreed is None else self._delay_jump(agreed, votes.values(), now, is_first=is_first)
-        if abs(change) > STEP_THRESHOLD_SECONDS and not is_first:
-            self._log(
-                "board time",
-                f"The board's time is {format_duration(abs(change))} {'behind' if change > 0 else 'ahead of'} "
-                "the clocks of most machines. "
-                + (
-                    "It is being stepped forward."
-                    if change > 0
-                    else "All clocks will run slower until it is correct."
-                ),
-            )
-        elif not is_first:
-            limit = STEER_RATE_MAX * (now.monotonic - self._steered_at)
-            change = min(max(change, -limit), limit)
+        if not is_first:
+            change = self._limit_rate(change, now)
         self.clock.steer(change, now)
         readings = tuple(Reading(name, trip.offset, trip.machine_offset) for name, trip in votes.items())
         self.latest = Round(readings, agreed, change)
         self._steered_at = now.monotonic
         self._source += is_first or abs(change) > STEP_THRESHOLD_SECONDS
+        self._send_adjustments(trips, change, is_first=is_first)
+
+    def _limit_rate(self, change: float, now: Instant) -> float:
+        """Return the part of a small change that is made in this round. A large one is logged, and made at once."""
+        if abs(change) <= STEP_THRESHOLD_SECONDS:
+            limit = STEER_RATE_MAX * (now.monotonic - self._steered_at)
+            return min(max(change, -limit), limit)
+        self._log(
+            "board time",
+            f"The board's time is {format_duration(abs(change))} {'behind' if change > 0 else 'ahead of'} "
+            "the clocks of most machines. "
+            + (
+                "It is being stepped forward."
+                if change > 0
+                else "All clocks will run slower until it is correct."
+            ),
+        )
+        return change
+
+    def _send_adjustments(self, trips: dict[str, _RoundTrip], change: float, *, is_first: bool) -> None:
+        """Send each server its difference from the board's time, which has just moved by ``change``."""
         delayed_jump = 0.0 if self._jump is None else self._jump.seconds
         for name, trip in trips.items():
             ahead = trip.offset - change
@@ -355,20 +364,21 @@ class ClockRounds:
         self._jump = None
         return agreed
 
-    def _agreed_offset(self, trips: list[_RoundTrip], *, is_first: bool) -> float | None:
+    def _agreed_offset(self, trips: list[_RoundTrip]) -> float | None:
         """Return the seconds to add to the board's time, or None if too few of this round's clocks agree."""
-        if is_first:
-            running = largest_agreeing_group(
-                [trip.offset for trip in trips if trip.answer.state is not SyncState.NEVER]
-            )
-            if len(running) > 1:  # a single server may be wrong
-                return median(running)
+        agreed = largest_agreeing_group([trip.machine_offset for trip in trips])
+        return median(agreed) if 2 * len(agreed) > self._expected else None
+
+    def _first_offset(self, trips: list[_RoundTrip]) -> float | None:
+        """Like `_agreed_offset`, while the board's time is not set. Servers that already have one count first."""
+        running = largest_agreeing_group(
+            [trip.offset for trip in trips if trip.answer.state is not SyncState.NEVER]
+        )
+        if len(running) > 1:  # a single server may be wrong
+            return median(running)
+        if (agreed := self._agreed_offset(trips)) is not None:
+            return agreed
         machines = [trip.machine_offset for trip in trips]
-        agreed = largest_agreeing_group(machines)
-        if 2 * len(agreed) > self._expected:
-            return median(agreed)
-        if not is_first:
-            return None
         # The median of all machines lies between these, whatever the clocks of the missing ones show.
         missing = self._expected - len(machines)
         low, high = median_low(machines + missing * [-inf]), median_high(machines + missing * [inf])

@@ -253,12 +253,7 @@ class Coordinator:
         name = request.user
         if request.document is not None:
             self._learn_document(name, request.document)
-        if name not in self._ranks:
-            if len(self._ranks) >= NAMES_MAX:
-                raise Refusal(Code.FULL)
-            self._ranks[name] = self._next_rank()
-            self._changed = True
-            self._log_messages.append(f"The server {name} has registered, with rank {self._ranks[name]}.")
+        self._assign_rank(name)
         holder = self._servers.get(name)
         if holder is not None and holder.member == request.member:
             holder.request, holder.heard_at = request, self._now.monotonic
@@ -293,6 +288,15 @@ class Coordinator:
             f"The server {name} now has another data directory. If two servers use this --name, rename one of them.",
         )
         return True
+
+    def _assign_rank(self, name: str) -> None:
+        """Give a new name the next rank. A known name keeps its rank."""
+        if name not in self._ranks:
+            if len(self._ranks) >= NAMES_MAX:
+                raise Refusal(Code.FULL)
+            self._ranks[name] = self._next_rank()
+            self._changed = True
+            self._log_messages.append(f"The server {name} has registered, with rank {self._ranks[name]}.")
 
     def _heartbeat(self, request: HeartbeatRequest) -> HeartbeatReply:
         if request.cluster is not None:

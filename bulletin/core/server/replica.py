@@ -345,25 +345,29 @@ class Replica:
 
     def _apply_commands(self, entry: Entry, now: Instant) -> int:
         """Apply the commands of one entry, and return their total weight."""
-        proposals, publisher = self._context.proposals, self._context.publisher
+        proposals = self._context.proposals
         commands = decode_batch(entry.body)
         requests = proposals.in_flight.pop(entry.ticket, ()) if proposals.in_flight else ()
         position, weight = position_of(entry.index, 0), 0
         for offset, command in enumerate(commands):
             position += 1
             outcome = self.board.apply(position, entry.term, command)
-            self._unwritten.append(outcome)
-            weight += _weight_of(outcome)
-            self._has_only_small_writes = self._has_only_small_writes and _is_small_write(outcome)
-            try:
-                self.journal.record(entry.index, outcome)
-            except Exception as error:  # Like the handler, this runs on every server and after every restart.
-                raise CommandFailed(position, command, describe_cause(error)) from error
-            if outcome.post is not None:
-                publisher.record_head(outcome.post, now)
+            weight += self._record_outcome(outcome, command, now)
             if requests:
                 proposals.complete(requests[offset], outcome, self.board, now)
         return weight
+
+    def _record_outcome(self, outcome: Outcome, command: bytes, now: Instant) -> int:
+        """Queue an outcome for the tables, the open pages and the head beacons, and return its weight."""
+        self._unwritten.append(outcome)
+        self._has_only_small_writes = self._has_only_small_writes and _is_small_write(outcome)
+        try:
+            self.journal.record(index_of(outcome.position), outcome)
+        except Exception as error:  # Like the handler, this runs on every server and after every restart.
+            raise CommandFailed(outcome.position, command, describe_cause(error)) from error
+        if outcome.post is not None:
+            self._context.publisher.record_head(outcome.post, now)
+        return _weight_of(outcome)
 
     def _record_failure(self, error: CommandFailed, entry: Entry, before: AppliedState) -> None:
         """Save what a rescue needs, without reading the state machine, which is half changed.

@@ -117,29 +117,42 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     """Add a post to a channel or an inbox, and register its sender."""
     settings, streams = board.settings, board.streams.by_name
     stream = streams[command.target]
-    if actor.auth is _WEBHOOK:
-        extras = None
     if actor.user not in streams and actor.auth is not _WEBHOOK:
         take_share(settings, actor, USER_SHARE, "user")
         board.create_stream(_INBOX, actor.user, actor.position)
     to_all, mentions = (
         _mentions(settings, actor, stream, command.message) if "@" in command.message else _NO_MENTIONS
     )
-    created = settings.get(CREATED, stream.name)
-    if (
-        created
-        and created.creator != actor.user
-        and settings.bots.account_of(created.creator) != settings.bots.account_of(actor.user)
-    ):
-        settings.set(CREATED, stream.name, "", None)
+    _forget_other_creator(settings, actor.user, stream.name)
     has_badge = _is_administrator_in_person(settings, actor)
     is_bot = actor.auth is _TOKEN and settings.bots.owner_of(actor.user)
     is_staff = stream.kind is _CHANNEL and record_role(board, actor, stream)
-    has_label = is_bot or (is_staff and stream.name in settings.by_subject(THREADED))
-    if extras is None:
+    is_incomplete = is_bot or (is_staff and stream.name in settings.by_subject(THREADED))
+    if extras is None or actor.auth is _WEBHOOK:
         post = board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
-        return complete_post(board, post) if has_label or has_teacher_badge(settings, post) else post
-    thread = actor.findings.thread
+    else:
+        post = _append_with_extras(board, actor, command, extras, to_all, has_badge, mentions)
+        is_incomplete = is_incomplete or bool(extras.files or extras.poll_options or post.parent_author)
+    return complete_post(board, post) if is_incomplete or has_teacher_badge(settings, post) else post
+
+
+def _forget_other_creator(settings: BoardSettings, user: str, channel: str) -> None:
+    """Remove the record of a channel's creation once another account posts there."""
+    created = settings.get(CREATED, channel)
+    if (
+        created
+        and created.creator != user
+        and settings.bots.account_of(created.creator) != settings.bots.account_of(user)
+    ):
+        settings.set(CREATED, channel, "", None)
+
+
+def _append_with_extras(
+    board: BoardState, actor: Actor, command: Command, extras: PostExtras,
+    to_all: bool, has_badge: bool, mentions: tuple[str, ...] | None,
+) -> Post:  # fmt: skip
+    """Append a post that may be a reply, or have attachments or a poll."""
+    settings, stream, thread = board.settings, board.streams.by_name[command.target], actor.findings.thread
     if thread:
         follow_on_reply(board, actor, stream)
     post = board.append(
@@ -151,9 +164,7 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     if extras.poll_options:
         poll = StoredPoll(extras.poll_options, extras.poll_multiple)
         settings.set(POLL, post_key(stream.name, post.seq), "", poll)
-    post = with_parent_author(post, actor.findings)
-    is_incomplete = extras.files or extras.poll_options or has_label or post.parent_author
-    return complete_post(board, post) if is_incomplete or has_teacher_badge(settings, post) else post
+    return with_parent_author(post, actor.findings)
 
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(

@@ -122,12 +122,18 @@ class ClockSync:
             self._trace.round_finished(adjustment)
         self.counters.adjusted += used
         self.counters.kept += not used
-        if self._clock.steps != steps and abs(difference) > STEP_THRESHOLD_SECONDS / 2:
+        self._report_correction(difference, now, was_used=used, has_stepped=self._clock.steps != steps)
+
+    def _report_correction(
+        self, difference: float, now: Instant, *, was_used: bool, has_stepped: bool
+    ) -> None:
+        """Tell the operator about a large correction."""
+        if has_stepped and abs(difference) > STEP_THRESHOLD_SECONDS / 2:
             direction = "forward" if difference > 0 else "back"
             self._notices.add(
                 f"The clock was set {direction} by {format_duration(abs(difference), 3)}, to the board's time."
             )
-        elif used and difference < -STEP_THRESHOLD_SECONDS / 2:
+        elif was_used and difference < -STEP_THRESHOLD_SECONDS / 2:
             ahead, duration = format_duration(-difference, 3), format_duration(-difference / SLEW_RATE)
             self._notices.add_rate_limited(
                 "clock wrong",
@@ -150,12 +156,7 @@ class ClockSync:
         :param heard_at: when the reference last answered, in monotonic seconds.
         :param is_recognized: whether the reference recognized this server's last heartbeat.
         """
-        if not self.is_settled:
-            since = now.monotonic - self._waiting_since
-            self.is_settled = (
-                since >= FIRST_ROUND_TIMEOUT_SECONDS
-                or min(since, now.monotonic - heard_at) >= NO_REFERENCE_TIMEOUT_SECONDS
-            )
+        self._settle_after_timeout(now, heard_at)
         self._report_state_change(now)
         needs_round = self._message_count >= MESSAGES_PER_ROUND or self._state is SyncState.NEVER
         if (
@@ -169,6 +170,15 @@ class ClockSync:
         self._requested_at = now.monotonic
         self.counters.asked += 1
         return RoundRequest(self._name)
+
+    def _settle_after_timeout(self, now: Instant, heard_at: float) -> None:
+        """Stop waiting for the first round if it takes too long, or if the reference is silent."""
+        if not self.is_settled:
+            since = now.monotonic - self._waiting_since
+            self.is_settled = (
+                since >= FIRST_ROUND_TIMEOUT_SECONDS
+                or min(since, now.monotonic - heard_at) >= NO_REFERENCE_TIMEOUT_SECONDS
+            )
 
     def _report_state_change(self, now: Instant) -> None:
         before, self._state = self._state, self._clock.state(now)
