@@ -59,6 +59,21 @@ const requireTsCheck = {
   }),
 };
 
+// bulletin/roles/web/bundles.py rewrites scripts with patterns, and can't tell code from the text of a literal.
+const REWRITTEN_TEXT = /\n|; \/\/ |\/\*\* @type |import\('\./;
+const survivesBundling = {
+  create(context) {
+    const check = (node, text) => {
+      if (!REWRITTEN_TEXT.test(text)) return;
+      context.report({ node, message: 'Bundling would change this text. Use escapes, such as \\n and \\x2f.' });
+    };
+    return {
+      TemplateElement: (node) => check(node, node.value.raw),
+      Literal: (node) => check(node, node.raw),
+    };
+  },
+};
+
 const rules = {
   ...js.configs.recommended.rules,
   eqeqeq: 'error',
@@ -72,8 +87,10 @@ export default [
   {
     files: [`${PAGE}/**/*.js`],
     languageOptions: { ecmaVersion: 2022, globals: globals.browser },
-    plugins: { local: { rules: { layers, 'require-ts-check': requireTsCheck } } },
-    rules: { 'local/layers': 'error', 'no-undef': 'error' },
+    plugins: {
+      local: { rules: { layers, 'require-ts-check': requireTsCheck, 'survives-bundling': survivesBundling } },
+    },
+    rules: { 'local/layers': 'error', 'local/survives-bundling': 'error', 'no-undef': 'error' },
   },
   { files: [`${PAGE}/**/*.js`], ignores: UNTYPED, rules: { ...rules, 'local/require-ts-check': 'error' } },
   {

@@ -2,7 +2,7 @@
 
 pages         the generated pages in docs/reference
 translations  the gettext catalogues
-types         the web UI's types of requests and replies
+types         the web UI's types of requests and replies, and its limits
 """
 
 import subprocess

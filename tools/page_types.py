@@ -11,6 +11,8 @@ from typing import Any, Union, get_args, get_origin
 
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import File
+from bulletin.core.board.setting_rules import Values
+from bulletin.core.board.settings import RULES
 from bulletin.core.operations.english import VALUES
 from bulletin.core.operations.push import Subscription
 from bulletin.core.operations.replies import ChannelNames
@@ -18,6 +20,7 @@ from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Write
 from bulletin.core.wire.fields import Field, ObjectList, Schema, to_fields
 from bulletin.core.wire.publications import Published
 from bulletin.roles.web.json_schemas import wire_fields, wire_type
+from tools import page_constants
 
 PATH = Path(__file__).parents[1] / "bulletin/roles/web/page/api/operations.d.ts"
 COMMAND = "python -m tools.generate types"
@@ -44,7 +47,15 @@ declare namespace Replies {{
 {replies}
 }}
 
+/** The values that `set` accepts. Null removes a value. */
+interface SettingValues {{
+{values}
+}}
+
 type SettingName ={settings};
+
+type Role = SettingValues['papel'];
+type EnglishRole = {roles};
 
 type ErrorCode ={codes};
 
@@ -65,8 +76,12 @@ FIXED_TYPES: dict[Any, str] = {
     Subscription: "PushSubscription",
 }
 
-PLAIN_DICTIONARIES = {"SettingsShown.settings": "AccountSettings", "Delivery.events": "BoardEvent[]"}
-"""The page's handwritten types for the attributes whose contents Python doesn't declare."""
+NARROWER_TYPES = {
+    "SettingsShown.settings": "AccountSettings",
+    "Delivery.events": "BoardEvent[]",
+    "Space.role": "EnglishRole | ''",
+}
+"""The page's types for the attributes whose contents Python doesn't declare."""
 
 ALWAYS_SENT = {(ChannelNames, "seqs"), (File, "type")}
 """The attributes that a handwritten encoder sends even with their default."""
@@ -85,7 +100,9 @@ class Namespace(ABC):
     def of_attribute(self, cls: type, attribute: str, field: Field) -> str:
         if field.name == "ajuste":
             return "SettingName"
-        handwritten = PLAIN_DICTIONARIES.get(f"{cls.__name__}.{attribute}")
+        if field.name in RULES and RULES[field.name].values.words:
+            return f"SettingValues[{field.name!r}]"
+        handwritten = NARROWER_TYPES.get(f"{cls.__name__}.{attribute}")
         return handwritten or self.of_type(wire_type(cls, attribute, field), field)
 
     def of_type(self, kind: Any, container: Field | None = None) -> str:
@@ -153,6 +170,15 @@ def _choices(wire_name: str) -> str:
     return "".join(f"\n  | {each!r}" for each in VALUES[wire_name])
 
 
+def _accepted_type(values: Values[Any]) -> str:
+    if values.words:
+        return " | ".join(map(repr, values.words))
+    if values.bytes_max is not None:
+        return "string"
+    samples = (True, "boolean"), (1, "number"), (2**20, "number")
+    return next((kind for sample, kind in samples if values.accepts(sample)), "unknown")
+
+
 def render() -> str:
     requests, replies, rows = Requests(), Replies(), []
     replies.add(Published)  # `Post` extends it
@@ -168,6 +194,8 @@ def render() -> str:
         requests=requests.render(),
         replies=replies.render(),
         settings=_choices("ajuste"),
+        values="\n".join(f"  {name}: {_accepted_type(rule.values)};" for name, rule in RULES.items()),
+        roles=" | ".join(map(repr, VALUES["papel"].values())),
         codes=_choices("erro"),
         reasons=_choices("motivo"),
     )
@@ -175,3 +203,4 @@ def render() -> str:
 
 if __name__ == "__main__":
     PATH.write_text(render(), "utf-8")
+    page_constants.PATH.write_text(page_constants.render(), "utf-8")

@@ -183,6 +183,7 @@ class Values(Generic[T]):
     :param fields: the field names of a compound value.
     :param decode: converts the stored form, if that differs from the value.
     :param reason: why a value is not accepted.
+    :param words: all accepted values, if they are a few words.
     """
 
     accepts: Callable[[Any], bool]
@@ -192,6 +193,7 @@ class Values(Generic[T]):
     fields: tuple[str, ...] = ()
     decode: Callable[[Any], T] | None = None
     reason: Reason = Reason.UNKNOWN_VALUE
+    words: tuple[str, ...] = ()
 
     def check(self, value: object, field: str) -> object:
         """Validate a request's value, and return it.
@@ -210,7 +212,7 @@ def count(default: int | None = None, *, minimum: int = 1, maximum: int = CLOCK_
 
 
 def one_of(*words: str, default: str | None = None) -> Values[str]:
-    return Values(lambda value: type(value) is str and value in words, default)
+    return Values(lambda value: type(value) is str and value in words, default, words=words)
 
 
 def line(bytes_max: int, subject: Subject | None = None) -> Values[str]:

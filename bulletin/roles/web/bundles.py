@@ -6,6 +6,9 @@ if they are compressed and preloaded. The sources stay ordinary ES modules, and 
 In a bundle, each module is a function that returns its exports to a registry, in dependency order. That supports
 named imports, ``export`` before ``const``, ``class`` or ``function``, and ``import()`` with a literal path.
 ``import.meta`` would describe the bundle.
+
+The patterns can't tell code from the text of a literal. So ESLint's rule ``survives-bundling`` refuses a literal that
+they would change, such as a template literal of several lines.
 """
 
 import posixpath
@@ -22,9 +25,9 @@ _EXPORT: Final = re.compile(r"\nexport ((?:const|class|(?:async )?function\*?) (
 _LAZY_IMPORT: Final = re.compile(r"import\('(\.[^']+)'\)(?!\.[A-Z])")
 """A capital after it marks a type in a JSDoc comment."""
 _COMMENT: Final = re.compile(r"\n */(?:\*\*[^*]*(?:\*(?!/)[^*]*)*\*/|/ .*)(?=\n)")
-"""A comment on lines of its own, which bundles omit. No line of a template literal may look like one."""
+"""A comment on lines of its own, which bundles omit."""
 _PADDING: Final = re.compile(r"\n[\n ]+|(?<=;) // [^\n]*\n *")
-"""Indentation, empty lines, and a comment after a statement. Bundles omit them even in a template literal."""
+"""Indentation, empty lines, and a comment after a statement. Bundles omit them."""
 _TYPE_CAST: Final = re.compile(r"/\*\* @type \{[^*\n]*\} \*/ ?")
 _STYLE_PADDING: Final = re.compile(
     r"""("[^"]*"|'[^']*')|/\*.*?\*/\n?|(?<=[\n{;:,])\s+| (?=[{}])""", re.DOTALL

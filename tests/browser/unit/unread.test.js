@@ -4,7 +4,8 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import { CROWD, load, message, newStorage, newStore, post, reply } from './page.js';
 
-const { LIST, Loader, THREAD_POSITIONS_MAX, savePositions } = await load(
+const { LIST, Loader, THREADS_PER_USER_MAX, savePositions } = await load(
+  'basics/limits.js',
   'model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests',
 );
 
@@ -340,11 +341,11 @@ test('marking everything as read includes the replies that the list has left unr
 });
 
 test('a browser keeps a bounded number of positions, and what was read stays read', () => {
-  const roots = Array.from({ length: THREAD_POSITIONS_MAX + 3 }, (_, index) => 2 * index + 1);
+  const roots = Array.from({ length: THREADS_PER_USER_MAX + 3 }, (_, index) => 2 * index + 1);
   const storage = newStorage();
   const store = newStore(2000, { storage });
   for (const root of roots) store.unread.see(NAME, root + 1, root);
   const { unread } = newStore(2000, { storage });
-  assert.equal(unread.positions.all.size, THREAD_POSITIONS_MAX + 1);
+  assert.equal(unread.positions.all.size, THREADS_PER_USER_MAX + 1);
   assert.ok(roots.every((root) => unread.readTo(NAME, root) > root) && unread.has(post(2000)));
 });

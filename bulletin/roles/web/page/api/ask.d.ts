@@ -10,9 +10,13 @@ type ReadName = keyof {
 
 type KeysOfAny<Union> = Union extends unknown ? keyof Union : never;
 
+/** The type of `value`, for the setting that a request names. */
+type ValueOf<Given> =
+  Given extends { setting: infer Name } ? SettingValues[Name & keyof SettingValues] | null : unknown;
+
 /** Forbids unknown fields. TypeScript alone allows them in a variable or a spread. */
 type OnlyFields<Name extends keyof Operations, Given> =
-  Fields<Name> & { [Key in Exclude<KeysOfAny<Given>, KeysOfAny<Fields<Name>>>]?: never };
+  Fields<Name> & { value?: ValueOf<Given> } & { [Key in Exclude<KeysOfAny<Given>, KeysOfAny<Fields<Name>>>]?: never };
 
 type Reply<Name extends keyof Operations, Given> =
   [Name, Given] extends ['settings', { channel: string }]
@@ -39,9 +43,9 @@ export function insist<Result>(request: () => Promise<Result>): Promise<Result>;
 export function insist<Result>(request: () => Promise<Result>, wanted: () => unknown): Promise<Result | null>;
 
 export class Unavailable extends Error {
-  constructor(after: number, code?: string, mayHaveArrived?: boolean);
+  constructor(after: number, code?: ErrorCode, mayHaveArrived?: boolean);
   after: number;
-  code?: string;
+  code?: ErrorCode;
   mayHaveArrived: boolean;
 }
 export class ProxyLoginNeeded extends Unavailable {

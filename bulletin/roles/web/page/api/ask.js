@@ -1,5 +1,6 @@
 // Requests to the board, see docs/reference/http.md.
 
+import { REQUEST_BYTES_MAX as REQUEST_MAX } from '../basics/limits.js';
 import { say } from '../basics/sentences.js';
 import { backOff } from './backoff.js';
 import { exchange, pauseSeconds } from './proxies.js';
@@ -173,8 +174,6 @@ export function read(name, fields = {}, { allNames = false } = {}) {
   const send = () => withLocalFallback(name, get);
   return readsHeld ? readsHeld.then(send) : send();
 }
-
-const REQUEST_MAX = 1024 * 1024; // bytes
 
 export function write(name, fields, options) {
   const send = (more) => post(name, { ...fields, ...more }, options);

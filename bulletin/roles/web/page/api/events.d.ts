@@ -8,13 +8,13 @@ type AccountSettings = {
   senha?: boolean;
   nome?: string;
   pagina?: string;
-  finalidade?: 'escola' | 'universidade' | 'equipe' | null;
+  finalidade?: SettingValues['finalidade'] | null;
   privacidade?: string;
-  politica?: string;
-  criar_canais?: string;
+  politica?: SettingValues['politica'];
+  criar_canais?: SettingValues['criar_canais'];
   robos_reservados?: boolean;
   fixar_e_chamar?: boolean;
-  contato?: string;
+  contato?: SettingValues['contato'];
   administrador?: boolean;
   /** Whether the user's join links may create accounts. */
   convida?: boolean;

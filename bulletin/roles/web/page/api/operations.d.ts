@@ -554,7 +554,7 @@ declare namespace Requests {
     & May<'user', string>;
   type PreviewContact =
     & May<'leitura', 'linearizavel' | 'local'>
-    & Must<'contato' | 'contact', string>
+    & Must<'contato' | 'contact', SettingValues['contato']>
     & May<'desde' | 'since', string>;
   type Publish =
     & May<'user', string>
@@ -698,10 +698,10 @@ declare namespace Requests {
     & Must<'senha' | 'password', string>
     & May<'aparelho' | 'device', string>
     & Must<'nome' | 'board_name', string>
-    & Must<'politica' | 'policy', string>
+    & Must<'politica' | 'policy', SettingValues['politica']>
     & May<'canal' | 'channel', string>
     & May<'conferir', boolean>
-    & May<'criar_canais' | 'channel_policy', string>
+    & May<'criar_canais' | 'channel_policy', SettingValues['criar_canais']>
     & May<'compartilhado' | 'shared', boolean>
     & May<'id', string>;
   type SpaceChannel =
@@ -867,8 +867,8 @@ declare namespace Replies {
   interface About {
     nome: string;
     name: string;
-    politica: string;
-    policy: string;
+    politica: SettingValues['politica'];
+    policy: SettingValues['politica'];
     administrado: boolean;
     has_administrator: boolean;
     sso?: string;
@@ -1452,7 +1452,7 @@ declare namespace Replies {
     channels: string[];
     archived: boolean;
     member_count: number;
-    role: string;
+    role: EnglishRole | '';
     creator: string;
     titles?: string[];
     posts?: number;
@@ -1661,6 +1661,132 @@ declare namespace Replies {
   }
 }
 
+/** The values that `set` accepts. Null removes a value. */
+interface SettingValues {
+  politica: 'aberto' | 'contas' | 'convite';
+  criar_canais: 'todos' | 'sem_anuncios' | 'nenhum';
+  contato: 'todos' | 'colegas' | 'professores';
+  limite_ritmo: boolean;
+  sem_limite: boolean;
+  robos_reservados: boolean;
+  fixar_e_chamar: boolean;
+  convite: string;
+  administrador: boolean;
+  banido: boolean;
+  eliminado: unknown;
+  horas_reacoes: unknown;
+  nome: string;
+  pagina: string;
+  pagina_origem: 'escolhida' | 'detectada';
+  pagina_detectada: string;
+  finalidade: 'escola' | 'universidade' | 'equipe';
+  privacidade: string;
+  arquivo_max: number;
+  espaco_conta: number;
+  espaco_professor: number;
+  espaco_aberto: number;
+  limite_canais: number;
+  limite_grupos: number;
+  limite_itens: number;
+  limite_arquivos: number;
+  cota_canais: number;
+  cota_itens: number;
+  cota_usuarios: number;
+  uso: unknown;
+  link: unknown;
+  link_professor: boolean;
+  registro: unknown;
+  vapid: unknown;
+  posse: unknown;
+  data_confiavel: unknown;
+  data_confirmada: number;
+  fluxos_congelados: unknown;
+  apelido_congelado: unknown;
+  banido_congelado: unknown;
+  topico: string;
+  autor_topico: unknown;
+  privado: boolean;
+  papel: 'dono' | 'moderador' | 'membro';
+  aprovado: boolean;
+  dono_eliminado: unknown;
+  criado: unknown;
+  apagadas_em_massa: unknown;
+  ultimas_apagadas: unknown;
+  entrada_robo: unknown;
+  chegada: unknown;
+  vistos_desde: number;
+  silenciado: number;
+  guardar_dias: number;
+  guardar_posts: number;
+  titulo: string;
+  arquivado: boolean;
+  anuncios: boolean;
+  fios: boolean;
+  mencao_todos: boolean;
+  anonimas: boolean;
+  silencio_oculto: boolean;
+  criador_grupo: unknown;
+  grupo: boolean;
+  removido: boolean;
+  lixeira: unknown;
+  apagando: unknown;
+  apagado_ate: unknown;
+  importado: unknown;
+  importando: unknown;
+  gancho: unknown;
+  criador_gancho: unknown;
+  espaco: string;
+  titulo_espaco: string;
+  criador_espaco: unknown;
+  link_espaco: unknown;
+  link_emitido: boolean;
+  barrado: boolean;
+  convida: boolean;
+  senha: unknown;
+  robo: unknown;
+  origem: unknown;
+  ficha: unknown;
+  push: unknown;
+  apelido: string;
+  lido: number;
+  lido_geracao: unknown;
+  avisos: 'tudo' | 'mencoes' | 'nada';
+  bloqueado: boolean;
+  conversa_silenciada: boolean;
+  sossego: string;
+  pausa: number;
+  seguindo: unknown;
+  lido_fios: unknown;
+  fio_nao_lido: unknown;
+  correio: boolean;
+  correio_config: unknown;
+  correio_rodada: unknown;
+  email: unknown;
+  correio_devido: unknown;
+  resumos_pausados: boolean;
+  link_email: unknown;
+  provedor: unknown;
+  vinculo: unknown;
+  identidade: unknown;
+  corte_fichas: unknown;
+  nonces: unknown;
+  ficha_terminal: unknown;
+  fixado: unknown;
+  reacao: unknown;
+  aceita_por: unknown;
+  resolvido: unknown;
+  em_espera: unknown;
+  posts_equipe: unknown;
+  autor_anonimo: unknown;
+  enquete: unknown;
+  voto: unknown;
+  sobras: boolean;
+  denuncia: unknown;
+  provas_dias: number;
+  prova: unknown;
+  arquivo: unknown;
+}
+
 type SettingName =
   | 'politica'
   | 'criar_canais'
@@ -1786,6 +1912,9 @@ type SettingName =
   | 'fixado'
   | 'robo'
   | 'resolvido';
+
+type Role = SettingValues['papel'];
+type EnglishRole = 'owner' | 'moderator' | 'member';
 
 type ErrorCode =
   | 'formato_invalido'

@@ -1,9 +1,10 @@
 // @ts-check
 // Sizes the chunks of an upload, so that they don't delay other requests on a slow link. core/wire/pacing.py has the same rule.
 
-const PIECES_MAX = 10; // they fit into a request of 1 MiB
-const DELAY_TARGET_MS = 60;
-const CHUNK_MS_MAX = 500; // well below the second after which a broker sends a request again
+import { CHUNK_PIECES_MAX, CLIENT_CHUNK_SECONDS_MAX, DELAY_TARGET_SECONDS } from '../basics/limits.js';
+
+const DELAY_TARGET_MS = 1000 * DELAY_TARGET_SECONDS;
+const CHUNK_MS_MAX = 1000 * CLIENT_CHUNK_SECONDS_MAX; // well below the second after which a broker sends a request again
 const TOTAL_MS_MAX = 2000; // the sender's own posts, the progress bar and a cancellation can wait for a chunk
 
 /** @param {Headers} headers Returns the board's milliseconds for a chunk, unless a proxy has removed them. */
@@ -17,7 +18,7 @@ export class Pacer {
   /** The number of pieces for the next chunk. */
   pieces = 1;
   fastest = Infinity;
-  #most = PIECES_MAX;
+  #most = CHUNK_PIECES_MAX;
   /** The size of a chunk that failed, until one of that size gets through. */
   #doubted = Infinity;
 

@@ -1,10 +1,10 @@
 // @ts-check
 // Fetches and caches the renderings of formulas and code. See roles/web/renderings.py.
 
+import { SOURCES_MAX } from '../basics/limits.js';
 import { Refused, Unavailable, write } from './ask.js';
 import { retryDelay } from './backoff.js';
 
-const SOURCES_MAX = 100;
 const CHARACTERS_MAX = 32_000;
 const CACHED_MAX = 2000;
 const PUSH_TIMEOUT_MS = 4000;

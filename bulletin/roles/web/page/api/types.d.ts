@@ -19,7 +19,7 @@ interface ChannelSettings {
   grupo?: boolean;
   espaco?: string;
   titulo_espaco?: string;
-  papel?: Record<string, string>;
+  papel?: Record<string, Role>;
   /** Present if `papel` omits the ordinary members of a large channel. */
   total_membros?: number;
   silenciado?: Record<string, number>;

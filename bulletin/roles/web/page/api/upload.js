@@ -1,10 +1,10 @@
 // The way of a file to the board: one chunk of pieces goes after the other.
 
+import { PIECE_BYTES as PIECE } from '../basics/limits.js';
 import { Refused, TooLargeForProxy, Unavailable, insist, random, timeout, write, writeBytes } from './ask.js';
 import { Pacer, boardDuration } from './pacer.js';
 import { CheckedReader } from './reader.js';
 
-const PIECE = 98304; // bytes, as the board wants them
 const PATIENCE = 60000; // ms for a piece: a phone may have a weak signal
 const ATTEMPTS = 3; // the board drops an idle upload when it needs the space
 

@@ -2,8 +2,10 @@
 // Names the places of posts. '#geral' is a channel, '@bia' a private conversation, and '12#geral' the thread
 // whose root, its first post, has the number 12.
 
+import { THREAD_LIST } from '../basics/limits.js';
+
 /** Stands for the root in the name of a channel's list of threads. */
-export const LIST = 0;
+export const LIST = THREAD_LIST;
 /** Stands for the root in the name of a channel's pinned posts. */
 export const PINS = -1;
 

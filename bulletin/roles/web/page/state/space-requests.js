@@ -2,9 +2,8 @@
 // Lists spaces that the store doesn't hold, such as the classes of which an administrator is no member.
 
 import { write } from '../api/ask.js';
+import { SPACES_PER_PAGE } from '../basics/limits.js';
 import { readable } from '../model/names/readable.js';
-
-const NAMES_PER_REQUEST_MAX = 200;
 
 /** @param {Replies.Space} space */
 export const titleOf = (space) => readable(space.title || space.name);
@@ -18,8 +17,8 @@ export async function fetchSpaces(user, selection) {
   /** @type {Replies.Space[]} */
   const spaces = [];
   if (selection.names) {
-    for (let start = 0; start < selection.names.length; start += NAMES_PER_REQUEST_MAX) {
-      const names = selection.names.slice(start, start + NAMES_PER_REQUEST_MAX);
+    for (let start = 0; start < selection.names.length; start += SPACES_PER_PAGE) {
+      const names = selection.names.slice(start, start + SPACES_PER_PAGE);
       spaces.push(...(await write('spaces', { user, ...selection, names })).spaces);
     }
     return spaces;

@@ -3,13 +3,13 @@
 
 import { ignoreRefusal, insist, read } from '../api/ask.js';
 import { retryDelay } from '../api/backoff.js';
+import { PAGE_POSTS_MAX } from '../basics/limits.js';
 import { spreadWindow } from '../basics/spread.js';
 import { moderatorsIn } from '../model/channel-settings.js';
 import { LIST, placeKey } from '../model/places.js';
 import { countReply, firstSummary } from '../model/questions.js';
 
 const PAGE = 50;
-const PAGE_MAX = 500;
 const GROWTH_MAX = 200; // new threads that are added before old ones are dropped, since the page may be open for weeks
 const RELOAD_SECONDS = 3; // the mean delay of a reload, which every page that shows the list makes
 const RELOAD_REQUESTS = 2;
@@ -146,7 +146,7 @@ export class ThreadList {
       const before = threads.at(-1)?.post.seq ?? below;
       const page = await this.#insist(() => read(this.view === 'unanswered' ? 'unanswered' : 'threads', {
         channel: this.channel,
-        limit: Math.min(count - threads.length, PAGE_MAX),
+        limit: Math.min(count - threads.length, PAGE_POSTS_MAX),
         open: this.onlyOpen,
         ...(before && { before }),
       }));

@@ -2,12 +2,11 @@
 // The fields of the board's settings whose change needs no warning.
 
 import { element } from '../../basics/dom.js';
+import { EVIDENCE_DAYS_MAX } from '../../basics/limits.js';
 import { labelled } from '../entry/fields.js';
 import { say } from '../purpose/sentences.js';
 import { rateLimitChoice } from './busiest.js';
 import { quotaFields } from './quota-fields.js';
-
-const EVIDENCE_DAYS_MAX = 3650;
 
 /** @param {string} text People copy an address without its scheme, as browsers show it. */
 const withScheme = (text) => (/^[^\s/:]+\.\w/.test(text) ? `https://${text}` : text);

@@ -3,6 +3,7 @@
 
 import { Refused, write } from '../../api/ask.js';
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
+import { ROLES_PER_REQUEST_MAX } from '../../basics/limits.js';
 import { dateFormatter, wanted } from '../../basics/locale.js';
 import { say } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
@@ -20,11 +21,10 @@ import { say as sayOfModeration } from '../person/moderation.js';
 import { attempt, onSubmit } from './forms.js';
 import { say as sayOfChannels } from './sentences.js';
 
-/** @type {Record<string, string>} */
+/** @type {Record<Role, string>} */
 const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
 const FEW = 8; // so many need no search, and a public channel lists no more people without a role at first
 const ROWS_MAX = 300; // until the user asks for all
-const ROLES_PER_REQUEST_MAX = 500;
 const moment = dateFormatter(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
 /** @type {(label: string, explained: string, user: string, onclick: () => unknown) => HTMLElement} */
@@ -133,8 +133,8 @@ export class Roster {
     const words = fold(this.#search.value).split(/[\s,]+/).filter(Boolean);
     const matching = (/** @type {string[]} */ users) => byDisplayName(
       users.filter((user) => words.every((word) => fold(`${user} ${displayName(user)}`).includes(word))));
-    const withRole = (/** @type {string} */ role) => [...roles.keys()].filter((user) => roles.get(user) === role);
-    const found = [...['dono', 'moderador', 'membro'].map(withRole), others].flatMap(matching);
+    const withRole = (/** @type {Role} */ role) => [...roles.keys()].filter((user) => roles.get(user) === role);
+    const found = [withRole('dono'), withRole('moderador'), withRole('membro'), others].flatMap(matching);
     const listed = this.#isExpanded ? found
       : found.slice(0, words.length ? ROWS_MAX : Math.min(ROWS_MAX, roles.size + FEW));
     const total = words.length ? found.length : count;
@@ -167,7 +167,7 @@ export class Roster {
 
   /**
    * @param {string} user
-   * @param {string | undefined} role
+   * @param {Role | undefined} role
    */
   #row(user, role) {
     const { board, source } = this.view;
@@ -188,7 +188,7 @@ export class Roster {
       ...Object.entries(ROLES).slice(0, highest + 1).map(([value, name]) =>
         element('option', { value, defaultSelected: value === role }, say(name))));
     select.onchange = () => {
-      this.#askToChangeRole(user, role, select.value);
+      this.#askToChangeRole(user, role, /** @type {Role} */ (select.value));
       select.value = role; // an accepted role gets a new row
     };
     return personRow(user, title, select, remove);
@@ -199,7 +199,7 @@ export class Roster {
 
   /**
    * A stray arrow key also changes a menu.
-   * @type {(user: string, before: string, after: string) => Promise<void>}
+   * @type {(user: string, before: Role, after: Role) => Promise<void>}
    */
   #askToChangeRole = async (user, before, after) => {
     const { channel, settings } = this.view.source;

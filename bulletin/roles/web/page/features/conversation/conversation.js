@@ -2,6 +2,7 @@
 
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
+import { PAGE_POSTS_MAX as REREAD } from '../../basics/limits.js';
 import { withChanges } from '../../model/pending.js';
 import { placeKey, placeOf } from '../../model/places.js';
 import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
@@ -11,7 +12,6 @@ import { Chain } from '../../state/chain.js';
 import { ReplyCounts } from '../../state/reply-counts.js';
 import { Reading, isCovered } from './reading.js';
 
-const REREAD = 500; // posts in a page that is read again: the most that the board gives
 const SLOW = 2000; // ms without an answer after which the offline copy is shown
 const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
 

@@ -49,7 +49,7 @@ async function savePurpose(user, choice, channel) {
     const texts = { title: sayPurpose('teachers'), help: '', action: sayCommon('save') };
     await showScreen({ id: 'setup-teachers', ...texts, fields: [teachers.field], submit: teachers.save });
   }
-  const contact = String(accepted.get('contato') ?? '');
+  const contact = /** @type {SettingValues['contato'] | undefined} */ (accepted.get('contato'));
   const preview = contact && (await insist(() => write('preview_contact', { user, contact })));
   const needsReview = preview && preview.unsupervised.length > 0;
   if (needsReview) accepted.delete('contato');

@@ -3,6 +3,7 @@
 
 import { read, write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
+import { GROUP_MEMBERS_MAX } from '../../basics/limits.js';
 import { ignoreFailure } from '../../state/people-requests.js';
 import { panel } from '../../widgets/panel.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
@@ -10,7 +11,6 @@ import { say as sayOfPeople } from '../../widgets/people/sentences.js';
 import { reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
-const MEMBERS_MAX = 50;
 const PEN = 'M9 4H4v12h12v-5M8 12l.5-2.7 6.3-6.3L17 5.2l-6.3 6.3z';
 
 export class NewMessage {
@@ -56,7 +56,7 @@ export class NewMessage {
   #objection(users) {
     if (!users.length) return say('chooseSomebody');
     if (users.length > 1 && !this.board.proven) return say('needsPassword');
-    return users.length >= MEMBERS_MAX ? say('tooMany', { count: MEMBERS_MAX }) : '';
+    return users.length >= GROUP_MEMBERS_MAX ? say('tooMany', { count: GROUP_MEMBERS_MAX }) : '';
   }
 
   /**

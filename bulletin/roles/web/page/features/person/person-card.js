@@ -27,7 +27,7 @@ const fact = (term, ...description) => [element('dt', { className: 'muted' }, te
 
 /**
  * @param {Replies.Profile} person
- * @param {Record<string, string>} roles The roles in the open channel.
+ * @param {Record<string, Role>} roles The roles in the open channel.
  */
 function roleOf(person, roles) {
   const { name, administrator, removed, owner } = person;

@@ -3,11 +3,9 @@
 
 import { write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
+import { OPTIONS_MAX, OPTIONS_MIN } from '../../basics/limits.js';
 import { question } from '../../widgets/question.js';
 import { say } from './sentences.js';
-
-const OPTIONS_MIN = 2;
-const OPTIONS_MAX = 12;
 
 /**
  * @param {{user: string, channel: string, reply?: number}} fields Who posts the poll, and where.

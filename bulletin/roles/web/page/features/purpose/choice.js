@@ -5,9 +5,9 @@ import { element } from '../../basics/dom.js';
 import { say } from './sentences.js';
 
 /**
- * @typedef {'escola' | 'universidade' | 'equipe'} Purpose
+ * @typedef {SettingValues['finalidade']} Purpose
  * @typedef {'politica' | 'contato' | 'anuncios' | 'robos_reservados' | 'provas_dias'} Setting
- * @typedef {[Setting, string | number | true]} Proposal
+ * @typedef {[Setting, SettingValues[Setting]]} Proposal
  */
 
 const EVIDENCE_DAYS = 185; // at least six months

@@ -3,6 +3,7 @@
 
 import { read, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
+import { REASON_BYTES_MAX } from '../../basics/limits.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
@@ -10,8 +11,8 @@ import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { formatDays, say } from './sentences.js';
 
-/** In UTF-16 units, of up to three bytes each. The board accepts 1,000 bytes. */
-const REASON_LENGTH_MAX = 333;
+/** In UTF-16 units, of up to three bytes each. */
+const REASON_LENGTH_MAX = Math.floor(REASON_BYTES_MAX / 3);
 
 /** @param {Replies.ReportAudience} audience */
 function describe(audience) {

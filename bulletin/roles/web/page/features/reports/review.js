@@ -5,6 +5,7 @@ import { read, write } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { element } from '../../basics/dom.js';
+import { EVIDENCE_DAYS_MAX } from '../../basics/limits.js';
 import { language } from '../../basics/locale.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
@@ -199,7 +200,7 @@ export class ReviewDialog {
     const value = this.board.settings.provas_dias ?? '';
     question({
       title: say('extendQuestion'),
-      fields: /** @type {any} */ ([{ label: say('moreDays'), type: 'number', min: 1, max: 3650, value }]),
+      fields: /** @type {any} */ ([{ label: say('moreDays'), type: 'number', min: 1, max: EVIDENCE_DAYS_MAX, value }]),
       button: say('extend'),
       send: (/** @type {string} */ days) => this.#keep(report, Number(days)),
     });

@@ -44,7 +44,7 @@ function askToMoveIn(board, channel, move) {
     box.replaceChildren(element('p', { className: 'error' }, reason(error)));
 
   const listSpaces = async () => {
-    /** @type {{name: string, title: string, role: string, archived: boolean}[]} */
+    /** @type {{name: string, title: string, role: Replies.Space['role'], archived: boolean}[]} */
     const spaces = [];
     for (let more = true; more; ) {
       const page = await read('spaces', spaces.length ? { since: spaces[spaces.length - 1].name } : {});

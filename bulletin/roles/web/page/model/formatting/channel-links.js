@@ -2,9 +2,10 @@
 // Turns #channel and #channel/12 in a post's text into links.
 
 import { address } from '../../basics/address.js';
+import { NAME_BYTES_MAX } from '../../basics/limits.js';
 import { fold } from '../../basics/text.js';
 
-export const NAME_MAX = 64; // characters
+export const NAME_MAX = NAME_BYTES_MAX; // characters
 const SIGN = /(^|[\s([{"'“‘«„¿¡,;])#(?=[^\s#])/g; // no lookbehind: older Safaris have none
 const WORD = /[\p{L}\p{M}\p{N}_]/u;
 

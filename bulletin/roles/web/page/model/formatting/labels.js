@@ -1,7 +1,7 @@
 // @ts-check
 // Checks the label of a link written as [label](address). A label must never look like a different address.
 
-const LABEL_CHARACTERS_MAX = 512; // normalization is quadratic in the marks on one letter
+import { NORMALIZED_CHARACTERS_MAX } from '../../basics/limits.js';
 
 /** Characters that reorder text, so that a label would read differently from how it is checked. */
 const BIDI_CONTROLS = /[\u202a-\u202e\u2066-\u2069]/;
@@ -31,7 +31,7 @@ export function labelStart(before) {
  * @param {URL} target
  */
 export function isHonestLabel(label, target) {
-  if ([...label].length > LABEL_CHARACTERS_MAX || BIDI_CONTROLS.test(label)) return false;
+  if ([...label].length > NORMALIZED_CHARACTERS_MAX || BIDI_CONTROLS.test(label)) return false;
   const visible = label.normalize('NFKC').replace(/[\p{Default_Ignorable_Code_Point}\p{M}]/gu, '').replace(DOTS, '.').toLowerCase();
   if (!visible.trim() || visible.includes('//')) return false;
   const words = visible.split(/[^\p{L}\p{N}.-]+/u);

@@ -1,10 +1,10 @@
 // @ts-check
 // Finds Markdown tables and pasted cells. core/formatting/tables.py has the same rules, and explains them.
 
+import { COLUMNS_MAX } from '../../basics/limits.js';
 import { splitFormulas } from './formulas.js';
 import { isPreformatted } from './indentation.js';
 
-const COLUMNS_MAX = 100;
 const MARKDOWN =
   /^(?! {2}|\t|> )(?=.*\|).*\n(?=.*\|)(?: ?\|)? *:?-+:? *(?:\| *:?-+:? *)*(?:\| *)?$(?:\n(?=.*\|).*)*/gm;
 const PIPE_CELLS = [/((?:\\.|[^|])*)\|/g, /((?:`[^`]+`|\$[^$]+\$|\\\((?:[^\\]|\\[^()])+\\\)|\\.|[^|])*)\|/g];

@@ -1,16 +1,15 @@
 // @ts-check
 // Decides when Home's rows are read: at a load, at the user's navigation, and when their spaces change.
 
+import { QUOTE_CHARACTERS_MAX } from '../../basics/limits.js';
 import { spread } from '../../basics/spread.js';
 import { rootOf } from '../../model/places.js';
 import { Mentions } from './mentions.js';
 import { Spaces } from './spaces.js';
 
-const EXCERPT_LENGTH = 500; // the board cuts a text there
-
 /** @param {{post: Post}} row */
 function asStandIn({ post, ...summary }) {
-  const isCut = [...post.message].length === EXCERPT_LENGTH;
+  const isCut = [...post.message].length === QUOTE_CHARACTERS_MAX;
   return { ...post, summary, isCut, message: isCut ? `${post.message}…` : post.message };
 }
 

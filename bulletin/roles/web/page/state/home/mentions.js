@@ -2,12 +2,12 @@
 // The mentions of the user, and the replies to their posts and in the threads that they follow.
 
 import { read } from '../../api/ask.js';
+import { PAGE_POSTS_MAX } from '../../basics/limits.js';
 import { rootOf } from '../../model/places.js';
 import { isForUser } from '../unread/attention.js';
 import { LiveRows, keyOf } from './live-rows.js';
 
 const PAGE = 20;
-const PAGE_MAX = 500;
 const UNREAD_LOADED_MAX = 200;
 
 const threadKey = (/** @type {Post} */ post) => keyOf(post, rootOf(post));
@@ -81,7 +81,7 @@ export class Mentions {
     const [posts, roots] = [[], []];
     let more = true;
     while (more && posts.length < wanted) {
-      const [limit, before] = [Math.min(PAGE_MAX, wanted - posts.length), posts.at(-1)?.clock];
+      const [limit, before] = [Math.min(PAGE_POSTS_MAX, wanted - posts.length), posts.at(-1)?.clock];
       const page = await read('mentions', { roots: true, limit, ...(before && { before }) });
       posts.push(...page.messages);
       roots.push(...(page.quoted ?? []));

@@ -1,9 +1,7 @@
 // @ts-check
 // Reads the servers' attention flags, which say whether a post is for the user, and whether it notifies.
 
-const FOR_USER = 1;
-const NOTIFIES = 2;
-const FROM_BLOCKED = 4;
+import { FOR_USER, FROM_BLOCKED, NOTIFIES } from '../../basics/limits.js';
 
 /** @param {{attention?: number}} event */
 export const isFromBlocked = ({ attention = 0 }) => Boolean(attention & FROM_BLOCKED);

@@ -1,6 +1,7 @@
 // @ts-check
 // Which posts are unread. The board's `unread` reply says so; this module applies events and reading to it.
 
+import { THREADS_PER_USER_MAX } from '../../basics/limits.js';
 import { EVERYTHING, NEW_THREADS } from '../../model/levels.js';
 import {
   LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf,
@@ -10,7 +11,6 @@ import { isForUser, notifies } from './attention.js';
 import { Positions } from './positions.js';
 
 /** How many unsaved positions in threads a browser keeps: as many as the board keeps saved ones. */
-export const THREAD_POSITIONS_MAX = 500;
 const LIVE_ROOTS_MAX = 2000;
 
 /**
@@ -225,7 +225,7 @@ export class Unread {
     this.hasReadNotification ||= notifying() < before;
     const inThreads =
       root === undefined ? [] : this.positions.unsaved().filter((each) => each.root !== undefined);
-    for (const oldest of inThreads.slice(0, -THREAD_POSITIONS_MAX)) {
+    for (const oldest of inThreads.slice(0, -THREADS_PER_USER_MAX)) {
       this.positions.advance(oldest.name, oldest.seq); // as on the board, or its posts would be unread again
       this.positions.remove((key) => key === oldest.key);
     }

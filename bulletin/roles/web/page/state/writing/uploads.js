@@ -12,7 +12,7 @@ const CANCEL_WAIT_SECONDS = 5; // at most this long, the next upload waits for a
  * @typedef {object} Upload
  * @property {Blob} content
  * @property {number} share How much of it the board has, from 0 to 1.
- * @property {{code?: string} | null} delay The error after which it waits for a retry.
+ * @property {{code?: ErrorCode} | null} delay The error after which it waits for a retry.
  * @property {string} [id] The board's name for it, from the first piece on.
  * @property {boolean} [isComplete]
  * @property {boolean} [isVolatile] The browser has not stored it.
@@ -57,7 +57,7 @@ export class Uploads {
           if (share === 1) this.onStored(reply);
           this.#update(job, { share, delay: null });
         },
-        delayed: (/** @type {{code?: string}} */ delay) => this.#update(job, { delay }),
+        delayed: (/** @type {{code?: ErrorCode}} */ delay) => this.#update(job, { delay }),
       });
       job.isComplete = Boolean(id);
       return id;

@@ -7,8 +7,8 @@ import { splitFormulas } from '../../model/formatting/formulas.js';
 
 // The web role has filtered the names and values. The names are checked again where elements are built.
 const ELEMENT = /^m(ath|[ino]|text|row|style|sqrt|root|frac|phantom|padded|(multi|pre)scripts|space|t(able|r|d)|su(b|p|bsup)|under|(under)?over)$/;
-const ATTRIBUTES = `accent accentunder class depth display displaystyle form height largeop linethickness
-  lspace mathvariant maxsize minsize movablelimits rspace scriptlevel stretchy symmetric width`.split(/\s+/);
+const ATTRIBUTES = ('accent accentunder class depth display displaystyle form height largeop linethickness '
+  + 'lspace mathvariant maxsize minsize movablelimits rspace scriptlevel stretchy symmetric width').split(' ');
 
 /** @type {(tree: any) => Element | string} */
 const build = (tree) => {
