@@ -5,8 +5,7 @@ import { setImmediate as settled } from 'node:timers/promises';
 import { CROWD, load, message, newStorage, newStore, post, reply } from './page.js';
 
 const { LIST, Loader, THREADS_PER_USER_MAX, savePositions } = await load(
-  'basics/limits.js',
-  'model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests',
+  'basics/limits', 'model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests',
 );
 
 const NAME = '#geral';
