@@ -23,6 +23,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
 from bulletin.core.operations.replies import PieceStored
 from bulletin.runtime.media_types import guess_media_type
+from bulletin.runtime.text_input import decode
 
 UPLOAD_IDS_MAX: Final = 32
 """The maximum number of upload ids to try for one attachment.
@@ -129,6 +130,7 @@ class PostUploader:
         return sha256(f"{self._user} {self._post_id} {seed}".encode()).hexdigest()[:32]
 
     async def _upload(self, number: int, name: str, file: IO[bytes], size: int) -> None:
+        name = _decoded_name(name)
         # The board refuses an oversized file at its first piece, so don't read all of it first.
         digest = await self._hash(file, size) if size <= self._size_max else ""
         for attempt in range(1, UPLOAD_IDS_MAX + 1):
@@ -171,6 +173,15 @@ class PostUploader:
         progress = partial(self._progress, name, size)
         await upload(ask, self._user, id_, read, size, progress, board_seconds=self._link.chunk_seconds)
         return digest.hexdigest()
+
+
+def _decoded_name(name: str) -> str:
+    """Decode a file name in an older encoding, whose bytes Python passes on as lone surrogates."""
+    raw = name.encode(errors="surrogateescape")
+    try:
+        return decode(raw)
+    except UnicodeDecodeError:
+        return raw.decode("cp1252", "replace")  # An odd letter in its name is no reason to keep a file back.
 
 
 def _log_warning(template: str, **values: str) -> None:

@@ -1,6 +1,7 @@
 """Tests the commands that upload and download attachments."""
 
 import io
+import os
 from base64 import b64encode
 from pathlib import Path
 
@@ -41,6 +42,13 @@ class AttachmentTests(CommandTestCase):
         self.board.configure("espaco_conta", int(self.file.stat().st_size / 0.9))
         self.run_command(*self.post)
         self.assertEqual("".join(self.screen.stderr_lines).count("90%"), 1)
+
+    def test_file_whose_name_is_not_utf_8_is_sent(self):
+        names = {"relatório.pdf": "latin-1", "smørbrød.txt": "latin-1", "ação 日本.txt": "utf-8"}
+        for name, encoding in names.items():
+            (file := self.folder / os.fsdecode(name.encode(encoding))).write_bytes(b"x")
+            self.run_command("publish", "--file", str(file), "geral")
+        self.assertEqual([post["arquivos"][0]["nome"] for post in self.board.posts()], list(names))
 
     def test_several_files_give_only_the_last_warning(self):
         self.board.configure("espaco_conta", 1000)
