@@ -26,6 +26,7 @@ TOKENS = [
     *("|", "a|b\n-|-:\n", "\n|c|d|", "a\tb\n", "\nc\t7", '\t"a\nb"', "~a~", "~a/"),
     *("### A", "\n# B\nC d", "\n---\n", "````", "**b**", "\\begin{align}", "\\end{align}", "\\item", "\\to", "th a"),
     *("\nx = 1", ";\n", "+\n", "\nk: 1", "  a) "),
+    *("forms.gle/a", "t.ms/", ".pdf", "/", "°", "—", "@"),
     *("$ ", " $", "$ x $", "s", "=", " e ", "x_1", "<p>"),
 ]  # fmt: skip
 
@@ -149,6 +150,34 @@ class FormattingTests(SynchronousTestCase):
             self.assertEqual(any(block.table for block in blocks(text)), text in TABLES, text)
         self.assert_page_agrees(TABLES + NO_TABLES)
 
+    def test_link_leads_where_its_text_says(self):
+        paths = "1°_bimestre.pdf", "turma/3°", "§2/R€5×3", "第2次世界大戦", "2024年度/a", "iPhone用.pdf"
+        paths += "Aula—1.pdf", "📚_livros.pdf", "2024تقرير", "5ª-aula"
+        whole = [f"https://example.org/{path}" for path in paths]
+        whole += "forms.gle/abc", "meet.google.com/abc-defg-hij", "Youtu.be/x1", "wa.me/5511987654321"
+        whole += "escola.edu.br/2027", "example.ac.uk/a", "youtube.com/@ana", "http.com/a"
+        cases = {f"Veja {url}, _({url})_": [url, url] for url in whole}
+        cases |= {
+            f"https://example.org/a{prose}": ["https://example.org/a"]
+            for prose in ("を見て", "这个网站", "에서", "—and so.", "👍", "を10/3まで", "）见b.pdf")
+        }
+        cases["https://example.org/日本.pdfを見て"] = ["https://example.org/日本.pdf"]
+        cases["www.example.org® 👉bit.ly/a _t.co/b_"] = ["www.example.org", "bit.ly/a", "t.co/b"]
+        cases["[forms.gle/abc](https://forms.gle/abc) [b](forms.gle/b)"] = ["forms.gle/abc", "b"]
+        for text in (
+            *("main.py", "km/h", "np.pi/2", "t.ms/1000", "Node.js/Express", "ASP.NET/C#", "sr./sra."),
+            *("src/a.com/b", "git@github.com/a", "ftp://a.org/b", "my_site.com/a", "ação.com/a"),
+            "www.2",
+            *("`self.net/total`", "```\nimport a.com/b\n```"),
+        ):
+            cases[text] = []
+        for text, expected in cases.items():
+            found = [span for block in blocks(text) for span in spans(block) if span.href]
+            self.assertEqual([span.text for span in found], expected, text)
+            for span in found:
+                self.assertTrue(span.ends_label or span.href in (span.text, f"https://{span.text}"), span)
+        self.assert_page_agrees(list(cases))
+
     def test_random_texts_are_formatted_as_in_the_page(self):
         random = Random(1)
         texts = ["".join(random.choices(TOKENS, k=random.randint(1, 16))) for _ in range(20_000)]
@@ -185,6 +214,7 @@ class FormattingTests(SynchronousTestCase):
             "[a](www.aあ",
             "[a](HTTP://aあ",
             "http://@",
+            *("a.com/ ", "[a](a.com/", "a./", "a/", "_/", "www.a/aあ", "www.a/—", " a.com/["),
             "- a\n",
             "- a\n\n  b\n",
             "_",

@@ -17,6 +17,13 @@ _STYLE_TAGS: Final = {"code": "code", "bold": "strong", "italic": "em", "struck"
 _BETWEEN_SPACING: Final = re.compile("[^\t\n\r\u2028\u2029]+")
 """Matches the text between tabs and line breaks, the only control characters that a page can show."""
 
+_MAIL_ADDRESS: Final = re.compile(
+    r"""((?:^|[\s(\[{<"“‘«,;:])'?)([a-z0-9_+-][a-z0-9_.+'’-]{0,63}@(?:[a-z0-9-]{1,63}\.){1,8}[a-z]{2,24})"""
+    r"(?![\w@/-]|[.:](?:[^\W_]|[/~]))",
+    re.IGNORECASE,
+)
+"""Matches the character before an e-mail address, and the address, as the page's ``mail-links.js`` does."""
+
 _DEPTH_MAX: Final = 4
 
 
@@ -67,7 +74,10 @@ def _table_rows(table: Table) -> Iterator[Html]:
 def _block(block: Block) -> Html:
     if block.table:
         return element("div", element("table", *_table_rows(block.table)), class_="table", tabindex="0")
-    inside = Html("".join(map(_span, spans(block))))
+    found = spans(block)
+    if block.kind not in (Kind.CODE, Kind.TYPED):
+        found = [piece for span in found for piece in _with_mail_links(span)]
+    inside = Html("".join(map(_span, found)))
     match block.kind:
         case Kind.QUOTE:
             return element("blockquote", inside, dir=direction(block.text))
@@ -93,6 +103,15 @@ def _block(block: Block) -> Html:
                 dir=direction(block.text),
             )
     return inside
+
+
+def _with_mail_links(span: Span) -> Iterator[Span]:
+    if span.href or span.styles & {"code", "formula"} or "@" not in span.text:
+        yield span
+        return
+    for index, text in enumerate(_MAIL_ADDRESS.split(span.text)):
+        if text:
+            yield Span(text, span.styles, "mailto:" + text.replace("’", "'") if index % 3 == 2 else "")
 
 
 def _span(span: Span) -> str:

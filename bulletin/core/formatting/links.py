@@ -1,16 +1,46 @@
-"""Finds where a URL ends, and checks the label of a link written as ``[label](URL)``."""
+"""Finds where a URL begins and ends, and checks the label of a link written as ``[label](URL)``."""
 
 import re
 import unicodedata
-from string import ascii_letters, digits
 from typing import Final
 
+from bulletin.core.board.text.mentions import UNSPACED
 from bulletin.core.board.text.validation import NORMALIZED_CHARACTERS_MAX, visible_form
 
-URL_START: Final = re.compile(r"https?://|(?<![a-z0-9_])www\.(?=[^\W_])", re.IGNORECASE)
+_SCHEME: Final = re.compile("https?://", re.IGNORECASE)
+_URL_START: Final = re.compile(rf"{_SCHEME.pattern}|(?<![a-z0-9_])www\.(?=[^\W_])", re.IGNORECASE)
+
+_BARE_HOST: Final = (
+    r"(?:[a-zA-Z0-9][a-zA-Z0-9-]{0,62}\.){1,8}(?:(?:com|edu|gle|gov|org)(?:\.[a-z]{2})?/"
+    r"|(?:ai|app|ar|au|be|br|ca|ch|cl|cn|co|de|dev|ee|es|eu|fr|gg|gl|info|io|it|jp|kr|ly|me|ms|mx|net|nl|nz|pt|tv|uk|us)"
+    r"/(?![0-9]{1,4}(?![a-zA-Z0-9/-])))"
+)
+"""Matches a host and its slash, without a scheme.
+
+Only common domains count, since many others are also file types or attributes: ``main.py/``, ``np.pi/2``. After
+the more doubtful ones, a small number is a divisor: ``t.ms/1000``.
+"""
+
+_BARE_START: Final = re.compile(
+    r"(?:^|[^a-zA-Z0-9_.@/\\\xc0-\u0dff\u1e00-\u1eff-])_*"
+    rf"(?={_BARE_HOST})(?![^\[\]\n]{{0,512}}\]\()"
+)
+"""Matches up to the start of a URL without a scheme, unless that is in a label."""
+
+_LABEL_END: Final = re.compile(rf"\]\((?:{_URL_START.pattern}|{_BARE_HOST})", re.IGNORECASE)
 
 _INSIDE: Final = re.compile("[!#-;=?-_a-~·’–\u200c\u200d]")
 """Matches the characters of a URL, other than the letters, accents and digits of all scripts."""
+
+_SIGNS: Final = "\xa2-\xa9\xac\xae-\xb1\xb4\xb6\xd7\xf7\u02c2-\u02df\u2010\u2011\u2032\u2033\u20a0-\u20bf\u2100-\u214f\u2200-\u22ff\u30fb"
+_SIGN: Final = re.compile(f"[{_SIGNS}]")
+"""Matches the signs that a path may have too, such as °, §, € and ×."""
+
+_REST_OF_NAME: Final = re.compile(
+    rf"[\w{_SIGNS}\u0300-\u036f–—\u2600-\u27bf\ufe0f\U0001f300-\U0001faff-]{{1,100}}"
+    rf"(?=\.[a-z][a-z0-9]{{1,3}}(?![a-z0-9/]|\.[a-z0-9]))|{UNSPACED.pattern}{{1,100}}(?=/)"
+)
+"""Matches up to a file's extension or a folder's slash, which show that the URL has not ended."""
 
 _TRAILING: Final = ".,;:!?'’*~|"
 """The characters at the end of a URL that belong to the sentence, quotation or emphasis around it."""
@@ -21,6 +51,9 @@ _HOST: Final = re.compile(
     r"https?://[/\\]*+(?>[^/\\?#]*@)?+(\[[0-9a-f:.]+\]|[^/\\?#:@%\[\]^|]+)(?::[0-9]{0,5})?(?=[/\\?#]|\Z)",
     re.IGNORECASE,
 )
+
+_MALFORMED_IP: Final = re.compile(r"(?![0-9.]+\Z|\[).*\.[0-9]+\.?")
+"""A browser takes a host that ends in a number for an IP address, and so refuses ``www.2``."""
 
 _HOST_CHARACTERS_MAX: Final = 512
 """Includes the port. DNS allows fewer, and a browser may take quadratic time to convert a host to ASCII."""
@@ -34,6 +67,17 @@ _LIKE_HOST: Final = re.compile(r"[^\W_]\.[^\W\d_][^\W_]|\d\.\d{1,3}\.\d{1,3}\.\d
 """Matches in ``example.org`` and ``10.0.0.1``, but not in ``v1.2.3`` or ``e.g.``."""
 
 
+def url_starts(text: str, *, bare: bool = True) -> list[int]:
+    """Return the offsets at which a URL may begin.
+
+    :param bare: whether to include those like ``forms.gle/abc``.
+    """
+    starts = {match.start() for match in _URL_START.finditer(text)}
+    if bare and "/" in text:
+        starts.update(match.end() for match in _BARE_START.finditer(text))
+    return sorted(starts)
+
+
 def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = False) -> str:
     """Return the URL that begins at an offset.
 
@@ -42,40 +86,49 @@ def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = Fals
     """
     brackets: list[str] = []
     end = start
+    host_start = scheme.end() if (scheme := _SCHEME.match(text, start)) else start
+    in_path = is_unspaced_word = False
     while end < len(text):
         character = text[end]
         category = unicodedata.category(character)
-        if not (_INSIDE.match(character) or category[0] in "LMN"):
-            break
+        is_inside = _INSIDE.match(character) or category[0] in "LMN" or (in_path and _SIGN.match(character))
+        # Some languages have no spaces between words. Prose follows in …/abcを見て, but not in …/第2次.
+        # Arabic, Hebrew and the Indic scripts have spaces, but a host can't mix them with Latin letters.
+        is_unspaced = category == "Lo" and character >= ("\u0e00" if in_path else "\u0100")
+        previous = text[end - 1]
+        is_prose = (
+            is_unspaced and not (enclosed or is_unspaced_word) and previous.isascii() and previous.isalnum()
+        )
+        if is_prose or not is_inside:
+            if not (in_path and (rest := _REST_OF_NAME.match(text, end))):
+                break
+            end = rest.end()
+            continue
         if character in _OPENING_BRACKETS and not (
             brackets and brackets.pop() == _OPENING_BRACKETS[character]
         ):
             break
         # Labelled links don't nest. Otherwise each unclosed one would scan all that follow it.
-        if enclosed and text.startswith("](", end) and URL_START.match(text, end + 2):
-            break
-        # Some languages have no spaces between words: …/abcを見て. But ª and º belong in …/5ª-aula.
-        if (
-            not enclosed
-            and category == "Lo"
-            and character not in "ªº"
-            and text[end - 1] in ascii_letters + digits
-        ):
+        if enclosed and _LABEL_END.match(text, end):
             break
         if character in "([{":
             brackets.append(character)
+        in_path = in_path or (end >= host_start and character in "/?#")
+        is_unspaced_word = is_unspaced or (is_unspaced_word and character not in "/?#.=&")
         end += 1
     return text[start:end] if enclosed else text[start:end].rstrip(_TRAILING + "_" * italic)
 
 
 def with_scheme(url: str) -> str:
-    return f"https://{url}" if url[:3].lower() == "www" else url
+    return url if _SCHEME.match(url) else f"https://{url}"
 
 
 def host_of(url: str) -> str | None:
     """Return a URL's host in lower case, or None if the URL is invalid."""
     match = _HOST.match(url)
-    return match[1].lower() if match and match.end() - match.start(1) <= _HOST_CHARACTERS_MAX else None
+    if not match or match.end() - match.start(1) > _HOST_CHARACTERS_MAX or _MALFORMED_IP.fullmatch(match[1]):
+        return None
+    return match[1].lower()
 
 
 def label_start(before: str) -> int | None:

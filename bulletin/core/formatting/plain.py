@@ -7,7 +7,7 @@ from typing import Final
 
 from bulletin.core.formatting.blocks import FENCE, blocks
 from bulletin.core.formatting.direction import with_direction_mark
-from bulletin.core.formatting.links import URL_START
+from bulletin.core.formatting.links import url_starts
 from bulletin.core.formatting.spans import Span, spans
 
 PREVIEW_SOURCE_MAX: Final = 2048
@@ -51,8 +51,7 @@ def _cut_outside_url(text: str, length: int) -> int:
     if length >= len(text) or text[length].isspace():
         return length
     word = text[: length + 1].rsplit(maxsplit=1)[-1]
-    url = URL_START.search(text, length + 1 - len(word), length + 1)
-    return url.start() if url else length
+    return length + 1 - len(word) + starts[0] if (starts := url_starts(word)) else length
 
 
 def _with_urls(found: list[Span]) -> str:

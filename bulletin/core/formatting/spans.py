@@ -12,11 +12,11 @@ from bulletin.core.formatting.blocks import Block, Kind
 from bulletin.core.formatting.emphasis import STYLES, WORD, ends_in_italics, find_marks
 from bulletin.core.formatting.formulas import split_formulas
 from bulletin.core.formatting.links import (
-    URL_START,
     host_of,
     is_honest_label,
     label_start,
     url_at,
+    url_starts,
     with_scheme,
 )
 from bulletin.core.value_class import value
@@ -45,7 +45,7 @@ class Span:
 def spans(block: Block) -> list[Span]:
     """Return what a block shows, without its marks."""
     if block.kind is Kind.CODE:
-        return list(_with_links(block.text))
+        return list(_with_links(block.text, bare=False))
     if block.table:
         return [
             span
@@ -58,6 +58,13 @@ def spans(block: Block) -> list[Span]:
     if block.kind is Kind.TYPED:
         return list(_with_code(block.text, keeps_marks=True))
     return _emphasized(list(_with_formulas(_with_code(block.text, keeps_marks=False))))
+
+
+def link_targets(text: str) -> Iterator[str]:
+    """Yield the URLs to which a post's text links. Blocks and emphasis don't matter, and are slow to parse."""
+    # Every server asks this about every post, and the substrings rule out most of them quickly.
+    if ("/" in text or "w." in text or "W." in text) and url_starts(text):
+        yield from (span.href for span in _with_code(text, keeps_marks=True) if span.href)
 
 
 def _with_formulas(found: Iterable[Span]) -> Iterator[Span]:
@@ -77,24 +84,28 @@ def _with_code(text: str, *, keeps_marks: bool) -> Iterator[Span]:
         italic = ends_in_italics(prose, italic=italic)
         code, end = match[0], match.end()
         if keeps_marks:
-            yield from _with_links(code)
+            yield from _with_links(code, bare=False)
         else:
             marks = len(match[1] or "`")
             yield from (
-                attrs.evolve(span, styles=frozenset({"code"})) for span in _with_links(code[marks:-marks])
+                attrs.evolve(span, styles=frozenset({"code"}))
+                for span in _with_links(code[marks:-marks], bare=False)
             )
     yield from _with_links(text[end:], labels=not keeps_marks, italic=italic)
 
 
-def _with_links(text: str, *, labels: bool = False, italic: bool = False) -> Iterator[Span]:
+def _with_links(
+    text: str, *, labels: bool = False, italic: bool = False, bare: bool = True
+) -> Iterator[Span]:
     """Yield the links of a text, and the plain spans between them.
 
     :param labels: whether a link may be written as ``[label](URL)``.
     :param italic: whether italics are open where the text begins.
+    :param bare: whether ``forms.gle/abc`` is a link. In code, it is more often a division.
     """
     end = examined = 0
-    for match in URL_START.finditer(text):
-        start = match.start()
+    for url_start in url_starts(text, bare=bare):
+        start = url_start
         if start < examined:  # inside the previous URL
             continue
         italic = ends_in_italics(text[examined:start], italic=italic)

@@ -43,7 +43,16 @@ function* code(text) {
 // Links
 
 const BEGINNING = /https?:\/\/|\bwww\.(?=[\p{L}\d])/giu;
-const LABEL_END = new RegExp(`^\\]\\((?:${BEGINNING.source})`, 'iu');
+const SCHEME = /^https?:\/\//i;
+/** A host and its slash, without a scheme. core/formatting/links.py explains this pattern and the next ones. */
+const BARE_HOST = '(?:[a-zA-Z\\d][a-zA-Z\\d-]{0,62}\\.){1,8}(?:(?:com|edu|gle|gov|org)(?:\\.[a-z]{2})?/'
+  + '|(?:ai|app|ar|au|be|br|ca|ch|cl|cn|co|de|dev|ee|es|eu|fr|gg|gl|info|io|it|jp|kr|ly|me|ms|mx|net|nl|nz|pt|tv|uk|us)/(?!\\d{1,4}(?![a-zA-Z\\d/-])))';
+const BARE_START = new RegExp(`(?:^|[^\\w.@/\\\\\\xc0-\\u0dff\\u1e00-\\u1eff-])_*(?=${BARE_HOST})(?![^[\\]\\n]{0,512}\\]\\()`, 'gu');
+const LABEL_END = new RegExp(`^\\]\\((?:${BEGINNING.source}|${BARE_HOST})`, 'iu');
+const SIGNS = '\xa2-\xa9\xac\xae-\xb1\xb4\xb6\xd7\xf7\u02c2-\u02df\u2010\u2011\u2032\u2033\u20a0-\u20bf\u2100-\u214f\u2200-\u22ff\u30fb';
+const SIGN = new RegExp(`[${SIGNS}]`);
+const REST_OF_NAME = `^(?:[\\u0300-\\u036f\\ufe0f\\p{L}\\p{N}_${SIGNS}–—\\u2600-\\u27bf\\u{1f300}-\\u{1faff}-]{1,100}(?=\\.[a-z][a-z\\d]{1,3}(?![a-z\\d/]|\\.[a-z\\d]))|${UNSPACED.source}{1,100}(?=/))`;
+let restOfName; // compiled when it is first needed, because of \p{L}
 /** ASCII but <>"` and a few others; letters of all scripts. Browsers copy addresses with % in place of other punctuation and emoji. */
 const INSIDE = /[!#-;=?-_a-~\p{L}\p{M}\p{N}·’–\u200c\u200d]/u;
 const AFTER = '.,;:!?\'’*~|'; // the end of a sentence, a quotation or emphasis
@@ -57,16 +66,27 @@ const endsInItalics = (text, italic) => [...text.matchAll(ITALICS_EDGE)].reduce(
 function address(text, trailing) {
   const open = [];
   let end = 0;
-  let previous = '';
-  for (const character of text) {
-    if (!INSIDE.test(character) || (character in BRACKETS && open.pop() !== BRACKETS[character])) break;
+  const hostStart = text.match(SCHEME)?.[0].length ?? 0;
+  let inPath = false;
+  let isUnspacedWord = false;
+  while (end < text.length) {
+    const character = String.fromCodePoint(text.codePointAt(end));
+    // Some languages have no blanks between words. Prose follows in '…/abcを見て', but not in '…/第2次'.
+    const isUnspaced = character >= (inPath ? '\u0e00' : '\u0100') && /\p{Lo}/u.test(character);
+    const beginsProse = isUnspaced && trailing && !isUnspacedWord && /[a-z\d]/i.test(text[end - 1]);
+    if (beginsProse || !(INSIDE.test(character) || (inPath && SIGN.test(character)))) {
+      const rest = inPath && character > '~' && text.slice(end).match((restOfName ??= new RegExp(REST_OF_NAME, 'u')));
+      if (!rest) break;
+      end += rest[0].length;
+      continue;
+    }
+    if (character in BRACKETS && open.pop() !== BRACKETS[character]) break;
     // Labelled links don't nest. Otherwise each unclosed one would scan all that follow it.
     if (!trailing && character === ']' && LABEL_END.test(text.slice(end))) break;
-    // Some languages have no blanks between words: '…/abcを見て'. But 'ª' and 'º' are at home in '…/5ª-aula'.
-    if (trailing && /[a-z\d]/i.test(previous) && /(?![ªº])\p{Lo}/u.test(character)) break;
     if ('([{'.includes(character)) open.push(character);
+    inPath ||= end >= hostStart && '/?#'.includes(character);
+    isUnspacedWord = isUnspaced || (isUnspacedWord && !'/?#.=&'.includes(character));
     end += character.length;
-    previous = character;
   }
   while (trailing.includes(text[end - 1])) end -= 1;
   return text.slice(0, end);
@@ -86,7 +106,13 @@ function isAddress(text) {
 
 const plainly = (text) => (text ? [{ text }] : []);
 
-const hrefOf = (link) => (/^www/i.test(link) ? `https://${link}` : link);
+const hrefOf = (link) => (SCHEME.test(link) ? link : `https://${link}`);
+
+/** Where an address may begin. `bare`: also one like forms.gle/abc, which in code is more often a division. */
+function beginnings(text, bare) {
+  const bareOnes = bare && text.includes('/') ? [...text.matchAll(BARE_START)].map((found) => found.index + found[0].length) : [];
+  return [...[...text.matchAll(BEGINNING)].map(({ index }) => index), ...bareOnes].sort((a, b) => a - b);
+}
 
 /** The link `[label](address)` whose address begins at `index`, and its label not before `from`: {begin, end, inside}, or null. */
 function labelled(text, from, index, rest) {
@@ -103,11 +129,11 @@ function labelled(text, from, index, rest) {
 }
 
 /** {text, href} for links; rest(text) gives the parts of everything else. `labels`: a link may be written as [label](address). */
-function links(text, rest = plainly, labels = false, italic = false) {
+function links(text, rest = plainly, labels = false, italic = false, bare = false) {
   const result = [];
   let end = 0;
   let looked = 0;
-  for (const { index } of text.matchAll(BEGINNING)) {
+  for (const index of beginnings(text, bare)) {
     if (index < looked) continue; // inside of the last one
     italic = endsInItalics(text.slice(looked, index), italic);
     const named = labels && labelled(text, looked, index, rest);
@@ -183,12 +209,12 @@ function pieces(text, mentions, typed) {
   for (const [index, all, fence = '`'] of code(text)) {
     const marks = typed ? 0 : fence.length;
     const inside = links(all.slice(marks, all.length - marks));
-    result.push(...links(text.slice(end, index), mentions, !typed, italic));
+    result.push(...links(text.slice(end, index), mentions, !typed, italic, true));
     italic = endsInItalics(text.slice(end, index), italic);
     result.push(...(marks ? inside.map((part) => ({ ...part, code: true })) : inside));
     end = index + all.length;
   }
-  return [...result, ...links(text.slice(end), mentions, !typed, italic)];
+  return [...result, ...links(text.slice(end), mentions, !typed, italic, true)];
 }
 
 /** The pieces of a text that keeps all its marks. Indented code and quoted lines mention nobody. */
