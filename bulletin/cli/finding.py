@@ -8,6 +8,7 @@ from bulletin.cli.arguments import CHANNEL, LOCAL, NUMBER, OLDER, limit_option
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import CommandContext, Printer, show_post
 from bulletin.cli.parser import Argument, command
+from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.options import TEXT
 from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.errors import N_
@@ -17,6 +18,8 @@ from bulletin.core.operations.replies import PublishedPage
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option
+
+_CLOSE_MATCHES_MAX: Final = 5
 
 _FILTER_PROBLEMS: Final[dict[str, str]] = {
     FilterProblem.NO_NAME: N_("{filter} needs a name after the colon."),
@@ -140,6 +143,19 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
         await show_post(host, post, stream=True)
     _end_results(host, page, N_("No posts found."))
     warn_about_filters(host.show, page)
+    if not page.posts and options.get("before") is None:
+        await _suggest_close_matches(host, " ".join(words), options)
+
+
+async def _suggest_close_matches(host: CommandContext, words: str, options: dict[str, Any]) -> None:
+    try:
+        page = await host.board.search(words, close_matches=True, **options | {"limit": _CLOSE_MATCHES_MAX})
+    except (Refused, NoAnswer):
+        return  # The search itself has succeeded, and an older or busy board must not change that.
+    if page.posts:
+        host.show.notice(N_("Close matches, the best first:"))
+    for post in page.posts:
+        host.show.suggest_post(post)
 
 
 def warn_about_filters(show: Printer, page: PublishedPage) -> None:

@@ -236,21 +236,25 @@ class Printer:
         :param revised: whether this is a change to an earlier post, which a bot must not mistake for a new
             one.
         """
-        if post.bulk_deleted and not self.json:
-            return
+        if self.json or not post.bulk_deleted:
+            fields = {"type": "revised", "post": to_flat_fields(post)} if revised else to_flat_fields(post)
+            self.result(self._post_lines(post, stream=stream), **fields)
+
+    def suggest_post(self, post: Published) -> None:
+        """Print a post on standard error, where a script doesn't take it for a result."""
+        self.console.print_error("\n".join(self._post_lines(post, stream=True)))
+
+    def _post_lines(self, post: Published, *, stream: bool) -> list[str]:
         first, *rest = escaped_lines(self.post_text(post))
         where = f"{shown_name(self.spaces.label(post.stream))} " if stream else ""
         reply_mark = f" ↩ {post.reply}" if post.reply else ""
         when = format_time(post.written, self.zone)
         badge = f" {label}" if (label := self.badge(post)) else " [bot]" if post.owner else ""
-        lines = [
+        return [
             f"{where}#{post.seq}{badge} {when} {shown_name(post.user)}{reply_mark}: {first}",
             *(CONTINUATION_PREFIX + line for line in rest),
             *self.detail_lines(post),
         ]
-        self.result(
-            lines, **({"type": "revised", "post": to_flat_fields(post)} if revised else to_flat_fields(post))
-        )
 
     def badge(self, post: Published) -> str:
         """Return the badge of a post's author, or an empty string."""

@@ -123,6 +123,7 @@ class TypedInputTests(ScreenCase):
         person.wait_until(
             lambda: [hit.text for hit in person.find_all("#found .exact mark")] == ["bolo"] * 2, "two hits"
         )
+        self.check_results_show_the_sought_word()
         fill(person, "#search-text", "bolo em:praia", Keys.ENTER)
         wait_for_text(person, "#search-state", "em:praia")
         self.check_screen(self.person, "search")
@@ -130,6 +131,18 @@ class TypedInputTests(ScreenCase):
         person.find("#search-text").send_keys(Keys.ENTER)
         wait_for_text(person, "#search-state", "768")
         person.find("#search > header button").click()
+
+    def check_results_show_the_sought_word(self):
+        person, opening = self.person, "Caros responsáveis, seguem os avisos desta semana. " * 4
+        texts = f"{opening}\n\nO plano anual mudou.", f"{opening}https://example.org/7a/Plano%20Anual.pdf"
+        for text in texts:
+            self.write("publish", channel="geral", message=text)
+        fill(person, "#search-text", "anual", Keys.ENTER)
+        in_sight = """return [...document.querySelectorAll('#found .exact mark')].map((mark) =>
+          mark.getBoundingClientRect().bottom <= mark.closest('.excerpt').getBoundingClientRect().bottom + 1)"""
+        for width in 320, 1200:
+            person.set_viewport(width, 800)
+            person.expect(lambda: person.run(in_sight)).to_equal([True, True])
 
     def check_existing_channel_names(self):
         person = self.person

@@ -7,7 +7,7 @@ import attrs
 from bulletin.cli import finding
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.operations.basics import Publish, Send
+from bulletin.core.operations.basics import Publish, SearchCloseMatches, Send
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import CapturedConsole
@@ -46,6 +46,21 @@ class CommandTests(CommandTestCase):
         self.assertEqual(self.values("seq", "bia", "search", "bolo", "from:", "ana"), [1])
         self.run_as("bia", "search", "bolo", "from:ana", "in:praia")
         self.assertRegex(self.screen.stderr_lines[-1], "^in:praia ")
+
+    def test_search_without_results_suggests_close_matches_on_standard_error(self):
+        self.run_as("ana", "publish", "geral", "a prova mudou")
+        for options in (), ("--json",):
+            self.assertEqual(self.run_as("bia", *options, "search", "porva"), [])
+            self.assertRegex(self.screen.stderr_lines[-1], "^geral #1 .* a prova mudou$")
+        self.run_as("bia", "search", "prova")
+        self.assertEqual(self.screen.stderr_lines, [])
+
+    def test_search_succeeds_although_close_matches_are_refused(self):
+        self.run_as("ana", "publish", "geral", "a prova mudou")
+        refusal = Refusal(Code.UNKNOWN_OPERATION)
+        self.board.refuses = lambda request: isinstance(request, SearchCloseMatches) and refusal
+        self.assertEqual(self.run_as("bia", "search", "porva"), [])
+        self.assertEqual(len(self.screen.stderr_lines), 1)
 
     def test_results_from_an_index_that_is_behind_come_with_a_notice(self):
         def count_notices():

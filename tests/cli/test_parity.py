@@ -61,7 +61,7 @@ ENTRY_POINTS = {
     "ask_anonymously": ("ask_anonymously", None, None),
     "reveal_asker": ("reveal_asker", None, None),
     "mark_thread_unread": ("mark_thread_unread", None, None),
-    "close_matches": ("search", None, None),
+    "close_matches": ("search", "search", "search"),
     "follow": ("follow_thread", "thread", "follow"),
     "mark_thread": ("mark_thread", "unread", "unread"),
     "unread": ("unread", "unread", None),  # a session counts for itself, since it knows what it has shown

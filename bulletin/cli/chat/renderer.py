@@ -214,6 +214,9 @@ class Renderer(Printer):
 
     # Posts
 
+    def suggest_post(self, post: Published) -> None:
+        self.post(post)
+
     def post(
         self,
         post: Published,

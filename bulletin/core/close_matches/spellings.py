@@ -16,6 +16,14 @@ _ACRONYM_LENGTHS: Final = range(3, 6)
 _DIGIT_GROUP: Final = 3
 """``1.000`` is ``1000``, but ``3.4`` is not ``34``."""
 
+_LONG_NUMBER: Final = re.compile(r"(?<![^ ])(?:[0-9] ?){7,13}[0-9](?![^ ])")
+"""Matches a phone or document number, which people group in many ways."""
+_GROUP_LENGTHS: Final = range(2, 6)
+_GROUPS_MAX: Final = 5
+
+_TIME: Final = re.compile(r"(?<![^ ])([01]?[0-9]|2[0-3])(?:(?: |h ?)([0-5][0-9])(?:min|h)?|h)(?![^ ])")
+"""Matches the words of ``14:30``, ``14h30`` and ``14h``."""
+
 _CORRECTED_WORD: Final = re.compile("[a-z]{5,20}")
 """A shorter word is one typo away from many unrelated words. Each letter costs about 50 lookups."""
 
@@ -66,7 +74,26 @@ def other_spellings(words: Sequence[str]) -> dict[str, str]:
             run = words[start : start + length]
             typed |= dict.fromkeys(_regroupings(run), " ".join(run))
     query = f" {' '.join(words)} "
+    for time in _TIME.finditer(query):
+        typed |= dict.fromkeys(_times(int(time[1]), time[2] or "00"), time[0])
+    if number := _LONG_NUMBER.search(query):  # Only one, since it has up to a few hundred groupings.
+        digits = number[0].replace(" ", "")
+        typed |= dict.fromkeys((digits, *_groupings(digits, _GROUPS_MAX)), number[0])
     return {other: spelling for other, spelling in typed.items() if f" {other} " not in query}
+
+
+def _times(hour: int, minutes: str) -> Iterator[str]:
+    endings = [f" {minutes}", f" {minutes}h", f"h{minutes}", f"h{minutes}min", *["h"] * (minutes == "00")]
+    return (start + ending for start in (f"{hour}", f"{hour:02}") for ending in endings)
+
+
+def _groupings(digits: str, groups_max: int) -> Iterator[str]:
+    """Yield the ways to write digits in short groups. The 9 of a Brazilian mobile number may stand alone."""
+    if len(digits) in _GROUP_LENGTHS:
+        yield digits
+    if groups_max > 1:
+        for length in (*[1] * (digits[:1] == "9" and len(digits) == 9), *_GROUP_LENGTHS):
+            yield from (f"{digits[:length]} {rest}" for rest in _groupings(digits[length:], groups_max - 1))
 
 
 def _splits(word: str) -> Iterator[str]:

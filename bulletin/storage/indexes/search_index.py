@@ -26,7 +26,7 @@ from bulletin.storage.sql.bulk_insert import insert_rows
 from bulletin.storage.sql.database import close_on_failure
 from bulletin.storage.sql.tables import transaction
 
-VERSION: Final = f"8, Unicode {unicodedata.unidata_version}"
+VERSION: Final = f"9, Unicode {unicodedata.unidata_version}"
 """The index's version includes the Unicode version, because Unicode defines what a word is."""
 
 BATCH_POSTS_MAX: Final = 1000

@@ -5,7 +5,6 @@ or deleted post is never found. Only counts come from the index alone.
 """
 
 import heapq
-import re
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import closing
 from itertools import chain, islice
@@ -37,6 +36,7 @@ from bulletin.core.board.reading.search import (
     is_in_search_scope,
     normalise_words,
     parse_phrases,
+    searchable_text,
     text_matches,
 )
 from bulletin.core.board.reading.selections import (
@@ -58,6 +58,7 @@ from bulletin.core.board.reading.selections import (
 )
 from bulletin.core.board.reading.seq_ranges import gaps
 from bulletin.core.close_matches import ranking
+from bulletin.core.formatting.spans import link_targets
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage.indexes import question_queries, recipient_index, thread_index
@@ -79,7 +80,6 @@ from bulletin.storage.sql.tables import (
 from bulletin.storage.sql.uncounted import own_or_deleted
 
 _CLOCK: Final = attrgetter("clock")
-_LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
 
 
 def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions) -> list[IndexEntry]:
@@ -88,9 +88,12 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
     posts = read_posts(tables, keys)
     attaching = with_attachments(tables, (post for _, post in posts))
     for key, post in posts:
-        text = read_searchable_text(tables, post) if (post.stream, post.seq) in attaching else post.message
-        # Only attachments make the searchable text differ from the message.
-        terms = index_terms(post, has_files=text != post.message, has_link=_has_link(text))
+        own_text = searchable_text(post.message, ())
+        text = read_searchable_text(tables, post) if (post.stream, post.seq) in attaching else own_text
+        has_files = text != own_text
+        # The URL of an attachment is shown as the attachment.
+        has_link = any(not (has_files and "/api/file/" in url) for url in link_targets(post.message))
+        terms = index_terms(post, has_files=has_files, has_link=has_link)
         parent = _parent_key(key, post)
         replied_to = "" if parent is None else _replied_to(tables, key, post)
         recipients = recipient_index.recipients_of(key, legacy.resolve(post), parent, replied_to)
@@ -101,11 +104,6 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
             IndexEntry(key, post.clock, terms, words, post.deleted, reply, recipients, author, time)
         )
     return entries
-
-
-def _has_link(text: str) -> bool:
-    is_possible = "://" in text or "w." in text or "W." in text  # much faster than the pattern
-    return is_possible and _LINK.search(text) is not None
 
 
 def needs_index(query: SearchQuery) -> bool:

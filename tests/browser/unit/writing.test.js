@@ -141,6 +141,19 @@ test('search hits are what the board matches: phrases, folded letters, emoji and
 
 test('a hit far into a long post is brought into view', () => {
   const shown = fromFirstHit(`${'word '.repeat(500)}needle`, searchTerms('needle'));
-  assert.match(shown, /^… (word ){5,15}needle$/);
+  assert.match(shown, /^… (word ){3,5}needle$/);
   assert.equal(fromFirstHit('a\nb\nc\nthe needle', searchTerms('needle')), '… the needle');
+  const shownOf = (text, query) => fromFirstHit(text, searchTerms(query));
+  assert.equal(shownOf(`${'word '.repeat(40)}\nthe needle`, 'needle'), '… the needle');
+  assert.equal(shownOf('see the needle\nhere', 'needle'), 'see the needle\nhere');
+  assert.equal(shownOf(`${'語'.repeat(90)}針`, '針'), `… ${'語'.repeat(24)}針`);
+  assert.equal(shownOf('a.org/Plano%20A%C3%A7%C3%A3o', 'acao'), 'a.org/Plano Ação');
+  assert.equal(shownOf('a.org/Plano%20Anual', 'Plano%20Anual'), 'a.org/Plano%20Anual');
+});
+
+test('a number is marked however it is grouped', () => {
+  const hits = (text, query) => highlighted(text, searchTerms(query)).filter(({ hit }) => hit).map((piece) => piece.text);
+  assert.deepEqual(hits('ligue (11) 98765-4321 às 14h30', '11987654321 14:30'), ['11) 98765-4321', '14h30']);
+  assert.deepEqual(hits('ligue 11987654321', '(11) 98765-4321'), ['11987654321']);
+  assert.deepEqual(hits('nota 3.4', '34'), []);
 });

@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from enum import StrEnum
 from itertools import islice
 from typing import Final, NamedTuple
+from urllib.parse import unquote
 
 import attrs
 
@@ -38,6 +39,8 @@ _ASCII_REPLACEMENTS: Final = {"ł": "l", "ø": "o", "đ": "d", "ı": "i", "æ": 
 QUOTATION_MARKS: Final = '"“”„‟«»'
 
 _QUOTES: Final = re.compile(f"[{QUOTATION_MARKS}]")
+
+_ESCAPE: Final = re.compile("%[0-9a-fA-F]{2}")
 
 _ZERO_WIDTH_SPACE: Final = "\u200b"
 """The word separator of scripts that have no visible spaces."""
@@ -226,12 +229,16 @@ def split_query(text: str) -> Iterator[tuple[str, bool]]:
 def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
     """Return the text to index for a post, with the URLs of its attachments replaced by their file names.
 
+    A word with percent escapes also counts decoded, so ``anual`` finds ``Plano%20Anual.pdf``.
+
     :param files: the id and name of each attachment.
     """
     for id_, name in files:
         path = f"/api/file/{id_}"
         message = " ".join([*(word for word in message.split() if path not in word), name])
-    return message
+    if "%" not in message:
+        return message
+    return " ".join([message, *(unquote(word) for word in message.split() if _ESCAPE.search(word))])
 
 
 def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:

@@ -222,6 +222,31 @@ class CloseMatchTests(QuestionsTestCase):
                 self.assertEqual(self.respelled(text), [other])
                 self.assertEqual(self.listed("search", self.eva, text=text), [text])
 
+    def test_numbers_and_times_are_found_however_they_are_written(self):
+        for forms in (
+            ("(11) 98765-4321", "11987654321", "11 9 8765-4321"),
+            ("123.456.789-00", "12345678900"),
+            ("14:30", "14h30"),
+            ("09:00", "9h", "9h00"),
+        ):
+            texts = [f"Anote {form}, por favor" for form in forms]
+            for text in texts:
+                self.write(self.bia, text)
+            for form in forms:
+                best = self.listed("close_matches", self.eva, text=form)[: len(texts)]
+                self.assertCountEqual(best, texts, form)
+        self.write(self.bia, phone := "+55 21 3456-7890")
+        self.assertEqual(self.listed("close_matches", self.eva, text="2134567890"), [phone])
+        self.assertEqual(self.listed("search", self.eva, text="2134567890"), [])
+
+    def test_words_of_a_url_are_found_with_or_without_their_escapes(self):
+        self.write(self.bia, url := "https://example.org/Plano%20Anual%20de%20A%C3%A7%C3%A3o.pdf")
+        self.write(self.bia, price := "50%de desconto")
+        for text in "anual", '"plano anual"', "ação", "Plano%20Anual", url:
+            self.assertEqual(self.listed("search", self.eva, text=text), [url], text)
+        self.assertEqual(self.listed("search", self.eva, text='"de desconto"'), [price])
+        self.assertEqual(self.listed("search", self.eva, text="has:file"), [])
+
     def respelled(self, text, **fields):
         return self.listed("close_matches", self.eva, text=text, other_spellings=True, **fields)
 

@@ -48,6 +48,12 @@ class FilterTests(SetUpBoardTestCase):
         for who, to in ((self.ana, "bia"), (self.bia, "ana"), (self.ana, "caio"), (self.caio, "bia")):
             self.done("message", **who, dst=to, message=f"{who['user']}>{to}")
 
+    def test_has_link_finds_what_the_page_shows_as_a_link(self):
+        for text in "forms.gle/abc", "np.pi/2", "`self.net/total`", "https://:", "WWW.example.org":
+            self.say(self.ana, text)
+        found = self.listed("search", self.bia, text="has:link")
+        self.assertEqual(found, ["WWW.example.org", "forms.gle/abc", LINK])
+
     def test_each_filter_selects_its_posts_in_both_languages(self):
         for texts, expected in (
             (("from:me", "de:eu", "DE:mim"), ["bia>ana", "prova"]),

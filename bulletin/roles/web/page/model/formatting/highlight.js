@@ -10,7 +10,7 @@ const UNSPACED = String.raw`\p{So}\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=
 const LETTER = String.raw`(?:(?![${UNSPACED}])[\p{L}\p{N}]\p{M}*)`;
 const WORD = new RegExp(String.raw`\p{RI}{2}|[${UNSPACED}](?:[\p{M}\p{EMod}]|\u200d\p{So})*|${LETTER}+`, 'gu');
 const QUOTE = /["“”„‟«»]/;
-const LEAD = 60; // characters that are kept before the first hit
+const LEAD = 24; // characters that are kept before the first hit: at most two of a preview's three lines, however narrow
 
 /** @typedef {{words: string[], isPrefix: boolean}} Phrase Adjacent words. With `isPrefix`, the last one may be the beginning of a word. */
 
@@ -35,6 +35,25 @@ export function searchTerms(query, filters = []) {
   });
 }
 
+/** @type {(word: string) => string} Returns the digits of a number or a time, such as 14h30. */
+const digitsOf = (word) => word.replace(/^(\d\d?)h(\d\d)(?:min)?$/, '$1$2');
+
+/**
+ * Returns the end of the words from `at` on that spell a sought number in other groups, or 0.
+ * @param {{word: string, to: number}[]} all
+ * @param {number} at
+ * @param {string[]} numbers
+ */
+function numberEnd(all, at, numbers) {
+  let digits = '';
+  for (const { word, to } of all.slice(at, at + 5)) {
+    digits += digitsOf(word);
+    if (/\D/.test(digits)) break;
+    if (digits.length > 2 && numbers.includes(digits)) return to;
+  }
+  return 0;
+}
+
 /**
  * Splits a text into pieces that are hits, and pieces that are not.
  * @param {string} text
@@ -42,12 +61,13 @@ export function searchTerms(query, filters = []) {
  */
 export function highlighted(text, terms) {
   const all = [...(terms.length ? text.matchAll(WORD) : [])].map(({ 0: word, index }) => ({ word: plain(word), from: index, to: index + word.length }));
+  const numbers = [...terms, { words: terms.flatMap(({ words }) => words) }].map(({ words }) => digitsOf(words.join('')));
   const pieces = [];
   let end = 0;
   for (const [at, { from }] of all.entries()) {
     const hits = terms.filter(({ words, isPrefix }) =>
       words.every((word, step) => (isPrefix && step === words.length - 1 ? all[at + step]?.word.startsWith(word) : all[at + step]?.word === word)));
-    const to = Math.max(...hits.map(({ words }) => all[at + words.length - 1].to));
+    const to = Math.max(...hits.map(({ words }) => all[at + words.length - 1].to), numberEnd(all, at, numbers));
     if (to <= end) continue;
     pieces.push({ text: text.slice(end, from), hit: false }, { text: text.slice(Math.max(end, from), to), hit: true });
     end = to;
@@ -55,17 +75,24 @@ export function highlighted(text, terms) {
   return [...pieces, { text: text.slice(end), hit: false }].filter((piece) => piece.text);
 }
 
+/** @type {(text: string) => string} */
+const unescaped = (text) => text.replace(/(?:%[\da-f]{2})+/gi, (escapes) =>
+  new TextDecoder().decode(Uint8Array.from(escapes.slice(1).split('%'), (hex) => parseInt(hex, 16))));
+
 /**
- * Drops the beginning of a text if its first hit would be out of sight.
- * @param {string} text
+ * Drops the beginning of a text if its first hit could be out of sight. Decodes percent escapes if they hide the hit.
+ * @param {string} typed
  * @param {Phrase[]} terms
  */
-export function fromFirstHit(text, terms) {
+export function fromFirstHit(typed, terms) {
+  const hasHit = (/** @type {string} */ each) => highlighted(each, terms).some(({ hit }) => hit);
+  const text = typed.includes('%') && !hasHit(typed) && hasHit(unescaped(typed)) ? unescaped(typed) : typed;
   const [first, second] = highlighted(text, terms);
   if (!second || first.hit) return text;
-  const lines = first.text.split('\n');
-  const line = lines[lines.length - 1];
-  const blank = line.length > 2 * LEAD ? line.indexOf(' ', line.length - LEAD) + 1 || line.length : 0;
-  const [start] = formulaAround(text, first.text.length - line.length + blank);
-  return blank || lines.length > 2 ? `… ${text.slice(start)}` : text;
+  const line = first.text.slice(first.text.lastIndexOf('\n') + 1);
+  const lead = line.length > LEAD ? [...line].slice(-LEAD).join('').replace(/^\S* /, '') : line;
+  const cut = first.text.length - lead.length;
+  const [start, end] = formulaAround(text, cut);
+  const from = first.text.length - start <= LEAD ? start : end <= first.text.length ? end : cut;
+  return from ? `… ${text.slice(from)}` : text;
 }
