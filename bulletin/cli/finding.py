@@ -148,8 +148,9 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
 
 
 async def _suggest_close_matches(host: CommandContext, words: str, options: dict[str, Any]) -> None:
+    limit = min(options.get("limit", _CLOSE_MATCHES_MAX), _CLOSE_MATCHES_MAX)
     try:
-        page = await host.board.search(words, close_matches=True, **options | {"limit": _CLOSE_MATCHES_MAX})
+        page = await host.board.search(words, close_matches=True, **options | {"limit": limit})
     except (Refused, NoAnswer):
         return  # The search itself has succeeded, and an older or busy board must not change that.
     if page.posts:
