@@ -90,7 +90,7 @@ export function fromFirstHit(typed, terms) {
   const [first, second] = highlighted(text, terms);
   if (!second || first.hit) return text;
   const line = first.text.slice(first.text.lastIndexOf('\n') + 1);
-  const lead = line.length > LEAD ? [...line].slice(-LEAD).join('').replace(/^\S* /, '') : line;
+  const lead = line.length > LEAD ? [...line].slice(-LEAD).join('').replace(/^\S{0,10} /, '') : line;
   const cut = first.text.length - lead.length;
   const [start, end] = formulaAround(text, cut);
   const from = first.text.length - start <= LEAD ? start : end <= first.text.length ? end : cut;
