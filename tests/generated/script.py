@@ -12,6 +12,7 @@ from unittest.mock import patch
 from bulletin.core.board.commands import token_id
 from bulletin.core.server.blobs.claim import START_DELAY_SECONDS
 from bulletin.core.server.deletions import Deletions
+from bulletin.core.server.mail.gateway import Status
 from tests.core.server.push.test_push import KEYS, PAGE, SERVICE
 from tests.generated.board import OPERATOR, PASSWORD
 from tests.support.id_tokens import ISSUER, PROVIDER
@@ -97,6 +98,8 @@ def files(board):
     board.do("ana", "publish", channel="geral", message="veja", files=[file])
     board.do("bia", "download", file=file["id"])
     board.cluster.run(START_DELAY_SECONDS)  # The board claims its store.
+    [file] = upload(board, "ana", "mapa.png")
+    board.do("ana", "publish", channel="geral", message="veja", files=[file | {"description": "Um mapa"}])
 
 
 @scene
@@ -338,6 +341,9 @@ def mail(board):
     board.do(OPERATOR, "mail_send")
     mails.take()
     board.do(OPERATOR, "login", user="rui", new_password=PASSWORD)
+    mails.statuses["busy@school.invalid"] = Status.BUSY
+    board.do(OPERATOR, "mail_test", email="busy@school.invalid")
+    board.cluster.run(1)  # The leader records the failure.
 
 
 @scene

@@ -148,6 +148,9 @@ class Recorder:
         smtp.replies["RCPT"] = "550 No such mailbox"
         self.admin(board, "mail", "send")
         until(lambda: not json.loads(self.admin(board, "--json", "mail"))["sending"], "the round ends", 60)
+        smtp.replies["RCPT"] = "421 Try again later"  # The board stores the cause of this failure.
+        people.write_unnoted("rui", "set_email", email="rui@home.invalid", password="senha de rui")
+        until(lambda: "mail_failing" in str(people.call(ADMINISTRATOR, "warnings")), "the mail fails", 60)
 
     def replace(self, board):
         """Replace the first server with a new one."""

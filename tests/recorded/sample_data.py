@@ -186,7 +186,8 @@ class SampleUsers:
                 data = base64.b64encode(content[start : start + PIECE_BYTES]).decode()
                 reply = self.call("ana", "upload", file=file, size=len(content), part=part, data=data)
                 assert reply["partes"] == part, reply
-            self.write("ana", "publish", channel=PRIVATE, message="anexo", files=[{"id": file, "name": "a"}])
+            files = [{"id": file, "name": "a", "description": "Um anexo"}]  # ignored before format 24
+            self.write("ana", "publish", channel=PRIVATE, message="anexo", files=files)
 
     def add_group_data(self):
         """Add pins, replies, mentions, display names and links, if the version has them."""

@@ -640,6 +640,10 @@ MAIL_CONFIG: Final = declare("correio_config", Scope.BOARD, Key.NONE, record(Mai
 MAIL_ROUND: Final = declare("correio_rodada", Scope.BOARD, Key.NONE, record(MailRound),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
 
+MAIL_FAILURE: Final = declare("correio_falha", Scope.BOARD, Key.NONE, line(64),
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=24)
+"""The cause of the latest failure to send mail, until a mail is accepted. It outlasts an election."""
+
 EMAIL: Final = declare("email", Scope.USER, Key.NONE, record(StoredEmail),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, first_level=22,
     personal=[Personal(Place.SUBJECT, export={"address": "address", "is_confirmed": "confirmed",

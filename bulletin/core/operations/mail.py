@@ -76,8 +76,8 @@ class MailStatus(Reply):
     :param waiting: how many users of the current round have had no attempt yet.
     :param deferred: how many users' summaries were refused, and await a retry.
     :param failure: the cause of the latest failure while it lasts, or empty.
-    :param has_delivered: whether a mail was accepted since this server became the leader. Until then, it
-        knows nothing of its predecessor's failure.
+    :param has_delivered: whether a mail was accepted since this server became the leader. Below level 24,
+        it knows nothing of its predecessor's failure.
     :param test: the result of the latest test: ``pending``, ``accepted`` or a failure's cause; or empty.
     """
 

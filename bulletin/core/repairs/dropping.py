@@ -29,7 +29,7 @@ DISPOSABLE: Final[frozenset[str]] = frozenset({
     settings.TOPIC, settings.TOPIC_AUTHOR, settings.BULK_DELETED, settings.LAST_DELETED, settings.STAFF_POSTS,
     settings.NOTIFY, settings.QUIET_HOURS, settings.PAUSE, settings.PUSH, settings.TRUSTED_DATE,
     settings.EMAIL, settings.MAILED_LINK, settings.MAIL_CONFIG, settings.MAIL_ROUND,
-    settings.MAIL_OWED, settings.SUMMARIES_PAUSED,
+    settings.MAIL_OWED, settings.MAIL_FAILURE, settings.SUMMARIES_PAUSED,
 })  # fmt: skip
 """The settings whose loss lets nobody read or do more, and on which no other row depends.
 

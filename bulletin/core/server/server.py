@@ -259,6 +259,7 @@ class ServerCore:
             self._upgrades.tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),
             *(() if mail is None else (self.mailer.tick_resets, self.mailer.tick)),
+            *(() if mail is None else (self.mailer.tick_failure,)),
             self.blobs.claim.tick,
         )
         self.replica: Replica | None = None

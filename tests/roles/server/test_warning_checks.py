@@ -5,6 +5,7 @@ from pathlib import Path
 from unittest.mock import AsyncMock
 
 from bulletin.core.board.handlers.dates import DAY
+from bulletin.core.board.settings import MAIL_FAILURE
 from bulletin.core.clocks import JUMP_DELAY_SECONDS
 from bulletin.core.limits import MIB
 from bulletin.core.server.mail.gateway import Status
@@ -110,6 +111,9 @@ class MailWarningTests(SummaryCase):
             self.printer.update(check, [Finding(**each) for each in found])
         return [line.split(":")[0] for line in self.lines]
 
+    def shown_on_home(self):
+        return [each.code for each in self.checks[self.cluster.leader].for_administrators()]
+
     def test_failure_is_resolved_by_a_delivery_and_not_by_an_election(self):
         self.mail.status = Status.UNREACHABLE
         self.ask_for_code(self.root, "root@school.invalid")
@@ -117,9 +121,12 @@ class MailWarningTests(SummaryCase):
         self.cluster.leader.core.close()
         self.cluster.leader.kill()
         self.assertEqual(self.printed_after(3), [])
+        self.assertEqual(self.shown_on_home(), ["mail_failing"])
         self.mail.status = Status.ACCEPTED
         self.ask_for_code(self.root, "root@school.invalid")
         self.assertEqual(self.printed_after(1), ["Resolved"])
+        self.assertEqual(self.shown_on_home(), [])
+        self.assertIsNone(self.cluster.leader.replica.board.settings.get(MAIL_FAILURE))
 
     def test_round_that_a_pause_has_interrupted_gets_time_to_finish(self):
         self.add_people(1)

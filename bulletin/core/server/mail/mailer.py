@@ -6,13 +6,15 @@ from typing import Final
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.mail_rounds import CONFIGURE_MAIL, OPEN_MAIL_ROUND, MailChange, NewRound
-from bulletin.core.board.settings import EMAIL, MAIL_OWED, MAIL_ROUND, PAGE_URL
+from bulletin.core.board.handlers.setting_changes import draft_change
+from bulletin.core.board.settings import EMAIL, MAIL_FAILURE, MAIL_OWED, MAIL_ROUND, PAGE_URL, RULES
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.notifications.mail_schedule import next_time
 from bulletin.core.operations.mail import (
     TEST_PENDING,
     ConfigureMail,
+    MailState,
     MailStatus,
     SendSummaries,
     SendTestMail,
@@ -30,8 +32,10 @@ from bulletin.core.server.mail.resets import Resets
 from bulletin.core.server.mail.rounds import READING_SECONDS, Rounds
 from bulletin.core.server.reading.read_access import forbidden
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.request_steps import Request
+from bulletin.core.server.request_steps import Request, internal_request
 from bulletin.core.server.requests import Requests
+
+_RECORD_RETRY_SECONDS: Final = 60.0
 
 
 class Mailer:
@@ -54,6 +58,8 @@ class Mailer:
         self._test = "", ""
         """The result of the latest test, and its detail."""
         self._tested_by = ""
+        self._recorded: tuple[str | None, float] = None, -inf
+        """The latest proposal for `MAIL_FAILURE`, and when it may be repeated."""
 
     def tick(self, replica: Replica, _now: Instant) -> Request | None:
         if self.outbox is None or self._rounds is None:
@@ -68,6 +74,31 @@ class Mailer:
     def tick_resets(self, _replica: Replica, _now: Instant) -> Request | None:
         return self._resets.tick()
 
+    def tick_failure(self, replica: Replica, now: Instant) -> Request | None:
+        """Return a request that updates `MAIL_FAILURE`, if it is outdated."""
+        if not replica.log.is_leader or replica.board.level < RULES[MAIL_FAILURE].first_level:
+            return None
+        cause = self._failure_cause() if self._mail.state is MailState.ON else None
+        proposed, repeat_at = self._recorded
+        if cause == self._mail.settings.get(MAIL_FAILURE) or (
+            cause == proposed and now.monotonic < repeat_at
+        ):
+            return None
+        self._recorded = cause, now.monotonic + _RECORD_RETRY_SECONDS
+        request = internal_request(now.monotonic + _RECORD_RETRY_SECONDS)
+        request.steps = self._record_failure(cause)
+        return request
+
+    async def _record_failure(self, cause: str | None) -> Result:
+        await self._mail.propose(draft_change(MAIL_FAILURE, "", "", cause))
+        return Noted()
+
+    def _failure_cause(self) -> str | None:
+        """Return why mail fails. Until this leader has evidence of its own, its predecessor's finding stands."""
+        if self.outbox is not None and self.outbox.failure is not None:
+            return str(self.outbox.failure.status)
+        return None if self.outbox and self.outbox.has_delivered else self._mail.settings.get(MAIL_FAILURE)
+
     @property
     def waiting(self) -> int:
         """The number of users who have had no attempt in the current round."""
@@ -78,6 +109,7 @@ class Mailer:
         settings, failure = self._mail.settings, self.outbox.failure if self.outbox else None
         config, round_ = settings.mail.config, settings.get(MAIL_ROUND)
         next_at = inf if round_ is None else next_time(config.times, config.zone, round_.send_at)
+        cause = self._failure_cause() or ""
         is_sending = round_ is not None and not round_.is_finished
         emails = (each[""] for each in settings.by_subject(EMAIL).values())
         return MailStatus(
@@ -94,8 +126,10 @@ class Mailer:
             is_overrun=is_sending and next_at + READING_SECONDS < self._mail.time(),
             waiting=self.waiting,
             deferred=len(round_.deferred or settings.by_subject(MAIL_OWED)) if round_ else 0,
-            failure=str(failure.status) if failure else "",
-            failure_detail=failure.detail if failure else "",
+            failure=cause,
+            failure_detail=failure.detail
+            if failure
+            else cause,  # The detail may name an address, so it isn't stored.
             test=self._test[0],
             test_detail=self._test[1],
             has_delivered=self.outbox is not None and self.outbox.has_delivered,
