@@ -1,7 +1,7 @@
 """Builds HTML in which all text is escaped, and formats the text of a post."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from html import escape
 from itertools import groupby, zip_longest
 from typing import Final
@@ -56,9 +56,33 @@ def format_text(text: str) -> Iterator[Html]:
     visible = _BETWEEN_SPACING.sub(lambda match: escape_controls(match[0]), text)
     for is_list, group in groupby(blocks(visible), lambda block: block.kind is Kind.ITEM):
         if is_list:
-            yield element("ul", *map(_block, group))
+            yield from _lists(group)
         else:
             yield from map(_block, group)
+
+
+def _level(item: Block) -> int:
+    return min(_DEPTH_MAX, (item.depth + 1) // 2)
+
+
+def _lists(items: Iterable[Block]) -> Iterator[Html]:
+    """Yield the lists for consecutive items. An item contains the deeper ones that follow it."""
+    families: list[list[Block]] = []
+    for item in items:
+        if families and _level(item) > _level(families[-1][0]):
+            families[-1].append(item)
+        else:
+            families.append([item])
+    for (_, is_numbered), group in groupby(
+        families, lambda each: (_level(each[0]), each[0].mark[0].isalnum())
+    ):
+        yield element("ol" if is_numbered else "ul", *(_item(*family) for family in group))
+
+
+def _item(item: Block, *nested: Block) -> Html:
+    kind = "dash" if item.mark.startswith(("-", "*")) else "number"
+    mark = element("span", item.mark)
+    return element("li", mark, _block(item), *_lists(nested), class_=kind, dir=direction(item.text))
 
 
 def _table_rows(table: Table) -> Iterator[Html]:
@@ -82,7 +106,7 @@ def _block(block: Block) -> Html:
         case Kind.QUOTE:
             return element("blockquote", inside, dir=direction(block.text))
         case Kind.HEADING:
-            return element("div", element("strong", inside), dir=direction(block.text))
+            return element("h3", inside, dir=direction(block.text))
         case Kind.RULE:
             return start_tag("hr")
         case Kind.TYPED | Kind.FORMULA:
@@ -91,17 +115,6 @@ def _block(block: Block) -> Html:
             caption = element("figcaption", block.language) if block.language else ""
             # HTML drops the first line break of a <pre>.
             return element("figure", caption, element("pre", Html("\n"), inside), dir="ltr")
-        case Kind.ITEM:
-            depth = min(_DEPTH_MAX, (block.depth + 1) // 2)
-            kind = "dash" if block.mark.startswith(("-", "*")) else "number"
-            return element(
-                "li",
-                element("span", block.mark),
-                inside,
-                class_=kind,
-                style=f"--depth:{depth}",
-                dir=direction(block.text),
-            )
     return inside
 
 

@@ -34,6 +34,7 @@ import { formula, render } from '../../widgets/posts/rendered.js';
 import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { pollOf } from '../polls/view.js';
 import { Actions } from './actions.js';
+import { startPostKeys } from './post-keys.js';
 import { labelChip } from './reaction-names.js';
 import { showUploadState } from './upload-state.js';
 
@@ -70,14 +71,7 @@ export class Log {
       list.style.setProperty('--room', `${scroller.clientWidth}px`);
       if (this.following) this.toEnd();
     }).observe(scroller);
-    list.onkeydown = (event) => {
-      const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-      const posts = this.#posts();
-      const at = posts.indexOf(event.target.closest('.post'));
-      if (!step || event.altKey || at < 0 || event.target.controls || event.target.matches('.option')) return; // a video has a use for them
-      event.preventDefault();
-      posts[at + step]?.focus();
-    };
+    startPostKeys(list, this.#posts, () => this.#entry());
     this.actions = new Actions(list);
     // A finger can't hover over a reaction to see who it is from: a tap shows that, instead of adding one's own.
     let touched = false;
@@ -104,6 +98,16 @@ export class Log {
   toStart() {
     this.following = false;
     this.scroller.scrollTop = 0;
+  }
+
+  focusFirst() {
+    this.#posts()[0]?.focus({ preventScroll: true });
+  }
+
+  /** Where the keyboard enters the list, without scrolling it: at the newest post, or else at the first one in view. */
+  #entry() {
+    const [first] = this.following ? [] : this.inView(true);
+    return this.#posts().find((post) => post.dataset.key === first) ?? this.#posts().at(-1);
   }
 
   /** Shows a post that was looked for. */
@@ -140,10 +144,10 @@ export class Log {
       if (row.entry?.uploads) showUploadState(child, row.entry, context.sender);
       if (row.post) this.actions.set(child, () => (row.collapsed || row.post.pending?.operation === 'delete' ? {} : context.actions(row.post)));
     });
-    // Of all posts and their buttons, only the newest one is reached with the tabulator. The arrows lead to the others.
-    for (const post of this.list.querySelectorAll('.post[tabindex="0"]')) post.tabIndex = -1;
+    // The list always has one stop. Which post that is gets decided when Tab is pressed.
     const newest = this.#posts().at(-1);
-    if (newest) newest.tabIndex = 0;
+    if (newest && !this.list.querySelector('.post[tabindex="0"]')) newest.tabIndex = 0;
+    this.scroller.tabIndex = newest ? -1 : 0;
   }
 
   /** The first look at a conversation: the newest posts, or the first new one if not all new ones fit. */
@@ -211,7 +215,18 @@ function update(child, row, context) {
   child.wasStandIn = post?.isStandIn;
   const [files, actions] = ['.files, .poll', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
   setChildren(child, [...content(row, context, files, child.querySelector('.text')), ...(actions && !post.deleted ? [actions] : [])]);
+  namePost(child);
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
+}
+
+let lastId = 0;
+
+/** A screen reader says the header of a post that gets the focus, and then its content. */
+function namePost(post) {
+  const parts = post.querySelectorAll(':scope > :not(.face, .actions)');
+  const [name, ...content] = [...parts].map((part) => (part.id ||= `part-${++lastId}`));
+  post.setAttribute('aria-labelledby', name);
+  post.setAttribute('aria-describedby', content.join(' '));
 }
 
 function showFolded(child, row, context) {
@@ -221,6 +236,7 @@ function showFolded(child, row, context) {
     child.dataset.version = 'folded';
     const button = element('button', { type: 'button', className: 'plain' }, sayOfFolding('unfold'));
     child.replaceChildren(element('p', { className: 'folded-post muted' }, sayOfFolding('folded'), button));
+    namePost(child);
   }
   child.querySelector('.folded-post button').onclick = () => {
     unfold(row.post);
@@ -233,6 +249,7 @@ function showCollapsed(child, count) {
   if (child.dataset.version === `${count}`) return;
   child.dataset.version = count;
   child.replaceChildren(element('p', { className: 'text muted' }, icon(DRAWINGS.delete), say('deletedMany', { count })));
+  namePost(child);
 }
 
 /** Like replaceChildren(), but a child that stays is never detached: a video would leave full screen and lose the focus. */
@@ -246,6 +263,7 @@ function showUnformatted(child, { author, post, entry }) {
   child.classList.add('first');
   const text = element('div', { className: 'text', dir: 'auto' }, post?.message ?? entry?.text ?? '');
   child.replaceChildren(element('header', {}, element('bdi', { className: 'who' }, displayName(author)), ...badgeOf(post)), text);
+  namePost(child);
 }
 
 function create(row) {
@@ -372,36 +390,47 @@ function shortened(all) {
 
 function shown(all, context, parts = partsFor(context.me, context.people, context.withAll, context.named)) {
   const result = [];
-  let list = null;
+  let lists = []; // those that are open, from the outermost
   for (const block of all) {
     if (block.kind === 'table') {
       result.push(tableOf(block, (text) => shown([{ kind: 'text', text }], context, parts)));
-      list = null;
+      lists = [];
       continue;
     }
     const isCode = block.kind === 'code' || block.kind === 'typed';
     const inside = parts(block).flatMap((part) => (isCode ? part : linkChannels(part, context.channels).flatMap(linkMailAddresses))).flatMap(inline);
-    if (block.kind !== 'item') list = null;
+    if (block.kind !== 'item') lists = [];
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'formula') result.push(element('div', {}, ...inside));
-    else if (block.kind === 'heading') result.push(element('div', { className: 'heading', dir: direction(block.text) }, ...inside));
+    else if (block.kind === 'heading') result.push(element('h3', { className: 'heading', dir: direction(block.text) }, ...inside));
     else if (block.kind === 'rule') result.push(element('hr'));
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
     else if (block.kind === 'quote') result.push(element('blockquote', { dir: direction(block.text) }, ...inside));
     else if (block.kind === 'code') result.push(codeBlock(block, inside));
-    else {
-      if (!list) result.push((list = element('ul')));
-      list.append(item(block, inside));
-    }
+    else listFor(block, lists, result).append(item(block, inside));
   }
   return result;
 }
 
+const isNumbered = (mark) => /^\w/.test(mark);
+
+/** Returns the list to which an item belongs. A new one goes into the item above it, or else into `top`. */
+function listFor({ mark, depth }, lists, top) {
+  const [level, name] = [Math.min(4, Math.ceil(depth / 2)), isNumbered(mark) ? 'ol' : 'ul'];
+  while (lists.at(-1)?.level > level) lists.pop();
+  if (lists.at(-1)?.level === level && lists.at(-1).localName !== name) lists.pop();
+  if (lists.at(-1)?.level === level) return lists.at(-1);
+  const list = element(name, { level, role: 'list' }); // Safari drops the role of a list without markers
+  if (lists.length) lists.at(-1).lastChild.append(list);
+  else top.push(list);
+  lists.push(list);
+  return list;
+}
+
 /** The mark of an item is text, so that it is copied with the rest. */
-function item({ mark, depth, text }, inside) {
-  const result = element('li', { className: '-*'.includes(mark[0]) ? 'dash' : '', dir: direction(text) }, element('span', {}, mark), ...inside);
-  result.style.setProperty('--depth', Math.min(4, Math.ceil(depth / 2)));
-  return result;
+function item({ mark, text }, inside) {
+  const sign = element('span', { 'aria-hidden': !isNumbered(mark) }, mark);
+  return element('li', { className: '-*'.includes(mark[0]) ? 'dash' : '', dir: direction(text) }, sign, ...inside);
 }
 
 const STYLES = Object.entries({ mention: 'mark', named: 'b', code: 'code', bold: 'strong', italic: 'em', struck: 's' });

@@ -14,5 +14,7 @@ export function tableOf({ text, whole = text, rows, hasHeader, alignments }, for
       const name = hasHeader && !index && cell ? 'th' : 'td';
       return element(name, { className: alignments[column] ?? '' }, ...format(cell));
     })));
-  return element('div', { className: 'table', tabIndex: 0 }, element('table', {}, ...shown));
+  // Without the role, browsers take a small table that has no header for mere layout.
+  const table = element('table', { role: 'table' }, ...shown);
+  return element('div', { className: 'table', tabIndex: 0 }, table);
 }
