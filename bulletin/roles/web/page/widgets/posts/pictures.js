@@ -6,6 +6,7 @@ import { overflowOf } from '../../model/dimensions.js';
 import { PREVIEW, path, scaled, size, viewerLink } from '../../model/files.js';
 import { readable } from '../../model/names/readable.js';
 import { durationInName } from '../../model/recordings.js';
+import { stoppable } from './animation.js';
 import { audioPlayer } from './audio-player.js';
 import { queueLoad, queuePicture } from './load-queue.js';
 import { onSwipe } from './swipe.js';
@@ -79,7 +80,7 @@ function picture(file, href, alone, waiting) {
     event.preventDefault();
     enlarge(link);
   };
-  return link;
+  return stoppable(link, file.tipo);
 }
 
 const retries = new WeakMap(); // a chip that stands for a picture or a player: {tag, create, source, attempts}
