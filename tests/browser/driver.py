@@ -121,7 +121,7 @@ class Person:
 
     def _track_work(self):
         if isinstance(self.driver, webdriver.Chrome):
-            self.inject((INJECTED / "idle.js").read_text())
+            self.inject("".join((INJECTED / name).read_text() for name in ("idle.js", "usability.js")))
 
     def wait_until_idle(self):
         """Wait until no request and no redraw is pending. This needs Chromium."""

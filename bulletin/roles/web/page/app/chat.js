@@ -21,6 +21,7 @@ import { Unsent } from '../features/composer/unsent.js';
 import { Conversation } from '../features/conversation/conversation.js';
 import { Log } from '../features/conversation/log.js';
 import { PostActions } from '../features/conversation/post-actions.js';
+import { speakOpenedThread, speakPost } from '../features/conversation/spoken.js';
 import { openFiles } from '../features/files/open.js';
 import { GroupMembers } from '../features/groups/members.js';
 import { NewMessage } from '../features/groups/new-message.js';
@@ -36,7 +37,6 @@ import { ThreadButtons } from '../features/threads/buttons.js';
 import { Overview } from '../features/threads/overview.js';
 import { ThreadPane } from '../features/threads/pane.js';
 import { splitMention, withoutMention } from '../model/formatting/mention.js';
-import { plainText } from '../model/formatting/plain.js';
 import { isSamePost, setsState, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
@@ -46,9 +46,7 @@ import { OfflineCopy } from '../state/offline/copy.js';
 import { keepPresenceCurrent } from '../state/presence.js';
 import { Store } from '../state/store.js';
 import { keepPositionsSaved } from '../state/unread/requests.js';
-import { speak } from '../widgets/attention.js';
 import { boardName } from '../widgets/board-name.js';
-import { spokenAuthor } from '../widgets/people/badge.js';
 import { retryFiles } from '../widgets/posts/pictures.js';
 import { reason } from '../widgets/question.js';
 import { toast } from '../widgets/toast.js';
@@ -221,8 +219,8 @@ export class Chat {
       const names = [HOME, ...this.sidebar.names()];
       const next = names[Math.max(0, names.indexOf(this.conversation?.name)) + steps];
       if (next) this.go(next);
-    } else if (key === 'Home' && event.target === find('scroller')) {
-      this.conversation?.toBeginning();
+    } else if (key === 'Home' && event.target.matches('#scroller, .post')) {
+      this.conversation?.toBeginning().then(() => this.log.focusFirst());
     } else if (pages && event.target.matches('#text, #ask-title')) {
       if (find('scroller').hidden) this.threads.scrollBy(pages * 0.85);
       else find('scroller').scrollBy({ top: pages * 0.85 * this.log.height() });
@@ -232,7 +230,7 @@ export class Chat {
       else if (!this.sidebar.drawer(false)) {
         if (this.conversation?.chain) find('chain-back').click();
         else this.conversation?.toNewest();
-        this.composer.field.focus();
+        this.composer.focus(true);
       }
     } else return;
     event.preventDefault();
@@ -260,7 +258,7 @@ export class Chat {
     const { board, conversation } = this;
     for (const part of [conversation, this.threads, this.topic, this.search, this.inbox]) part?.follow(change);
     if (isNew && !missed && !post.imported && !document.hidden && conversation?.name === placeOf(post, this.user)) {
-      speak(`${spokenAuthor(post)}: ${plainText(post)}`);
+      speakPost(post, conversation, board.unread.notifies(change));
     }
     if (event === 'settings') find('password').hidden = false; // it is known now whether the dialog has to ask for the old one
     if (event === 'channels') find('lists').removeAttribute('aria-busy');
@@ -471,6 +469,7 @@ export class Chat {
         isThreaded,
       });
       this.conversation = conversation;
+      this.#showWhoWrites(); // a hidden field takes no focus
       this.composer.open(name, chain);
       showHeading(board, conversation, this.composer);
       this.#start(post);
@@ -501,6 +500,12 @@ export class Chat {
     document.title = boardName();
   }
 
+  #showWhoWrites() {
+    const name = this.conversation?.name;
+    find('conversation').classList.toggle('archived', this.board.isArchived(name));
+    showReadOnly(this.board, this.topic, name);
+  }
+
   /** Brings everything around the posts up to date. */
   show() {
     if (this.due) return;
@@ -523,8 +528,7 @@ export class Chat {
         if (!archived) this.problem = ''; // what was refused can be done now
         conversation.show();
       }
-      find('conversation').classList.toggle('archived', archived);
-      showReadOnly(this.board, this.topic, conversation?.name);
+      this.#showWhoWrites();
       showMute(this.board, this.topic.settings);
       this.#previewMentions(); // the permission may have changed
       const isVolatile = offline
@@ -543,6 +547,7 @@ export class Chat {
       if (!conversation) return;
       const { chain, isThreaded } = conversation;
       this.threads.show(chain?.first);
+      speakOpenedThread(conversation, chain?.root);
       const { moderates, contactNotice } = this.topic;
       const thread = this.threads.threadOf(chain?.root);
       this.threadButtons.show(chain?.root,

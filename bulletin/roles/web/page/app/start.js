@@ -33,6 +33,7 @@ import { savePositions } from '../state/unread/requests.js';
 import { closeNotifications, closeOutdatedNotifications, offerNotifications } from '../widgets/attention.js';
 import { showBoardName } from '../widgets/board-name.js';
 import { offerSound } from '../widgets/chime.js';
+import { keepFocus } from '../widgets/focus.js';
 import { startKeyboard } from '../widgets/keyboard.js';
 import { startMenu } from '../widgets/menu.js';
 import { startOverlays } from '../widgets/overlays.js';
@@ -91,6 +92,7 @@ async function start() {
   showBoardName();
   restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
   ignoreDoubleClicks();
+  keepFocus();
   startPasting();
   // By default, a manifest is requested without the password or cookie that a reverse proxy may ask for.
   setTimeout(() => document.head.append(element('link', { rel: 'manifest', href: 'manifest.json', crossOrigin: 'use-credentials' })), LATER);

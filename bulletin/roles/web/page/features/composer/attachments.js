@@ -7,6 +7,7 @@ import { speak } from '../../widgets/attention.js';
 import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { explainDelay } from '../conversation/upload-state.js';
+import { say as sayOfChanges } from './sentences.js';
 
 const MOST = 20; // files of a post
 
@@ -72,7 +73,9 @@ export class Attachments {
     }
     const room = Math.max(0, MOST - this.drafts.get(place).files.length);
     this.problem = files.length > room ? say('tooManyFiles', { count: MOST }) : '';
-    this.drafts.attach(place, files.slice(0, room));
+    const added = files.slice(0, room);
+    this.drafts.attach(place, added);
+    if (added.length) speak(sayOfChanges('attached', { names: added.map(({ name }) => name).join(', ') }));
     this.changed();
     return files.length <= room;
   }
@@ -89,6 +92,7 @@ export class Attachments {
 
   #remove(item) {
     this.drafts.detach(this.here(), item);
+    speak(sayOfChanges('removed', { name: item.label.name }));
     this.changed();
   }
 
@@ -120,6 +124,7 @@ export class Attachments {
       const question = risk && say(risk);
       if (preview && !sign.contains(preview)) sign.replaceChildren(preview);
       if (question && consent.hidden) speak(`${label.name}: ${question}`);
+      if (problem && !row.matches('.failed')) speak(`${label.name}: ${problem}`);
       consent.hidden = !question;
       retry.hidden = error?.code !== 'sem_espaco';
       if (!retry.hidden) find('quota-notice')?.remove(); // the refusal says the same

@@ -10,8 +10,10 @@ import { placeKey } from '../../model/places.js';
 import { hasContent } from '../../state/writing/draft.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
+import { speak } from '../../widgets/attention.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
+import { focusMainArea } from '../../widgets/focus.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
@@ -24,6 +26,7 @@ import { Completion } from './completion.js';
 import { formulaPreview } from './formula-preview.js';
 import { fittedLabel } from './placeholder.js';
 import { prepareInTurn } from './prepare.js';
+import { say as sayOfChanges } from './sentences.js';
 import { isInCodeBlock } from './suggestions.js';
 
 export class Composer {
@@ -75,7 +78,7 @@ export class Composer {
     find('emoji-open').append(icon(DRAWINGS.react));
     find('emoji-open').onclick = () => chooseEmoji(find('field'), (emoji) => this.completion.insert(emoji));
     find('record').onclick = () => this.#record(sender.board);
-    find('editing-cancel').onclick = () => this.#endEdit();
+    find('editing-cancel').onclick = () => this.#cancelEdit();
     find('answering-cancel').onclick = () => this.answer(null);
     this.#keepDraftsAfterClosing();
   }
@@ -139,7 +142,9 @@ export class Composer {
 
   #showDraft(takesFocus = true) {
     this.editing = this.edits.get(this.draft);
+    if (this.editing && find('editing').hidden) speak(say('editing'));
     find('editing').hidden = !this.editing;
+    this.#describeField();
     this.text.value = this.editing?.text ?? this.drafts.get(this.draft).text;
     this.voice?.show();
     this.showAnswered();
@@ -189,6 +194,11 @@ export class Composer {
     };
     question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'),
       send, isDestructive: true });
+  }
+
+  #cancelEdit() {
+    this.#endEdit();
+    speak(sayOfChanges('editCancelled'));
   }
 
   #endEdit() {
@@ -242,9 +252,17 @@ export class Composer {
   #renderAnswered(post) {
     this.shownAnswered = post;
     find('answering').hidden = !post;
-    const [who, words] = find('answering').querySelectorAll('bdi, span');
+    this.#describeField();
+    const [label, who, words] = find('answering-state').children;
+    label.textContent = sayOfChanges('answering');
     who.textContent = post ? displayName(post.src ?? post.user) : '';
     words.replaceChildren(!post ? '' : post.deleted ? say('deleted') : renderedExcerpt(post, 150));
+  }
+
+  /** A screen reader says this with the field's name. */
+  #describeField() {
+    const description = this.editing ? 'editing-state' : this.shownAnswered ? 'answering-state' : '';
+    this.text.setAttribute('aria-describedby', description);
   }
 
   /** Where the user begins to type. */
@@ -253,8 +271,10 @@ export class Composer {
   }
 
   /** A phone would cover half of the posts with its keyboard. */
-  focus() {
-    if (!this.touch.matches) this.field.focus();
+  focus(hasKeyboard = !this.touch.matches) {
+    if (!hasKeyboard) return;
+    if (this.field.getClientRects().length) this.field.focus();
+    else focusMainArea();
   }
 
   /** The board refused this post, or the user cancelled it. */
@@ -277,6 +297,7 @@ export class Composer {
       if (!text.trim() && !editing.files.length) return;
       this.#endEdit();
       this.save({ ...editing, text });
+      speak(sayOfChanges('editEnded'));
       return;
     }
     if (this.drafts.isLeft(draft)) return;
@@ -331,7 +352,7 @@ export class Composer {
   #key(event) {
     if (this.completion.press(event)) event.preventDefault();
     else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches || this.ask.name || this.#isInBlock()))) this.#submit(); // a tablet may have a keyboard, too
-    else if (event.key === 'Escape' && this.editing) this.#endEdit();
+    else if (event.key === 'Escape' && this.editing) this.#cancelEdit();
     else if (event.key === 'Escape' && this.drafts.get(this.draft).answered) this.answer(null);
     else if (event.key === 'ArrowUp' && !event.altKey && !this.text.value) this.editLast();
     else return;

@@ -11,6 +11,7 @@ import { writtenAt } from '../../model/posts.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { thumbnail } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
+import { resultCount, showStatus } from '../../widgets/status.js';
 import { Listing } from './listing.js';
 
 /** @typedef {import('./listing.js').Row} Row */
@@ -139,8 +140,9 @@ export class FilesDialog {
     this.#others.show(rows.filter((row) => !row.isByStaff));
     this.#others.heading.hidden = this.#staff.section.hidden;
     if (this.#isLoading) return;
-    if (this.listing.mayLackFiles) this.#status.textContent = say('indexing');
-    else this.#status.textContent = rows.length ? '' : say(this.#filter.value ? 'noMatch' : 'none');
+    const [isFiltered, count] = [Boolean(this.#filter.value), rows.length];
+    const outcome = !count ? say(isFiltered ? 'noMatch' : 'none') : isFiltered ? resultCount(count) : '';
+    showStatus(this.#status, this.listing.mayLackFiles ? say('indexing') : outcome);
   }
 
   /** @param {Row} row */

@@ -11,6 +11,7 @@ import { placeOf } from '../../model/places.js';
 import { showBeside, uncover } from '../../widgets/panel.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
+import { resultCount, showStatus } from '../../widgets/status.js';
 import { say as sayOfInbox } from './sentences.js';
 
 const PAUSE = 300; // ms without a key after which the board is asked
@@ -150,7 +151,9 @@ export class Search {
     } else this.closeMatches = [];
     const isEmpty = !results.length && !this.closeMatches.length;
     if (this.query && isEmpty && !incomplete) notes.unshift(say('nothingFound'));
-    find('search-state').textContent = problem || notes.join(' ');
+    const count = new Set([...results, ...this.closeMatches].map(({ clock }) => clock)).size;
+    if (count) notes.unshift(resultCount(count, more));
+    showStatus(find('search-state'), problem || notes.join(' '));
     this.show();
   }
 

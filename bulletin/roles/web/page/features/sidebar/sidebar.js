@@ -9,6 +9,7 @@ import { PeopleSearch } from '../../state/people-search.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { say as sayOfPeople } from '../../widgets/people/sentences.js';
+import { resultCount, showStatus } from '../../widgets/status.js';
 import { askForChannel } from '../channels/new-channel.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
 import { offerAllRead } from './all-read.js';
@@ -141,9 +142,9 @@ export class Sidebar {
     const filtering = filter || document.activeElement === find('filter');
     find('filter').hidden = alone && board.channels.size < FEW && !filtering;
     const left = channels.left + people.left;
-    const nothing = filter && !channels.count && !people.names.length;
-    find('left-out').textContent =
-      gap ? sayOfPeople(gap) : nothing ? say('nothingFound') : left ? say('more', { count: left }) : '';
+    const listed = find('lists').querySelectorAll('li[data-key]').length;
+    const outcome = !filter ? '' : listed ? resultCount(listed) : say('nothingFound');
+    showStatus(find('left-out'), gap ? sayOfPeople(gap) : left ? say('more', { count: left }) : outcome);
 
     const here = this.current();
     const open = this.narrow.matches ? null : find('side').querySelector('[aria-current]'); // a drawer does it when it opens

@@ -1,0 +1,52 @@
+// @ts-check
+// Tells a screen reader what changes in the open conversation, away from the focus.
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { plainText } from '../../model/formatting/plain.js';
+import { speak } from '../../widgets/attention.js';
+import { spokenAuthor } from '../../widgets/people/badge.js';
+
+const say = sentenceTable({
+  opened: 'Thread by {author}',
+  began: 'New thread by {author}',
+  replied: '{author} replied',
+  elsewhere: '{author}, outside this thread',
+}, {
+  opened: 'Tópico de {author}',
+  began: 'Novo tópico de {author}',
+  replied: '{author} respondeu',
+  elsewhere: '{author}, fora deste tópico',
+});
+
+/** @typedef {{isThreaded: boolean, chain?: {first: number}, posts: {items: Post[]}}} Shown */
+
+/**
+ * A post that is not on the screen is read out only if it notifies, and never as if it were an answer.
+ * @param {Post} post A new one in the open channel or private conversation.
+ * @param {Shown} conversation
+ * @param {boolean} notifies
+ */
+export function speakPost(post, { isThreaded, chain, posts }, notifies) {
+  const author = spokenAuthor(post);
+  const isShown = chain
+    ? post.thread === chain.first || posts.items.some(({ seq }) => seq === post.responde)
+    : !isThreaded;
+  const tell = (/** @type {string} */ source) => speak(`${source}: ${plainText(post)}`);
+  if (isShown) tell(author);
+  else if (isThreaded && !post.responde && (!chain || notifies)) tell(say('began', { author }));
+  else if (notifies) tell(say(chain ? 'elsewhere' : 'replied', { author }));
+}
+
+/** @type {WeakSet<Shown>} */
+const announced = new WeakSet();
+
+/**
+ * Says once which thread has opened, since the focus goes to a field that is the same for all threads.
+ * @param {Shown} conversation
+ * @param {Post | undefined} root Missing while it loads, and if no thread is open.
+ */
+export function speakOpenedThread(conversation, root) {
+  if (!root || root.deleted || announced.has(conversation)) return;
+  announced.add(conversation);
+  speak(`${say('opened', { author: spokenAuthor(root) })}: ${plainText(root)}`);
+}

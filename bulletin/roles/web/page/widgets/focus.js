@@ -1,0 +1,85 @@
+// @ts-check
+// Keeps the focus on the page when the element that has it is removed, hidden or disabled.
+//
+// Browsers drop it to <body>. A screen reader then says nothing, and the keys of a list or a dialog stop working.
+
+/** The focus goes to a container, because a second Enter would press a neighbouring button. */
+const CONTAINERS = '[tabindex], dialog, form:not(#composer), section, li, nav, main';
+const MAIN_AREAS = ['#scroller', '#home', '#threads .card[tabindex="0"]', '#threads .scroller', 'main'];
+
+/** @param {Element} node */
+const isUsable = (node) =>
+  node.getClientRects().length > 0 &&
+  getComputedStyle(node).visibility === 'visible' &&
+  !node.matches(':disabled, [inert], [inert] *');
+
+/** @param {HTMLElement} node It needn't be focusable. */
+function focusContainer(node) {
+  if (!node.hasAttribute('tabindex')) {
+    node.tabIndex = -1;
+    node.addEventListener('blur', () => node.removeAttribute('tabindex'), { once: true });
+  }
+  node.focus({ preventScroll: true });
+}
+
+/** Focuses what the page is about: the posts, the threads, Home, or the screen before the login. */
+export function focusMainArea() {
+  const areas = MAIN_AREAS.flatMap((selector) => [...document.querySelectorAll(selector)]);
+  const area = areas.find(isUsable);
+  if (area) focusContainer(/** @type {HTMLElement} */ (area));
+}
+
+/** In a short window, a bar that appears above the message field would push it off the screen. */
+function keepFieldInView() {
+  const column = /** @type {HTMLElement} */ (document.getElementById('conversation'));
+  const observer = new ResizeObserver(() => {
+    if (column.scrollHeight <= column.clientHeight) return;
+    column.querySelector('#composer :focus')?.scrollIntoView({ block: 'nearest' });
+  });
+  for (const bar of column.children) observer.observe(bar);
+}
+
+export function keepFocus() {
+  /** @type {HTMLElement[]} The element that had the focus last, and its ancestors at that time. */
+  let path = [];
+  /** @type {{button: HTMLElement, container: Element | null} | undefined} A button that waits for its request. */
+  let disabled;
+  let isDue = false;
+
+  function rescue() {
+    isDue = false;
+    if (disabled?.container !== document.activeElement) disabled = undefined;
+    else if (isUsable(disabled.button)) disabled.button.focus({ preventScroll: true });
+    const [last, ...ancestors] = path;
+    const { activeElement, body } = document;
+    if (!last || (activeElement !== body && activeElement !== last)) return;
+    if (isUsable(last)) {
+      if (activeElement === body) path = []; // the user has clicked beside it
+      return;
+    }
+    const modal = [...document.querySelectorAll('dialog:modal')].at(-1);
+    const around = ancestors.filter((each) => !modal || modal.contains(each));
+    const container = around.find((each) => each.matches(CONTAINERS) && isUsable(each)) ?? modal;
+    if (!container || container.matches('main')) focusMainArea();
+    else focusContainer(/** @type {HTMLElement} */ (container));
+    if (last.matches(':disabled')) disabled = { button: last, container: document.activeElement };
+  }
+
+  // Waiting for the frame lets the code that hid the element choose a better place first.
+  function rescueSoon() {
+    if (!isDue) requestAnimationFrame(rescue);
+    isDue = true;
+  }
+
+  addEventListener('focusin', (event) => {
+    path = event.composedPath().filter((each) => each instanceof HTMLElement);
+  });
+  addEventListener('focusout', rescueSoon);
+  keepFieldInView();
+  // Firefox and Safari send no event when the focused element goes.
+  new MutationObserver(rescueSoon).observe(document.body, {
+    subtree: true,
+    childList: true,
+    attributeFilter: ['hidden', 'class', 'disabled', 'inert', 'open'],
+  });
+}
