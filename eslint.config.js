@@ -83,7 +83,7 @@ const rules = {
 };
 
 export default [
-  { ignores: ['*', '!bulletin/', '!tests/'] },
+  { ignores: ['*', '!bulletin/', '!tests/', '!tools/'] },
   {
     files: [`${PAGE}/**/*.js`],
     languageOptions: { ecmaVersion: 2022, globals: globals.browser },
@@ -102,6 +102,6 @@ export default [
         { object: 'Intl', property: 'DateTimeFormat', message: 'Use dateFormatter of basics/locale.js.' }],
     },
   },
-  { files: [TESTS], languageOptions: { globals: globals.node }, rules },
+  { files: [TESTS, 'tools/mutants/*.js'], languageOptions: { globals: globals.node }, rules },
   { files: ['tests/browser/injected/*.js'], languageOptions: { globals: globals.browser }, rules },
 ];

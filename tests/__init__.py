@@ -15,3 +15,5 @@ if trial := sys.modules.get("twisted.trial._synctest"):
     trial._setWarningRegistryToNone = lambda _modules: None
     if "TEST_TIMES" in os.environ:
         import_module("tests.support.timing").record_times(Path(os.environ["TEST_TIMES"]))
+    if "TEST_CONTEXTS" in os.environ:
+        import_module("tests.support.coverage_contexts").label_contexts()

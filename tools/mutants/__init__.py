@@ -1,0 +1,23 @@
+"""Plants one small mistake at a time in a copy of the checkout, and reports whether a test notices.
+
+mutmut makes the mutants of Python code, and Stryker those of the page. Their own runners don't know trial, or
+which of our tests run a line, so ``__main__`` runs the tests.
+"""
+
+import attrs
+
+
+@attrs.frozen
+class Mutant:
+    """One change to a file.
+
+    :param path: the file, relative to the checkout.
+    :param line: the line on which the change begins.
+    :param source: the file's whole text with the change.
+    :param commands: the test commands that run the changed code, in the order in which to try them.
+    """
+
+    path: str
+    line: int
+    source: str
+    commands: tuple[tuple[str, ...], ...]
