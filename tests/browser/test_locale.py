@@ -5,6 +5,8 @@ from zoneinfo import ZoneInfo
 
 from tests.browser.base import BrowserCase
 
+SHOWN_TIMES = "return [...document.querySelectorAll('#list time')].map((time) => time.textContent)"
+
 
 class LocaleTests(BrowserCase):
     def test_page_works_with_a_posix_locale_and_follows_the_time_zone(self):
@@ -23,4 +25,4 @@ class LocaleTests(BrowserCase):
             written = [datetime.fromisoformat(time.get_attribute("datetime")) for time in times]
             self.assertEqual(len(written), len(sent))
             expected = [f"{time.astimezone(ZoneInfo(zone)):%H:%M}" for time in written]
-            self.assertEqual([time.get_attribute("textContent") for time in times], expected)
+            ana.expect(lambda: ana.run(SHOWN_TIMES)).to_equal(expected)
