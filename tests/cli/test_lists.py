@@ -301,7 +301,7 @@ class LeaverTests(SynchronousTestCase):
             text = header + rows.format(cell)
             self.assertIn("--ignore-columns", str(self.assertRaises(UserError, leavers, text)), text)
             self.assertEqual(len(leavers(text, ignored="2")), 3)
-        for cell in "Maria del Carmen", "Active Learning":
+        for cell in "Maria del Carmen", "Ensino Regular", "Active Learning":
             self.assertEqual(len(leavers("user\tTurma\n" + rows.format(cell), labels={"Active Learning"})), 3)
 
     def test_accounts_below_a_line_that_is_no_person_are_refused(self):
@@ -311,6 +311,7 @@ class LeaverTests(SynchronousTestCase):
                 ("REPROVADOS - NÃO APAGAR;", ";NÃO APAGAR", "Ficam;Ficam", "8º ano;ficam", "---;---"),
             ),
             ("user;Situação\nana;Formada\n{}\nbia;Formada", ("Ficam", "Ainda não;", ";Conferir")),
+            ("Nome;Matrícula;Turma\nAna Reis;20231001;9A\n{}\nBia Reis;20231002;8A", ("REPROVADOS;;8A",)),
             ("Formandos\n20231001\n{}\n20231002", ("Ficam", "8B", "2027", "20231003 fica")),
             ("\nana\n{}\nbia", ("Estes ficam", "REPROVADOS", "ficam:", "-----", "# ficam", "ativo")),
         ):
@@ -324,6 +325,7 @@ class LeaverTests(SynchronousTestCase):
         for text in (
             "20231001\n20239999\n2023999-X\n20231002",
             "ana\nzeca.reis2\nZeca\nd'avila\nbia",
+            "Matrícula;Nome\n20231001;Aluna Um\n-;Zeca Reis\n20231002;Aluno Dois",
             "Formandos de 2026:\nana\nbia\nTotal: 2",
             "Matrícula;Nome\n20231001;Aluna Um\n20239999;\n;Zeca dos Reis\n20231002;Aluno Dois\nTotal;3",
             "user;Nome;Turma\nzeca;Zeca Reis;7A\nana;Aluna Um;7A\n;RUI REIS;7A\nbia;Aluno Dois;7B",

@@ -8,7 +8,7 @@ from typing import Final
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.class_lists.headings import Column, Header
 from bulletin.core.class_lists.rows import keyword
-from bulletin.core.class_lists.status import Status, is_likely_status, meaning
+from bulletin.core.class_lists.status import Status, is_likely_status, is_telling, meaning
 
 _KINDS: Final = {
     *(Column.NAME, Column.SURNAME, Column.EMAIL),
@@ -32,7 +32,6 @@ _CODE: Final = re.compile(r"\d{5}|\d ?[^\W\d]|[^\W\d][ -]?\d")
 _MARK: Final = re.compile(r"[x\W]*|ok|s|sim|n|nao|y|yes|no|true|false|verdadeiro|falso|0|1")
 """The keywords with which people tick rows, including symbols such as ✓."""
 _ADDRESS: Final = re.compile(r"\S@\S")
-_ABBREVIATION_LENGTH_MAX: Final = 4
 
 
 def has_descriptive_heading(header: Header, index: int) -> bool:
@@ -56,8 +55,7 @@ def has_partial_status(cells: Sequence[str], labels: Container[str]) -> bool:
     """
 
     def statuses(cell: str) -> frozenset[Status]:
-        # The "del" of "Maria del Carmen" is not Moodle's.
-        words = [] if cell in labels else [w for w in words_of(cell) if len(w) > _ABBREVIATION_LENGTH_MAX]
+        words = [] if cell in labels else filter(is_telling, words_of(cell))
         return frozenset(map(meaning, {keyword(cell), *words})) - {Status.UNKNOWN}
 
     return len(set(map(statuses, set(cells)))) > 1

@@ -53,8 +53,10 @@ def interruptions(rows: Sequence[Row], names: Sequence[str], users: Container[st
     are_addresses = all("@" in name[1:] for name in known)
 
     def is_like_the_others(row: Row, name: str) -> bool:
-        if not name:  # Somebody without an account may have no login either.
-            return _width(row) > 1 or (width == 2 and any(map(_is_full_name, row.cells)))
+        if name in ("", "-"):  # Somebody without an account may have no login either, but has a full name.
+            if _width(row) > 1:
+                return any(" " in cell for cell in row.cells)
+            return width == 2 and any(map(_is_full_name, row.cells))
         if not _traits(name) <= traits or meaning(keyword(name)) is not Status.UNKNOWN:
             return False
         if are_addresses:
