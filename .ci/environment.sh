@@ -40,7 +40,7 @@ if ! python3 -m sysconfig | grep -F -- --enable-optimizations > /dev/null && com
 fi
 
 # What this script can't provide. tests/support/optional.py has the names.
-unavailable="weed ipv6 mdwe"
+unavailable="weed ipv6 mdwe other-user"
 command -v geckodriver > /dev/null || command -v micromamba > /dev/null || unavailable+=" geckodriver"
 unshare --net --mount --pid --fork --mount-proc true 2> /dev/null || unavailable+=" namespaces"
 [ "$(git rev-parse --is-shallow-repository)" = false ] || unavailable+=" git-history"

@@ -15,6 +15,7 @@ wants() {
 }
 
 scratch=$(mktemp -d)
+chmod 755 "$scratch"  # one test runs a board as another user
 touch "$scratch"/{passed,missing}
 engine=$PWD/../shared/docker/engine
 owns_engine=false

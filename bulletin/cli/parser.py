@@ -5,11 +5,13 @@ A command is a coroutine that `bulletin.cli.catalogue` lists, decorated with `co
 """
 
 import os
+import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from importlib import import_module
 from typing import Any, ClassVar, Final, TypeVar
 
 import attrs
+from twisted.logger import LogPublisher
 
 from bulletin import invocation
 from bulletin.cli.catalogue import ENTRIES, Entry, format_groups
@@ -17,6 +19,7 @@ from bulletin.client.options import TEXT, decode_argument
 from bulletin.client.suggestions import closest_match
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
+from bulletin.runtime.daemon import has_log_option
 from bulletin.runtime.environment import requested_language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.help_text import format_columns, format_options, wrap_paragraph
@@ -245,6 +248,7 @@ class CommandParser(ProgramOptions):
     """
 
     exit_status: ClassVar[int] = EXIT_USAGE
+    is_role: ClassVar[bool] = False
     entries: ClassVar[Sequence[Entry]]
     """The program's commands."""
     epilog: ClassVar[str]
@@ -464,8 +468,12 @@ def stay_in_foreground(twistd: Any) -> None:
 
     These settings take effect because twistd evaluates its own options after those of its plugin.
     """
+    if "logFile" in twistd:  # twist, which always stays in the foreground
+        if twistd["logFile"] is sys.stdout:
+            twistd["fileLogObserverFactory"] = lambda _: LogPublisher()
+        return
     twistd["nodaemon"] = True
     twistd["no_save"] = True
     twistd["pidfile"] = ""
-    if not (twistd["logfile"] or twistd["logger"] or twistd.get("syslog")):
+    if not has_log_option(twistd):
         twistd["logger"] = "twisted.logger.LogPublisher"  # a publisher without observers discards the log

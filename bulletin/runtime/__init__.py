@@ -4,6 +4,7 @@
 
     service, process                      the base class of roles; running one under twistd
     daemon, reservations                  several daemons in one directory; ports and paths for them
+    twistd_options, log_file              checks of twistd's own options; a log file that can be rotated
     shutdown, systemd                     the exit status; notifications for systemd
     options, option_types, key_options    the option parser; value types; the encryption options
     web_options                           the options for the public address, the setup and Web Push

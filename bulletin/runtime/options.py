@@ -14,19 +14,24 @@ import re
 import signal
 import sys
 from collections.abc import Mapping, Sequence
+from contextlib import chdir, nullcontext
+from pathlib import Path
 from typing import Any, ClassVar, Final
 
 from bulletin import invocation
 from bulletin.core.errors import ENGLISH, N_
 from bulletin.i18n import Language, UserError
-from bulletin.runtime.daemon import Daemon, prepare_daemon
+from bulletin.runtime.daemon import Daemon, prepare_files
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence
 from bulletin.runtime.help_text import format_option_groups, format_options, print_and_exit, wrap_paragraph
+from bulletin.runtime.log_file import LogFile
 from bulletin.runtime.option_groups import group_options
-from bulletin.runtime.option_types import HOST_PORT, Option, endpoints
+from bulletin.runtime.option_types import DIRECTORY, HOST_PORT, Option, endpoints
+from bulletin.runtime.twistd_options import check_twistd_options
 from bulletin.runtime.version import describe_versions
 from bulletin.system import SYSTEM
+from bulletin.system.paths import exists
 from bulletin.transport.endpoints import TCP, quote_input
 
 _TYPOGRAPHIC_DASH_OPTION: Final = re.compile(
@@ -69,11 +74,17 @@ class ProgramOptions(dict[str, Any]):
     """The options of a typical command line, for the help."""
     exit_status: ClassVar[int] = 1
     """The exit status after a usage error."""
+    is_role: ClassVar[bool] = True
+    """False for a command, which has no pid file and no log file of its own."""
     language: Language = Language(ENGLISH)
     parent: Any = None
-    """twistd's own options, or None if the program is not run by twistd."""
+    """The options of twistd or of twist, or None if the program is run by neither."""
     daemon: Daemon | None = None
     """Set if twistd runs the program in the background."""
+    log_file: LogFile | None = None
+    """Set if the role logs to a file."""
+    _start_directory: Path | None = None
+    """The directory in which a role was started, if ``--rundir`` names another."""
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__()
@@ -92,10 +103,7 @@ class ProgramOptions(dict[str, Any]):
             signal.signal(signal.SIGINT, signal.SIG_DFL)
             SYSTEM.prepare_output()
         try:
-            self.read(sys.argv[1:] if options is None else options)
-            if "pidfile" in (self.parent or ()):  # twistd has none on Windows
-                self.daemon = prepare_daemon(self.parent, self.process_name)
-            self.prepare()
+            self._read_under_twistd(sys.argv[1:] if options is None else options)
         except UserError as error:
             self.release()
             message = self._error_message(error)
@@ -108,7 +116,27 @@ class ProgramOptions(dict[str, Any]):
             # time.
             sys.modules.setdefault("OpenSSL", None)  # type: ignore[arg-type] # None makes the import fail
 
-    # Hooks for subclasses. The first three may raise `UsageError`.
+    def _read_under_twistd(self, words: Sequence[str]) -> None:
+        """Read the options in the directory, and with the umask, that twistd will only apply later."""
+        twistd = self.parent or {}
+        has_files = self.is_role and "pidfile" in twistd and not {"--help", "--version"} & {*words}
+        rundir = Path(twistd.get("rundir", "."))
+        if rundir != Path() and not (os.access(rundir, os.X_OK) and rundir.is_dir()):
+            why = self.language.translate(
+                N_("{given} is not a valid directory path"), given=quote_input(str(rundir))
+            )
+            raise UsageError("--rundir: {why}", why=why)
+        if has_files:
+            check_twistd_options(twistd)
+            self._start_directory = None if rundir == Path() else Path.cwd()
+        if twistd.get("umask") is not None:
+            os.umask(twistd["umask"])
+        with nullcontext() if rundir == Path() else chdir(rundir):
+            self.read(words)
+        if has_files:
+            self.daemon, self.log_file = prepare_files(twistd, self.process_name, self.log_file)
+
+    # Hooks for subclasses. The first two may raise `UsageError`.
 
     def read(self, words: Sequence[str]) -> None:
         """Parse the command-line arguments and store the option values."""
@@ -119,9 +147,6 @@ class ProgramOptions(dict[str, Any]):
 
     def check(self) -> None:
         """Validate options that depend on each other, and fill in derived values."""
-
-    def prepare(self) -> None:
-        """Create the resources that the program needs, after all options are validated."""
 
     def release(self) -> None:
         """Release the resources that `check` acquired. This is called after a usage error."""
@@ -213,6 +238,18 @@ class ProgramOptions(dict[str, Any]):
             self[option.name] = self._parse_value(option, values.get(option.name))
         self.check()
 
+    def parse_directory(self, text: str) -> Path:
+        """Return the absolute path of a directory. A role must not start empty next to its earlier data."""
+        path: Path = DIRECTORY.parse(text)
+        if self._start_directory and (other := self._start_directory / text).is_dir() and not exists(path):
+            raise UsageError(
+                "with --rundir, the data would be in {path}, but there is data in {other}. Move it there, "
+                "or leave out --rundir",
+                path=path,
+                other=other,
+            )
+        return path
+
     def _error_message(self, error: UserError) -> str:
         return as_sentence(self.language.translate_error(error))
 
@@ -224,7 +261,7 @@ class ProgramOptions(dict[str, Any]):
         if text is None:
             return False if option.kind.flag else None
         try:
-            return option.parse(text)
+            return self.parse_directory(text) if option.kind is DIRECTORY else option.parse(text)
         except UserError as error:
             raise UsageError(
                 "{source}: {why}", source=source, why=self.language.translate_error(error)

@@ -2,17 +2,21 @@
 
 import os
 import resource
-from typing import Any, Final
+import signal
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, Final, NoReturn
 
 from twisted.application.service import MultiService
 from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.internet.task import LoopingCall
-from twisted.logger import Logger
+from twisted.logger import ILogObserver, Logger
 
 from bulletin.runtime import shutdown
 from bulletin.runtime.clock import monotonic_reactor
-from bulletin.runtime.daemon import Daemon
+from bulletin.runtime.daemon import ALREADY_REPORTED, Daemon
 from bulletin.runtime.log_context import disable_log_context
+from bulletin.runtime.log_file import LogFile
 from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.systemd import SystemdNotifier
@@ -29,17 +33,33 @@ class Process(MultiService):
 
     :param service: a Twisted service with a ``health`` method.
     :param daemon: None if twistd runs in the foreground.
+    :param log_file: replaces twistd's own log. SIGUSR1 rotates it.
+    :param pid_file: the absolute path of twistd's pid file, if any.
     :param reactor: replaces the global reactor in tests.
     """
 
-    def __init__(self, service: Any, *, daemon: Daemon | None = None, reactor: Any = None) -> None:
+    def __init__(
+        self,
+        service: Any,
+        *,
+        daemon: Daemon | None = None,
+        log_file: LogFile | None = None,
+        pid_file: Path | None = None,
+        reactor: Any = None,
+    ) -> None:
         super().__init__()
         self._service = service
         self._daemon = daemon
+        self._log_file, self._pid_file = log_file, pid_file
         self._reactor = reactor
         self._waiting_checks: dict[str, int] = {}
         """For each message about a missing role, the number of consecutive checks that returned it."""
         service.setServiceParent(self)
+
+    def setServiceParent(self, parent: Any) -> None:
+        super().setServiceParent(parent)
+        if self._log_file is not None:
+            parent.setComponent(ILogObserver, self._log_file)  # twistd asks its application for this
 
     def privilegedStartService(self) -> None:
         super().privilegedStartService()
@@ -55,6 +75,8 @@ class Process(MultiService):
         if self._reactor is None:
             self._reactor = monotonic_reactor()
             disable_log_context()
+            if self._log_file or not signal.getsignal(signal.SIGUSR1):  # a --logger may have its own handler
+                signal.signal(signal.SIGUSR1, lambda *_: self._reactor.callFromThread(self._rotate_log))
             # Each client needs a file descriptor, and shells allow only 1,024. The systemd units set this
             # limit too.
             soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -65,13 +87,8 @@ class Process(MultiService):
         notifier.send(EXTEND_TIMEOUT_USEC=3_600_000_000)  # a server may have a lot of data to load
         try:
             super().startService()
-        except Exception as error:
-            if self._daemon is not None:
-                self._daemon.end_startup(str(error) or repr(error))
-                raise StartError("see above") from error  # twistd prints only 100 bytes of this
-            if isinstance(error, StartError):
-                raise SystemExit(shutdown.EXIT_FAILURE) from None
-            raise
+        except Exception as error:  # noqa: BLE001 - logged and printed
+            self._abort(error)
         if self._daemon is not None:
             self._daemon.end_startup()
         if isinstance(self._service, Role):
@@ -81,6 +98,33 @@ class Process(MultiService):
             loop.clock = self._reactor
             self._reactor.callWhenRunning(notifier.send, READY=1)
             self._reactor.callWhenRunning(loop.start, notifier.interval_seconds)
+
+    def _abort(self, error: Exception) -> NoReturn:
+        """Report a failed start in the log and on the terminal."""
+        if isinstance(error, StartError):
+            message = str(error)
+            if self._log_file is not None or self._daemon is not None:
+                _log.error("{message}", message=message)
+        else:
+            message = f"The start has failed: {error!r}"
+            _log.failure("The start has failed")
+            shutdown.print_error(message)
+        if self._daemon is not None:
+            self._daemon.end_startup(message)
+            raise StartError(ALREADY_REPORTED) from None
+        if self._pid_file is not None:
+            with suppress(OSError):  # after --uid, it may be out of reach
+                self._pid_file.unlink()
+        raise SystemExit(shutdown.EXIT_FAILURE) from None
+
+    def _rotate_log(self) -> None:
+        if self._log_file is None:
+            _log.info("SIGUSR1 is ignored, because twistd writes no log file for this role")
+            return
+        try:
+            self._log_file.rotate()
+        except OSError as error:
+            _log.warn("Cannot rotate the log: {error}. Let this user write to its directory", error=error)
 
     def replace_service(self, role: Role) -> None:
         """Start a role in place of the service, which the caller has stopped and removed.
@@ -110,4 +154,10 @@ def make_process_service(service: Any, options: ProgramOptions) -> Process:
     """Wrap a service in the `Process` that a role's ``makeService`` returns."""
     if options.daemon is not None:
         options.daemon.keep_terminal()
-    return Process(service, daemon=options.daemon)
+    pid_file = (options.parent or {}).get("pidfile")
+    return Process(
+        service,
+        daemon=options.daemon,
+        log_file=options.log_file,
+        pid_file=Path(pid_file) if pid_file else None,
+    )

@@ -34,7 +34,7 @@ def readme():
     os.environ["BULLETIN_TIMEOUT"] = "60"  # at a terminal, the client would wait without a limit
     output = shell(START, "/create geral\nbom dia\n/quit\n")
     assert len(names("twistd*.pid")) == len(names("twistd*.log")) == 6
-    assert all(name in output for name in names("twistd-*")), output
+    assert all(name in output for name in names("twistd*")), output
 
     leader = re.findall(r"Server (\S+) is the leader", Path("twistd-servidor-1.log").read_text())[-1]
     shell(f"kill -9 $(cat twistd-{leader}.pid)")

@@ -2,10 +2,12 @@
 
 import contextlib
 import os
+import pwd
 import re
 import signal
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 from urllib.request import urlopen
 
@@ -13,10 +15,12 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, WEB_PORT_OFFSET
+from bulletin.runtime.daemon import is_running
 from bulletin.storage.disk.directory_lock import lock_file
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.raw_client import RawClient
 from bulletin.torture.waiting import until
+from tests.support.optional import OTHER_USER, require
 
 TWISTD = [sys.executable, "-c", "from twisted.scripts.twistd import run; run()"]
 ROOT = Path(__file__).parents[2]
@@ -99,3 +103,96 @@ class BackgroundTests(SynchronousTestCase):
         os.kill(int(self.pidfile.read_text()), signal.SIGTERM)
         until(lambda: not self.pidfile.exists(), "the board has stopped", TIMEOUT_SECONDS)
         self.assertTrue(log.read_text())
+
+
+class OperatorTests(SynchronousTestCase):
+    """twistd's ``--uid``, ``--logfile`` and signals. The other options are in ``test_twistd_options``."""
+
+    timeout = 300
+
+    def setUp(self):
+        # Another user may have no access to the directory of the tests.
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder.chmod(0o755)
+        self.base = free_base_port()
+        self.broker = (
+            "bulletin-broker",
+            f"--clients=127.0.0.1:{self.base}",
+            f"--servers=127.0.0.1:{self.base + 1}",
+        )
+        self.board = "bulletin-board", "--servers=1", f"--base-port={self.base}"
+        self.addCleanup(self.stop, signal.SIGTERM)
+
+    def twistd(self, *arguments):
+        return subprocess.run(
+            [*TWISTD, *arguments],
+            cwd=self.folder,
+            env=os.environ | {"PYTHONPATH": str(ROOT)},
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+
+    def start(self, *arguments):
+        """Start a daemon, and return what it has printed."""
+        started = self.twistd(*arguments)
+        self.assertEqual(started.returncode, 0, started.stderr)
+        return started.stderr
+
+    def send(self, number):
+        os.kill(int((self.folder / "twistd.pid").read_text()), number)
+
+    def stop(self, number):
+        if (file := self.folder / "twistd.pid").exists() and is_running(file):
+            self.send(number)
+            until(lambda: not is_running(file), "the daemon has stopped", TIMEOUT_SECONDS)
+
+    def wait_for(self, log, text):
+        path = self.folder / log
+        until(lambda: path.exists() and text in path.read_text(), f"{log} has {text!r}", TIMEOUT_SECONDS)
+
+    def test_board_of_another_user_keeps_roots_pid_file_and_log_out_of_its_data(self):
+        require(OTHER_USER)
+        home, user = self.folder / "home", pwd.getpwnam("nobody")
+        home.mkdir()
+        os.chown(home, user.pw_uid, user.pw_gid)
+        self.start("--uid=nobody", "--rundir=home", "--logfile=own.log", *self.board)
+        self.wait_for("own.log", "All roles are ready")
+        self.send(signal.SIGUSR1)
+        self.wait_for("own.log", "Cannot rotate")
+        self.stop(signal.SIGTERM)
+        self.start("--uid=nobody", "--rundir=home", *self.board)
+        self.wait_for("home/bulletin-data/logs/board.log", "All roles are ready")
+        self.stop(signal.SIGTERM)
+        self.assertEqual({path.lstat().st_uid for path in home.rglob("*")}, {user.pw_uid})
+
+    def test_sigusr1_rotates_the_log_of_a_board_and_of_each_of_its_roles(self):
+        logs = "bulletin-data/logs"
+        self.assertIn(f"{logs}/board.log", self.start(*self.board))
+        self.wait_for(f"{logs}/board.log", "All roles are ready")
+        pids = re.findall(r"(\w+) runs as pid (\d+)", (self.folder / logs / "board.log").read_text())
+        self.send(signal.SIGUSR1)
+        for name, pid in pids:
+            os.kill(int(pid), signal.SIGUSR1)
+            self.wait_for(f"{logs}/{name}.log.1", "is up")
+        self.wait_for(f"{logs}/board.log.1", "All roles are ready")
+        self.stop(signal.SIGHUP)
+        self.wait_for(f"{logs}/board.log", "The board has stopped")
+        self.assertNotIn("Restarting", (self.folder / logs / "board.log").read_text())
+
+    def test_logfile_follows_an_external_rotation(self):
+        self.assertIn("own.log", self.start("--logfile=own.log", *self.broker))
+        (self.folder / "own.log").rename(self.folder / "own.log.1")
+        self.stop(signal.SIGINT)
+        self.wait_for("own.log", "Shut Down")
+
+    def test_second_broker_names_the_port_and_its_log(self):
+        self.assertIn("twistd.log", self.start(*self.broker))
+        second = self.twistd(*self.broker)
+        reason, log = second.stderr.splitlines()
+        self.assertEqual(second.returncode, 1)
+        self.assertRegex(reason, f"{self.base}|{self.base + 1}")
+        self.assertIn("twistd-broker.log", log)
+        self.assertEqual(self.twistd("-n", "--pidfile=second.pid", *self.broker).returncode, 1)
+        self.assertEqual([path.name for path in self.folder.glob("*.pid")], ["twistd.pid"])

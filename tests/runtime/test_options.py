@@ -1,5 +1,6 @@
 """Tests for parsing options and their environment variables, and for usage errors."""
 
+import contextlib
 import io
 import os
 import subprocess
@@ -223,16 +224,18 @@ class TwistdTests(SynchronousTestCase):
         self.assertEqual(stop.code, 1)
         self.assertEqual(errors.getvalue(), "bulletin-example: --rate: 'x' is not a number from 0 to 100.\n")
 
-    def pid_file_after(self, number, **overrides):
-        """Parse options with a pid file, and return whether it still exists and whether twistd uses it."""
+    def is_stale(self, number):
+        """Parse options with a pid file. Return True if it is removed, and False if the start is refused."""
         file = Path(self.mktemp())
         file.write_text(str(number))
         options = Example({})
         options.parent = ServerOptions()
         options.parent.subCommand = "bulletin-example"
-        options.parent.update({"pidfile": str(file)} | overrides)
-        options.parseOptions([])
-        return file.exists(), options.parent["pidfile"] == str(file)
+        options.parent["pidfile"] = str(file)
+        with contextlib.suppress(SystemExit), mock.patch.object(sys, "stderr", io.StringIO()):
+            options.parseOptions([])
+        self.assertEqual(options.daemon is None, file.exists())
+        return not file.exists()
 
     def test_pid_file_is_removed_unless_it_names_a_running_twistd_process(self):
         """After a power cut, an unrelated process may have the pid, or the file may be empty."""
@@ -240,11 +243,7 @@ class TwistdTests(SynchronousTestCase):
         running = subprocess.Popen(program, stdin=PIPE, stdout=PIPE, stderr=subprocess.DEVNULL)
         self.addCleanup(running.communicate)
         self.assertEqual(running.stdout.read(1), b"1")
-        for number, stays in ((running.pid, True), (1, False), ("", False)):
-            self.assertEqual(self.pid_file_after(number), (stays, True))
-
-    def test_default_pid_file_is_not_used_in_the_foreground(self):
-        self.assertEqual(self.pid_file_after(1, nodaemon=1, pidfile="twistd.pid"), (True, False))
+        self.assertEqual([self.is_stale(number) for number in (running.pid, 1, "")], [False, True, True])
 
     def test_importing_the_options_module_installs_no_reactor(self):
         program = "import sys, bulletin.runtime.options; print('twisted.internet.reactor' in sys.modules)"

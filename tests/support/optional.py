@@ -14,6 +14,7 @@ import os
 import shutil
 import socket
 import subprocess
+import sys
 from collections.abc import Callable
 from functools import cached_property
 from importlib.util import find_spec
@@ -129,6 +130,13 @@ def _has_docker() -> bool:
     )
 
 
+def _can_run_as_nobody() -> bool:
+    try:
+        return _succeeds(sys.executable, "-c", f"import twisted; open({__file__!r})", user="nobody", cwd="/")
+    except (PermissionError, KeyError):
+        return False
+
+
 def commit(version: str) -> Dependency:
     """Return the dependency on an earlier commit, which archives and shallow clones lack."""
     return Dependency(
@@ -207,6 +215,9 @@ TLS = _extra("tls", "OpenSSL", "service_identity", "idna")
 IPV6 = Dependency("ipv6", "the address ::1", _has_ipv6)
 MEMORY_DENY_WRITE_EXECUTE = Dependency(
     "mdwe", "Linux 6.3 or newer", lambda: ctypes.CDLL(None).prctl(_PR_GET_MDWE, 0, 0, 0, 0) >= 0
+)
+OTHER_USER = Dependency(
+    "other-user", "root, and a Python and a checkout that all can read", _can_run_as_nobody
 )
 NAMESPACES = Dependency(
     "namespaces",

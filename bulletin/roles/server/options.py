@@ -35,6 +35,7 @@ from bulletin.runtime.option_types import (
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.reservations import is_port_reserved, reserve_port
 from bulletin.runtime.shutdown import print_error
+from bulletin.runtime.twistd_options import as_service_user
 from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.blobs.s3_bucket import check_requirements
@@ -287,7 +288,7 @@ class Options(ProgramOptions):
         if self["data-pool"] is not None and (self["name"] is not None or self["data"] is not None):
             raise UsageError("use either --data-pool, or --name and --data")
         if self["name"] is not None:
-            self["data"] = self["data"] or DIRECTORY.parse(DEFAULT_DATA_DIRECTORY)
+            self["data"] = self["data"] or self.parse_directory(DEFAULT_DATA_DIRECTORY)
         elif self["data"] is not None:
             raise UsageError("--data needs --name (or BULLETIN_NAME)")
         elif self["data-pool"] is not None:
@@ -313,7 +314,8 @@ class Options(ProgramOptions):
 
     def _acquire_slot(self, pool: Path) -> PoolSlot:
         try:
-            place = acquire_slot(pool)
+            with as_service_user(self.parent):
+                place = acquire_slot(pool)
         except StoreError as error:
             raise UsageError(str(error).rstrip(".")) from None
         self.use_slot(place)
@@ -335,7 +337,7 @@ class Options(ProgramOptions):
                 "or use another "
                 "directory for a new board"
             )
-        place = self._acquire_slot(DIRECTORY.parse(DEFAULT_POOL))
+        place = self._acquire_slot(self.parse_directory(DEFAULT_POOL))
         if self.parent is not None and not exists(place.directory / DATABASE_FILE):
             print_error(f"{place.name} is a new server. Its data is in {place.directory}.")
         if self.explicit.isdisjoint({"listen", "advertise"}):

@@ -82,8 +82,7 @@ def run_role(
     for variable in [name for name in os.environ if name.startswith("BULLETIN_")]:
         if not (variable == PASSWORD_VARIABLE and name.startswith("server")):
             del os.environ[variable]
-    os.environ[logs.PATH_VARIABLE] = str(log)
-    observer = logs.observer()  # while standard output may still be the journal
+    observer = logs.BoardLog(log)  # while standard output may still be the journal
     log.parent.mkdir(exist_ok=True)
     with log.open("ab") as file:
         os.dup2(file.fileno(), 1)
@@ -98,6 +97,7 @@ def run_role(
     role = import_module(command.replace("bulletin-", "bulletin.roles."))
     options = role.Options(called=f"twistd {command}")
     options.parseOptions(arguments)
+    options.log_file = observer
     service = role.makeService(options)
     if instrument is not None:
         instrument(name, service)

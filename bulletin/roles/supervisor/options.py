@@ -33,6 +33,7 @@ from bulletin.roles.supervisor.layout import (
 )
 from bulletin.roles.web.options import FILE_CACHE, NO_PREVIEWS, SSO_SECRET, Options as WebOptions
 from bulletin.runtime import shutdown
+from bulletin.runtime.daemon import has_log_option, is_in_background
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read_key_file
@@ -48,6 +49,7 @@ from bulletin.runtime.option_types import (
 )
 from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.reservations import is_port_free, reserve_port
+from bulletin.runtime.twistd_options import as_service_user
 from bulletin.runtime.web_options import CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.disk.directory_lock import DirectoryLock, lock_file
@@ -170,12 +172,13 @@ class Options(ProgramOptions):
             if option.name in REMEMBERED_OPTIONS
             and (option.name in values or option.variable in self.environment)
         }
-        super().store_values(
-            {name: text for name, text in values.items() if text or name not in REMEMBERED_OPTIONS}, table
-        )
+        values = {name: text for name, text in values.items() if text or name not in REMEMBERED_OPTIONS}
+        with as_service_user(self.parent):
+            super().store_values(values, table)
 
     def check(self) -> None:
         """Lock the data directory, join a board if asked to, check the stored layout and reserve the ports."""
+        self._check_reactor()
         self._check_log()
         directory = self["data"]
         self._lock_directory()
@@ -208,18 +211,40 @@ class Options(ProgramOptions):
         if is_new:  # write nothing for an existing board, which must also start on a full disk
             layout.save_layout(directory, (self["servers"], self["base-port"]))
         self._store_shared_options(shared)
-        twistd = self.parent
-        if twistd is not None and not (twistd["logger"] or twistd["logfile"] or twistd["syslog"]):
+        if "logger" in (self.parent or ()):  # twist has other options
+            self._choose_output(is_new=is_new and self.topology is None)
+
+    def _choose_output(self, *, is_new: bool) -> None:
+        directory = self["data"]
+        if not has_log_option(self.parent):
             # Log to a file, to keep the terminal for messages to the user.
-            os.environ[logs.PATH_VARIABLE] = str(logs.log_path(directory, "board"))
-            twistd["logger"] = f"{logs.__name__}.{logs.observer.__name__}"
+            self.log_file = logs.BoardLog(logs.log_path(directory, "board"))
+            with suppress(OSError):  # the disk may be full
+                self.log_file.open()  # now, because twistd writes the first line as root
+        if is_new and is_in_background(self.parent):  # a daemon cannot print the link, and must not log it
+            setup = invocation.command(invocation.ADMIN, "setup", data=directory)
+            shutdown.print_error(f"This is a new board. To get its setup link, run: {setup}")
 
     def release(self) -> None:
-        """Release the directory lock and the port reservations."""
+        """Release the directory lock, the port reservations and the log file."""
+        if self.log_file is not None:
+            self.log_file.close()
         if self.lock is not None:
             self.lock.release()
         for reservation in self.reservations:
             reservation.close()
+
+    def _check_reactor(self) -> None:
+        """Refuse a reactor with a foreign event loop, which the forked roles would share."""
+        twistd = self.parent or {}
+        if twistd.get("reactorName", twistd.get("reactor")) not in {
+            None,
+            "default",
+            "epoll",
+            "poll",
+            "select",
+        }:
+            raise UsageError("a whole board needs the reactor epoll, poll or select. Leave out --reactor")
 
     def _check_log(self) -> None:
         if self["log"] is not None and self["laboratory"]:

@@ -7,6 +7,7 @@ from twisted.logger import Logger, LogPublisher
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.supervisor import logs
+from bulletin.runtime import log_file
 
 
 class LogsTests(SynchronousTestCase):
@@ -14,8 +15,13 @@ class LogsTests(SynchronousTestCase):
         directory = Path(self.mktemp()).absolute()
         directory.mkdir()
         self.path = logs.log_path(directory, "server1")
-        self.patch(os, "environ", os.environ | {logs.PATH_VARIABLE: str(self.path)})
-        self.log = Logger(observer=LogPublisher(logs.observer()))
+        self.patch(os, "environ", os.environ.copy())
+        self.log = Logger(observer=LogPublisher(self.open_log()))
+
+    def open_log(self):
+        log = logs.BoardLog(self.path)
+        self.addCleanup(log.close)
+        return log
 
     def test_logging_continues_after_the_file_is_moved_or_removed(self):
         self.log.info("the first line")
@@ -30,10 +36,10 @@ class LogsTests(SynchronousTestCase):
         self.assertIn("the fourth line", self.path.read_text())
 
     def test_rotation_keeps_only_the_newest_files(self):
-        self.patch(logs, "FILE_BYTES_MAX", 1)
+        self.patch(log_file, "FILE_BYTES_MAX", 1)
         for number in range(7):
             self.log.info("line {number}", number=number)
-        files = sorted(self.path.parent.iterdir())
+        files = sorted(self.path.parent.glob("*.log.*"))
         self.assertEqual([path.name for path in files], [f"server1.log.{n}" for n in range(1, 5)])
         self.assertEqual([path.read_text()[-2] for path in files], ["6", "5", "4", "3"])
 
@@ -46,7 +52,7 @@ class LogsTests(SynchronousTestCase):
         stdout = os.dup(1)
         os.dup2(stream.fileno(), 1)
         try:
-            return Logger(observer=logs.observer()), journal
+            return Logger(observer=self.open_log()), journal
         finally:
             os.dup2(stdout, 1)
             os.close(stdout)

@@ -10,14 +10,13 @@ from subprocess import PIPE
 
 import attrs
 from twisted.python import usage
-from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.roles.machine.invitations import Admitted, Rejected, Rejection, Secret, invite
 from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.roles.machine.topology_file import load_topology, save_topology, update_topology
-from bulletin.roles.supervisor import join, logs, options as board_options
+from bulletin.roles.supervisor import join, options as board_options
 from bulletin.roles.supervisor.layout import (
     LAYOUT_FILE,
     load_layout,
@@ -328,14 +327,3 @@ class OptionsTests(SynchronousTestCase):
     def test_ports_above_65535_are_refused(self):
         self.assertIn("65535", self.usage_error("--base-port", 65530))
         self.assertIn("65535", self.usage_error("--base-port", self.base, "--http-base-port", 65531))
-
-    def test_log_goes_to_a_file_unless_twistd_is_told_otherwise(self):
-        self.patch(os, "environ", os.environ.copy())
-        for value, logger in (({}, "bulletin.roles.supervisor.logs.observer"), ({"logfile": "-"}, None)):
-            twistd = ServerOptions()
-            twistd.subCommand = "bulletin-board"
-            twistd.update({"nodaemon": True, **value})
-            self.parse_with_base_port(parent=twistd).release()
-            self.assertEqual(twistd["logger"], logger)
-        logs.observer()({"log_format": "a line", "log_time": 0.0})
-        self.assertIn("a line", (self.directory / "logs" / "board.log").read_text())

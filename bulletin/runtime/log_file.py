@@ -1,0 +1,92 @@
+"""The log file of a role. Unlike twistd's own, it follows an external ``logrotate``."""
+
+import os
+from contextlib import suppress
+from itertools import count
+from pathlib import Path
+from typing import Final
+
+from twisted.logger import ILogObserver, LogEvent, formatEventAsClassicLogText
+from zope.interface import implementer
+
+FILE_BYTES_MAX: Final = 4 * 1024 * 1024
+
+OLD_FILES_MAX: Final = 4
+"""The number of rotated files that a bounded log keeps. ``NAME.log.1`` is the newest."""
+
+
+@implementer(ILogObserver)
+class LogFile:
+    """A log observer that appends to a path. The file can be moved, removed or truncated at any time.
+
+    The file stays open, because a role may lack the permission to open it again after ``--uid``.
+
+    :param is_bounded: whether to rotate a full file, and to delete the oldest ones.
+    """
+
+    def __init__(self, path: Path, *, is_bounded: bool) -> None:
+        self.path: Final = path.absolute()
+        self._is_bounded = is_bounded
+        self._descriptor: int | None = None
+        self._was_moved = False
+
+    def __call__(self, event: LogEvent) -> None:
+        if text := formatEventAsClassicLogText(event):
+            descriptor = self.open()
+            os.write(descriptor, text.encode(errors="backslashreplace"))
+            if self._is_bounded and os.fstat(descriptor).st_size >= FILE_BYTES_MAX:
+                with suppress(PermissionError):  # after --uid, the directory may be read-only
+                    self._rotate(descriptor)
+
+    def open(self) -> int:
+        """Return a descriptor of the file at the path. If that can't be opened, the previous file is kept.
+
+        :raises OSError: there is no previous file either.
+        """
+        if self._descriptor is None:
+            self._descriptor = self._open_path()
+            return self._descriptor
+        with suppress(OSError):
+            if os.path.samestat(self.path.stat(), os.fstat(self._descriptor)):
+                return self._descriptor
+        self._was_moved = True
+        with suppress(OSError):
+            self._reopen(self._descriptor)
+        return self._descriptor
+
+    def rotate(self) -> None:
+        """Begin a new file, unless ``logrotate`` does that: its script may send the signal afterwards.
+
+        :raises OSError: the file cannot be renamed.
+        """
+        descriptor = self.open()
+        if self._is_bounded or not self._was_moved:
+            self._rotate(descriptor)
+
+    def close(self) -> None:
+        descriptor, self._descriptor = self._descriptor, None
+        if descriptor is not None:
+            os.close(descriptor)
+
+    def _rotate(self, descriptor: int) -> None:
+        status = os.fstat(descriptor)
+        if not status.st_size or self.path.is_symlink():  # such as /dev/null or /dev/stdout
+            return
+        free = next(number for number in count(1) if not self._numbered(number).exists())
+        for number in reversed(range(min(free, OLD_FILES_MAX) if self._is_bounded else free)):
+            self._numbered(number).replace(self._numbered(number + 1))
+        self._reopen(descriptor)
+        os.fchmod(descriptor, status.st_mode)  # a daemon's umask would lock out the log's readers
+
+    def _numbered(self, number: int) -> Path:
+        return self.path.with_name(f"{self.path.name}.{number}") if number else self.path
+
+    def _open_path(self) -> int:
+        self.path.parent.mkdir(exist_ok=True)
+        return os.open(self.path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o666)
+
+    def _reopen(self, descriptor: int) -> None:
+        """Point the descriptor at the path's file. Its number stays valid for other threads that log."""
+        new = self._open_path()
+        os.dup2(new, descriptor, inheritable=False)
+        os.close(new)

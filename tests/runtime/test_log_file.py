@@ -1,0 +1,65 @@
+import os
+from pathlib import Path
+
+from twisted.logger import Logger
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.runtime import log_file
+
+
+class ExplicitLogTests(SynchronousTestCase):
+    def setUp(self):
+        self.path = Path(self.mktemp(), "role.log")
+        self.file = log_file.LogFile(self.path, is_bounded=False)
+        self.addCleanup(self.file.close)
+        self.log = Logger(observer=self.file).info
+
+    def last_words(self):
+        """Return each line's last word, for each file from the newest to the oldest."""
+        files = sorted(self.path.parent.iterdir())
+        return [[line.split()[-1] for line in file.read_text().splitlines()] for file in files]
+
+    def test_file_is_rotated_only_on_request_and_nothing_is_deleted(self):
+        self.patch(log_file, "FILE_BYTES_MAX", 1)
+        for word in "abcdef":
+            self.log(word)
+            self.log(word)
+            self.file.rotate()
+        self.assertEqual(self.last_words(), [[], *([word, word] for word in "fedcba")])
+
+    def test_rotation_keeps_the_permissions(self):
+        self.log("a")
+        self.path.chmod(0o640)
+        self.file.rotate()
+        self.assertEqual(self.path.stat().st_mode & 0o777, 0o640)
+
+    def test_request_after_an_external_rotation_moves_nothing(self):
+        self.log("old")
+        self.path.rename(f"{self.path}.1")
+        self.log("early")
+        self.file.rotate()
+        self.log("late")
+        self.assertEqual(self.last_words(), [["early", "late"], ["old"]])
+
+    def test_truncated_file_gets_no_hole(self):
+        self.log("old")
+        os.truncate(self.path, 0)
+        self.log("new")
+        self.assertNotIn("\0", self.path.read_text())
+        self.assertEqual(self.last_words(), [["new"]])
+
+    def test_moved_file_is_kept_until_the_path_can_be_opened(self):
+        self.log("a")
+        self.path.rename(f"{self.path}.1")
+        self.path.mkdir()
+        self.log("b")
+        self.path.rmdir()
+        self.log("c")
+        self.assertEqual(self.last_words(), [["c"], ["a", "b"]])
+
+    def test_link_is_not_rotated(self):
+        self.path.parent.mkdir()
+        self.path.symlink_to("target")
+        self.log("a")
+        self.file.rotate()
+        self.assertTrue(self.path.is_symlink())
