@@ -112,8 +112,8 @@ class ProgramOptions(dict[str, Any]):
             sys.stderr.write(f"{self.command_line.split()[-1]}: {message}\n")
             sys.exit(self.exit_status)
         if is_process and not self.get("certificate"):
-            # Keep Twisted's reactor from importing pyOpenSSL, which costs 6 MiB and a quarter of the startup
-            # time.
+            # Keep Twisted's reactor from importing pyOpenSSL, which costs memory and a quarter of the
+            # startup time.
             sys.modules.setdefault("OpenSSL", None)  # type: ignore[arg-type] # None makes the import fail
 
     def _read_under_twistd(self, words: Sequence[str]) -> None:
