@@ -41,9 +41,11 @@ CADDYFILE = """{{
 def bot_program(address, token):
     """Return README's bot, changed to print what it gets, and to answer with another text in each run."""
     [code] = re.findall(r"^```python\n(.*?)^```", README.read_text(), re.MULTILINE | re.DOTALL)
-    code = code.replace("https://board.example.org", address).replace('"12:00"', "str(os.getpid())")
+    code = code.replace('"http://127.0.0.1:5559"', f"{address!r}, token={token!r}").replace(
+        '"12:00"', "str(os.getpid())"
+    )
     code = code.replace("getpid()))\n", "getpid()))\n            print(post.message, flush=True)\n")
-    return "import os\n" + code.replace("bib_…", token)
+    return "import os\n" + code
 
 
 class Site:
