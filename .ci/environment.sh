@@ -10,7 +10,7 @@ can_install() { [ "$(id -u)" = 0 ] && command -v apt-get > /dev/null; }
 install_programs() { ! can_install || .ci/install-programs "$@"; }
 export GECKODRIVER_PREFIX=$scratch/geckodriver
 PATH=$PATH:$GECKODRIVER_PREFIX/bin
-# The linters need npm before the other programs are ready.
+# npm and Python's venv are needed before the other programs are ready.
 if wants lint quick slow; then install_programs lint; fi
 begin programs install_programs $selected
 root=$PWD
@@ -29,14 +29,41 @@ start_line=$(readme_line 'twistd -n bulletin-board')
 test_line=$(readme_line 'tests.quick')
 slow_line=$(readme_line 'tests.slow')
 
+case ${VERSIONS:-pinned} in
+    pinned) constraints=$scratch/clone/constraints.txt ;;
+    newest) constraints='' ;;
+    lowest)
+        constraints=$scratch/lowest.txt
+        git show HEAD:setup.cfg \
+            | sed -nE '/^(install_requires|s3) =/,/^[^ ]/ s/^ +([A-Za-z0-9_-]+) >= ([0-9.]+).*/\1==\2/p' > "$constraints"
+        ;;
+    *) echo "$usage" >&2 && exit 2 ;;
+esac
+
+# Makes python3 run this interpreter. Through a link, a virtual environment would not find its library.
+use_python() {
+    local folder
+    folder=$(mktemp -d -p "$scratch")
+    printf '#!/bin/sh\nexec "%s" "$@"\n' "$1" > "$folder/python3"
+    chmod +x "$folder/python3"
+    PATH=$folder:$PATH
+}
+
+# The manual sends schools to Debian 12, whose Python 3.11.2 has bugs that later builds lack.
+tests_python() {
+    local python=python3
+    if grep -qsx VERSION_CODENAME=bookworm /etc/os-release && /usr/bin/python3 -c 'import ensurepip' 2> /dev/null; then
+        python=/usr/bin/python3
+    fi
+    command -v "${PYTHON:-$python}"
+}
+tests_python > /dev/null || { echo "There is no program ${PYTHON:-python3}." >&2 && exit 2; }
+
 python_version=$(python3 -c 'import sysconfig; print(sysconfig.get_python_version())')
 # A Python without profile-guided optimization, such as pyenv builds by default, takes half as long again.
 if ! python3 -m sysconfig | grep -F -- --enable-optimizations > /dev/null && command -v micromamba > /dev/null \
     && micromamba create -qy -p "$scratch/python" -c conda-forge "python=$python_version"; then
-    mkdir "$scratch/bin"
-    printf '#!/bin/sh\nexec "%s" "$@"\n' "$scratch/python/bin/python3" > "$scratch/bin/python3"
-    chmod +x "$scratch/bin/python3"
-    PATH=$scratch/bin:$PATH
+    use_python "$scratch/python/bin/python3"
 fi
 
 # What this script can't provide. tests/support/optional.py has the names.

@@ -25,7 +25,7 @@ jobs:
         stage: [start, lint, simulation, quick, slow, tls, bare, fuzz]
         python: ["3.11"]  # the oldest that setup.cfg allows
         include:
-          - {stage: quick, python: "3", unpinned: "yes"}  # the tag 3 is the newest release
+          - {stage: quick, python: "3", versions: newest, interpreter: python3}  # the tag 3 is the newest release
     # .ci/run installs Debian's packages. The fault tests create network namespaces, and orphan processes.
     container:
       image: python:${{ matrix.python }}${{ matrix.python != '3' && '-bookworm' || '' }}
@@ -42,7 +42,8 @@ jobs:
         run: git config --global --add safe.directory '*'
       - run: .ci/run ${{ matrix.stage }}
         env:
-          UNPINNED: ${{ matrix.unpinned }}
+          VERSIONS: ${{ matrix.versions }}
+          PYTHON: ${{ matrix.interpreter }}
 
   # On the runner itself, because the tests use the ports that the containers publish.
   containers:
