@@ -1,1 +1,7 @@
-"""What an operator sees of a command that fails, and what a recovery may drop."""
+"""What an operator sees of a command that fails, and what a recovery may drop.
+
+::
+
+    command_names    describes a command without its texts
+    dropping         the rows and commands that may be dropped, and the audit entries for that
+"""
