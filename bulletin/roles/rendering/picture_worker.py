@@ -10,9 +10,12 @@ import sys
 from base64 import b64encode
 from typing import Final
 
+if sys.version_info >= (3, 15):  # Pillow would put off imports until `restrict` has forbidden them
+    sys.set_lazy_imports_filter(lambda *_: False)
+
 from PIL import Image, TiffImagePlugin, WebPImagePlugin  # noqa: F401 - Exif is in TIFF's format
 
-from bulletin.roles.rendering.pictures import make_preview
+from bulletin.roles.rendering.pictures import check_pillow, make_preview
 
 CPU_SECONDS_MAX: Final = 3.0
 MEMORY_BYTES_MAX: Final = 256 * 1024 * 1024
@@ -31,6 +34,7 @@ def main() -> None:
         sys.exit("Pillow was built without WebP. Reinstall it, or use --no-previews.")
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C reaches the whole process group
     restrict()
+    check_pillow()  # below, a broken installation would look like damaged pictures
     for line in sys.stdin.buffer:
         width, height, length = map(int, line.split())
         original = sys.stdin.buffer.read(length)

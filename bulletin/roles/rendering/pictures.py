@@ -64,6 +64,14 @@ def make_preview(original: bytes, box: tuple[int, int]) -> bytes:
     return output.getvalue() if output.tell() <= len(original) * 3 // 4 else b""
 
 
+def check_pillow() -> None:
+    """Scale a valid picture of each format. Any exception means that previews don't work at all."""
+    for kind in ("JPEG", "PNG"):
+        sample = BytesIO()
+        Image.new("RGB", (16, 16)).save(sample, kind)
+        make_preview(sample.getvalue(), (8, 8))
+
+
 def _orientation(image: Image.Image) -> int:
     """Read the orientation as browsers do. ``getexif`` would also obey XMP, and decode a PNG of any size."""
     exif = Image.Exif()

@@ -13,6 +13,7 @@ from typing import Any, Final
 from twisted.internet.defer import Deferred
 from twisted.internet.error import ProcessExitedAlready
 from twisted.internet.protocol import ProcessProtocol
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 COMMAND: Final = sys.executable, "-P", "-m", "bulletin.roles.rendering.worker"
@@ -26,7 +27,12 @@ IDLE_SECONDS: Final = 600.0
 PIPE_BYTES: Final = 1024 * 1024
 """One turn of the reactor fills the pipe once. With the default 64 KiB, a large picture needs 256 turns."""
 
+FAILURES_TO_REPORT: Final = 2
+"""A worker counts as failing after this many failed jobs in a row."""
+
 _NO_RESULT: Final = b"null"
+
+_log = Logger()
 
 
 class WorkerFailed(Exception):
@@ -40,6 +46,7 @@ class _Child(ProcessProtocol):
 
     def __init__(self, reactor: Any, command: Sequence[str]) -> None:
         self.is_alive = True
+        self.has_crashed = False
         self._output = self._errors = b""
         self._reply: Deferred[bytes] | None = None
         # The role's environment may hold secrets.
@@ -79,10 +86,9 @@ class _Child(ProcessProtocol):
         self.kill()
         if self._reply is None:
             return
-        if getattr(reason.value, "signal", None) in (
-            signal.SIGPROF,
-            signal.SIGSEGV,
-        ):  # CPU time, or the stack
+        number = getattr(reason.value, "signal", None)
+        self.has_crashed = number == signal.SIGSEGV  # usually an input that overflows the stack
+        if self.has_crashed or number == signal.SIGPROF:  # the limit of CPU time
             self._reply.callback(_NO_RESULT)
         else:
             self._reply.errback(WorkerFailed(self._errors.decode(errors="replace") or str(reason.value)))
@@ -97,18 +103,35 @@ class _Worker:
     def __init__(self, reactor: Callable[[], Any]) -> None:
         self._reactor: Final = reactor
         self._child: _Child | None = None
+        self._failures = 0
+
+    @property
+    def is_failing(self) -> bool:
+        return self._failures >= FAILURES_TO_REPORT
 
     def stop(self) -> None:
         if self._child is not None:
             self._child.kill()
 
-    def _ask(self, command: Sequence[str], job: bytes) -> Deferred[bytes]:
+    async def _ask(self, command: Sequence[str], job: bytes) -> bytes:
+        try:
+            child = self._running_child(command)
+            reply = await child.ask(job)
+        except WorkerFailed:  # the caller logs it
+            self._failures += 1
+            raise
+        self._failures = self._failures + 1 if child.has_crashed else 0
+        if self._failures == FAILURES_TO_REPORT:
+            _log.error("The worker {name} keeps crashing with a segmentation fault", name=command[-1])
+        return reply
+
+    def _running_child(self, command: Sequence[str]) -> _Child:
         if self._child is None or not self._child.is_alive:
             try:
                 self._child = _Child(self._reactor(), command)
             except OSError as error:
                 raise WorkerFailed(str(error)) from error
-        return self._child.ask(job)
+        return self._child
 
 
 class WorkerProcess(_Worker):

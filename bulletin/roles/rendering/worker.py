@@ -4,6 +4,8 @@ import json
 import resource
 import signal
 import sys
+from functools import cache
+from importlib.util import find_spec
 from typing import Final
 
 from bulletin.roles.rendering.problems import FormulaError
@@ -21,11 +23,20 @@ def _render_formula(source: str) -> object:
     return render_formula(source)
 
 
+@cache
+def _check_formulas() -> None:
+    """Render a valid formula. Any exception ends the worker, so that the web role reports it."""
+    if find_spec("math_core") is not None:
+        _render_formula("$x^2$")
+
+
 def render(language: str, source: str) -> str:
     """Return the JSON for code, or for a formula if there is no language.
 
     It is an object that names a formula's problem, or ``null`` after any other failure.
     """
+    if not language:
+        _check_formulas()
     try:
         result = highlight(language, source) if language else _render_formula(source)
     except FormulaError as error:

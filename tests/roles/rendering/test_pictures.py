@@ -82,3 +82,21 @@ class PictureTests(TestCase):
         for job in (b"bytes(300_000_000)[:1]", b"open(worker.__file__, 'rb').read()", b"sum(range(10**12))"):
             self.assertEqual(await self.worker.scale([job], (1, 1)), b"", job)
         self.assertEqual(await self.worker.scale([b"b'a'"], (1, 1)), b"a")
+
+    async def test_broken_library_is_a_failure_of_the_worker_and_not_of_the_picture(self):
+        original, command = picture((400, 200)), process.PICTURE_COMMAND
+        program = "del worker.Image.Image.resize; worker.main()"
+        self.patch(process, "PICTURE_COMMAND", (sys.executable, "-c", IMPORT + program))
+        for is_failing in (False, True):
+            with self.assertRaisesRegex(process.WorkerFailed, "resize"):
+                await self.preview(original)
+            self.assertEqual(self.worker.is_failing, is_failing)
+        self.patch(process, "PICTURE_COMMAND", command)
+        self.assertIsNotNone(await self.preview(original))
+        self.assertFalse(self.worker.is_failing)
+
+    async def test_worker_that_always_crashes_counts_as_failing(self):
+        self.patch(process, "PICTURE_COMMAND", (sys.executable, "-c", "import os; os.kill(os.getpid(), 11)"))
+        for is_failing in (False, True):
+            self.assertIsNone(await self.preview(b"any"))
+            self.assertEqual(self.worker.is_failing, is_failing)
