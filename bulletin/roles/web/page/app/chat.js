@@ -31,6 +31,7 @@ import { Search } from '../features/inbox/search.js';
 import { openCard } from '../features/person/person-card.js';
 import { createPoll } from '../features/polls/create.js';
 import { QuestionPrompt } from '../features/questions/prompt.js';
+import { nextUnread } from '../features/sidebar/next-unread.js';
 import { say as sayOfCatchUp } from '../features/sidebar/sentences.js';
 import { Sidebar } from '../features/sidebar/sidebar.js';
 import { ThreadButtons } from '../features/threads/buttons.js';
@@ -213,9 +214,10 @@ export class Chat {
     const isK = /^[ -~]$/.test(key) ? key.toLowerCase() === 'k' : event.code === 'KeyK' && !event.altKey; // by position, if the layout isn't Latin; AltGr types a letter
     if (event.defaultPrevented || document.querySelector('dialog[open]:not(.beside)')) return;
     if ((event.ctrlKey || event.metaKey) && isK) this.sidebar.search();
-    else if (steps > 0 && event.shiftKey && this.threads.queue.list) this.threads.queue.openNext();
-    else if (steps > 0 && event.shiftKey && this.home.isOpen) this.home.openOldestQuestion();
-    else if (steps) {
+    else if (steps && event.shiftKey) {
+      const hasQuestion = steps > 0 && (this.home.isOpen ? this.home.openOldestQuestion() : this.threads.queue.openNext());
+      if (!hasQuestion) this.go(nextUnread(this.board, this.sidebar.names(), this.conversation?.name, steps));
+    } else if (steps) {
       const names = [HOME, ...this.sidebar.names()];
       const next = names[Math.max(0, names.indexOf(this.conversation?.name)) + steps];
       if (next) this.go(next);
@@ -435,6 +437,7 @@ export class Chat {
       this.conversation.moved(); // a dialog or the sidebar may have closed on the way here
       return;
     }
+    const returnsFrom = same && !chain && post === this.conversation.chain?.seq ? post : undefined;
     this.#close();
     this.problem = '';
     const isOverview = isThreaded && !chain;
@@ -467,8 +470,10 @@ export class Chat {
         standIns: () => this.home.state.standIns(name, chain ?? post),
         root: this.threads.rootAt(chain),
         isThreaded,
+        returnsFrom,
       });
       this.conversation = conversation;
+      if (returnsFrom && conversation.foldsReplies) this.#dropPostAddress(); // a reply's address would reopen its thread
       this.#showWhoWrites(); // a hidden field takes no focus
       this.composer.open(name, chain);
       showHeading(board, conversation, this.composer);

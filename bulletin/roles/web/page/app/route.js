@@ -3,7 +3,7 @@
 
 import { HOME, address } from '../basics/address.js';
 import { local } from '../basics/storage.js';
-import { hasClasses } from '../model/names/teachers.js';
+import { hasClasses, isTeam } from '../model/names/teachers.js';
 import { resolveAddress } from '../state/address.js';
 
 /** @typedef {import('../state/store.js').Store} Store */
@@ -14,7 +14,8 @@ const startKey = (/** @type {Store} */ board) => `last/${board.user}`;
 const mayExist = (board, name) => Boolean(name && name !== HOME && (!board.ready || board.mayExist(name)));
 
 /** @param {Store} board A school's head may be in no class, but only Home shows her what needs attention. */
-const needsHome = (board) => board.isInSpace || (hasClasses() && Boolean(board.settings.administrador));
+const needsHome = (board) =>
+  board.isInSpace || isTeam() || (hasClasses() && Boolean(board.settings.administrador));
 
 /** @param {Store} board Before the board has answered, the last visit tells. */
 const startsAtHome = (board) => (board.ready ? needsHome(board) : local.get(startKey(board)) === HOME);
@@ -30,7 +31,8 @@ export function rememberStart(board, name) {
 }
 
 /**
- * Members of a space and a school's administrators begin at Home. Others return to their last conversation.
+ * Members of a space or a team, and a school's administrators, begin at Home.
+ * Others return to their last conversation.
  * On their first visit, they get unread announcements, or else the first channel with posts.
  * @param {Store} board
  */

@@ -15,23 +15,44 @@ export const writtenAt = (post) => (post.imported ? post.timestamp : (post.hora_
 /** Whether unread posts may precede `first`, the first loaded post. Private ones have gaps in their numbers, so that is a guess. */
 export const followsNews = (first, readTo, me) => (first.type === 'user' ? isNew(first, readTo, me) : first.seq > readTo + 1);
 
-/** Splits posts into lists: one for all deleted posts in a row, and one for each other post, or deleted one that standsAlone(post). */
-function runs(posts, standsAlone = () => false) {
+/** Splits posts into lists. Those in a row with the same kindOf(post) share one, unless it is falsy. */
+function runs(posts, kindOf) {
   const result = [];
-  let isOpen = false;
+  let before;
   for (const post of posts) {
-    const joins = Boolean(post.deleted) && !standsAlone(post);
-    if (joins && isOpen) result.at(-1).push(post);
+    const kind = kindOf(post);
+    if (kind && kind === before) result.at(-1).push(post);
     else result.push([post]);
-    isOpen = joins;
+    before = kind;
   }
   return result;
 }
+
+/**
+ * Returns a line for each thread in a run of replies: {root, replies, through}. A reader who has seen a line
+ * and those above it has passed the post with the key `through`. Imported replies don't store their root.
+ */
+function threadLines(run) {
+  const [lines, roots] = [new Map(), new Map()];
+  let last;
+  for (const post of run) {
+    const root = post.thread ?? roots.get(post.responde) ?? post.responde;
+    roots.set(post.seq, root);
+    if (!post.deleted && !lines.has(root)) lines.set(root, (last = { root, replies: [] }));
+    if (!post.deleted) lines.get(root).replies.push(post);
+    if (last) last.through = `post ${post.seq}`;
+  }
+  return [...lines.values()];
+}
+
+const dayOf = (time) => new Date(time * 1000).toDateString();
 
 export class Posts {
   items = [];
   atStart = false; // nothing older exists
   atEnd = false; // nothing newer exists, as far as we know
+  /** @type {(post: Post) => boolean} Whether a reply is folded into its thread's line. */
+  staysInThread = () => false;
 
   get first() {
     return this.items.length ? place(this.items[0]) : 0;
@@ -120,8 +141,8 @@ export class Posts {
     this.items = [...kept, ...messages.filter(within)].sort((a, b) => place(a) - place(b));
   }
 
-  /** Deleted posts in a row count as one. Else they could leave the screen empty, and pages would be loaded and dropped for ever. */
-  #lines = () => runs(this.items);
+  /** Deleted posts and folded replies in a row count as one. Else they could leave the screen empty, and pages would be loaded and dropped for ever. */
+  #lines = () => runs(this.items, (post) => post.deleted || this.staysInThread(post));
 
   #dropOldest() {
     if (this.items.length <= MOST || this.#lines().length <= MOST) return;
@@ -142,21 +163,24 @@ const GROUP = 5 * 60; // seconds between posts of a person that are shown togeth
  * What to show, from top to bottom: {key, kind, …}. `kind` is beginning, day, new, post or waiting.
  * `readTo` is the number up to which the person had read (null: no line). `waiting` are entries of the outbox.
  * Deleted posts in a row share the row of the last one, whose `collapsed` has their keys. One that hasReplies(post) keeps its own.
+ * Folded replies in a row share one for each thread, which also has `thread`: see `threadLines`.
+ * Such a row keeps a key that it has in `before`, the previous rows. Else older replies would make the reader lose their place.
  */
-export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => false }) {
+export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => false, before = [] }) {
+  const shown = new Set(before.map(({ key }) => key));
   const result = [];
   let previous = null;
   let line = false;
   const days = new Set();
   const add = (kind, key, author, time, rest) => {
-    const day = new Date(time * 1000).toDateString();
+    const day = dayOf(time);
     const sameDay = day === previous?.day;
     if (!sameDay) {
       // The times of imported posts can step back, so a day may begin twice.
       result.push({ kind: 'day', key: days.has(day) ? `day ${day} ${key}` : `day ${day}`, time });
       days.add(day);
     }
-    const begins = !line && kind === 'post' && isNew(rest.post, readTo, me);
+    const begins = !line && kind === 'post' && (rest.thread?.replies ?? [rest.post]).some((post) => isNew(post, readTo, me));
     if (begins) result.push({ kind: 'new', key: 'new' });
     line ||= begins;
     const isReply = Boolean(rest.post?.responde ?? rest.entry?.reply);
@@ -167,8 +191,20 @@ export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => f
   };
   if (posts.atStart && !isChain) result.push({ kind: 'beginning', key: 'beginning' });
   const standsAlone = (post) => hasReplies(post) || (isChain && !post.responde);
-  for (const run of runs(posts.items.filter((post) => !post.em_massa || standsAlone(post)), standsAlone)) {
+  // A run of replies ends where a day or the unread posts begin.
+  const kindOf = (post) => (posts.staysInThread(post)
+    ? `${dayOf(writtenAt(post))} ${post.seq > readTo}`
+    : post.deleted && !standsAlone(post));
+  for (const run of runs(posts.items.filter((post) => !post.em_massa || standsAlone(post)), kindOf)) {
     const post = run.at(-1);
+    if (posts.staysInThread(post)) {
+      for (const thread of threadLines(run)) {
+        const collapsed = thread.replies.map(({ seq }) => `post ${seq}`);
+        const key = collapsed.find((each) => shown.has(each)) ?? collapsed[0];
+        add('post', key, '', writtenAt(thread.replies[0]), { post: thread.replies[0], thread, collapsed });
+      }
+      continue;
+    }
     add('post', `post ${place(post)}`, post.src ?? post.user, writtenAt(post), { post });
     if (run.length === 1) continue;
     result.at(-1).collapsed = run.map((each) => `post ${place(each)}`);

@@ -3,6 +3,7 @@
 
 import { formulaAround } from './formatting/formulas.js';
 import { blocks } from './formatting/markup.js';
+import { isTeam } from './names/teachers.js';
 
 /**
  * @typedef {Pick<Replies.ThreadSummary, 'replies' | 'last' | 'answered'> & Partial<Replies.ThreadSummary>}
@@ -44,6 +45,7 @@ export function questionBlocks(text) {
  */
 export function stateOf({ post, answered, waiting_since: waitingSince }) {
   if (post.resolved) return 'resolved';
+  if (isTeam()) return 'open'; // among colleagues, nobody waits for the staff
   if (waitingSince) return 'unanswered';
   return answered ? 'answered' : 'open';
 }
@@ -53,7 +55,7 @@ export function stateOf({ post, answered, waiting_since: waitingSince }) {
  * @param {Post} question
  */
 export const acceptanceOf = ({ accepted_by: role }) =>
-  (role === 'staff' ? 'confirmedByStaff' : role === 'asker' ? 'acceptedByAsker' : 'acceptedAnswer');
+  (!role || isTeam() ? 'acceptedAnswer' : role === 'staff' ? 'confirmedByStaff' : 'acceptedByAsker');
 
 /** @type {(post: Post, wroteAsStaff: StaffTest) => boolean} Only a member's question can wait. */
 export const isByMember = (post, wroteAsStaff) => !(post.bot || post.imported || wroteAsStaff(post));

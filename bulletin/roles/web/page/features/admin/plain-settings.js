@@ -16,6 +16,7 @@ export function plainSettings(admin) {
   const rateLimit = rateLimitChoice();
   const quotas = quotaFields(admin);
   const bots = element('input', { type: 'checkbox', id: 'reserve-bots' });
+  const pins = element('input', { type: 'checkbox', id: 'members-pin' });
   const days = element('input',
     { type: 'number', id: 'evidence-days', min: 0, max: EVIDENCE_DAYS_MAX, placeholder: say('notKept') });
   const url = element('input',
@@ -24,6 +25,7 @@ export function plainSettings(admin) {
   const values = () => ({
     limite_ritmo: rateLimit.box.checked,
     robos_reservados: bots.checked,
+    fixar_e_chamar: pins.checked,
     provas_dias: Number(days.value),
     privacidade: withScheme(url.value.trim()),
   });
@@ -32,6 +34,7 @@ export function plainSettings(admin) {
     fields: [
       rateLimit.label,
       element('label', { className: 'tick' }, bots, element('span', {}, say('robos_reservados'))),
+      element('label', { className: 'tick' }, pins, element('span', {}, say('fixar_e_chamar'))),
       labelled(say('evidenceDays'), days),
       labelled(say('privacyUrl'), url),
       ...quotas.fields,
@@ -40,6 +43,7 @@ export function plainSettings(admin) {
     fill(settings) {
       rateLimit.box.checked = Boolean(settings.limite_ritmo);
       bots.checked = Boolean(settings.robos_reservados);
+      pins.checked = Boolean(settings.fixar_e_chamar);
       days.value = settings.provas_dias || '';
       url.value = settings.privacidade ?? '';
       stored = values();

@@ -74,6 +74,9 @@ export class Topic {
       if (permissions() !== before) this.load();
       else if (this.listsAll && settings.total_membros) this.loadSoon();
     }
+    const allowedAll = this.allowsAll;
+    this.allowsAll = Boolean(this.board.settings.fixar_e_chamar);
+    if (event === 'board' && this.allowsAll !== allowedAll) this.loadSoon();
     if (event === 'edit') this.pins.revised(post);
     if (event === 'loading') this.isOlderThanLoad = Boolean(this.channel);
     if (event === 'account' || (event === 'loaded' && this.isOlderThanLoad)) this.load();

@@ -3,6 +3,8 @@
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
 import { PAGE_POSTS_MAX as REREAD } from '../../basics/limits.js';
+import { navigate, replacePlace } from '../../basics/navigation.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
 import { placeKey, placeOf } from '../../model/places.js';
 import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
@@ -23,16 +25,19 @@ export class Conversation {
    * isReadOnly() says whether the contact rule forbids writing here.
    * `root`: that chain's first post, if it is known.
    * standIns() returns posts to show offline, if the conversation's copy lacks them.
-   * `isThreaded`: the channel is, so the chain has a read position of its own.
+   * `isThreaded`: the channel is. `returnsFrom`: the post whose thread the reader has just left.
    */
   constructor(name, { board, log, sender, changed, actions, react, vote, pins, missing, chain, root,
-    isThreaded = false, isReadOnly = () => false, standIns = () => [] }) {
+    isThreaded = false, returnsFrom, isReadOnly = () => false, standIns = () => [] }) {
     this.standIns = standIns;
     this.linked = null; // the number of the post at which it was started
     this.isReadOnly = isReadOnly;
     Object.assign(this, { name, board, log, sender, changed, actions, react, vote, pins, missing, isThreaded });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
+    this.posts.staysInThread = (post) => this.#staysInThread(post);
+    this.inSight = new Set(); // the replies that were unread and for the reader during this visit
+    this.returnsFrom = returnsFrom;
     this.chain = chain ? new Chain(name.slice(1), chain, root) : null;
     const hooks = { wanted: () => this.open, changed: () => this.#drawSoon(), head: () => board.channels.get(name.slice(1)) };
     this.counts = name[0] === '#' && !chain ? new ReplyCounts(name.slice(1), this.posts, hooks) : null;
@@ -61,6 +66,26 @@ export class Conversation {
     return withChanges(root, this.sender.outbox.changes(), this.board.user);
   }
 
+  /** Whether this is a team's channel, which shows a line for each thread in place of its replies. */
+  get foldsReplies() {
+    return isTeam() && !this.chain && this.name[0] === '#' && !this.board.isGroup(this.name);
+  }
+
+  #staysInThread({ seq, responde, mencoes, todos }) {
+    return Boolean(responde) && this.foldsReplies && !(todos || mencoes?.includes(this.board.user) || this.inSight.has(seq));
+  }
+
+  #address = (post, chain) => postAddress({ name: this.name, post, chain }, (each) => this.board.exists(each));
+
+  /** Opens the thread of a reply that was looked for, if replies are folded here. Returns whether it does. */
+  #opensThread(posts, number) {
+    const isReturning = number === this.returnsFrom;
+    this.returnsFrom = undefined;
+    if (isReturning || !this.foldsReplies || !posts.some((post) => post.seq === number && post.responde)) return false;
+    (location.hash === this.#address(number) ? replacePlace : navigate)(this.#address(number, true));
+    return true;
+  }
+
   #read(range) {
     const name = this.name.slice(1);
     const where = this.name[0] === '#' ? { channel: name, quotes: true } : { user: this.board.user, with: name };
@@ -70,7 +95,7 @@ export class Conversation {
   /** Whether this is somebody else's thread that the user has never read, loaded from its first post. */
   #isUnopenedThread() {
     const { board, chain, posts: { items: [top] } } = this;
-    return Boolean(chain) && top?.seq === chain.first && !board.isOwn(top) && !board.unread.positions.seq(placeKey(this.name, chain.first));
+    return this.isThreaded && Boolean(chain) && top?.seq === chain.first && !board.isOwn(top) && !board.unread.positions.seq(placeKey(this.name, chain.first));
   }
 
   /** One request after the other, so that the posts stay without gaps. range() may be null: nothing to do any more. */
@@ -111,6 +136,7 @@ export class Conversation {
 
   /** Shows the post with this number. */
   look(number) {
+    if (this.#opensThread(this.posts.items, number)) return;
     const sought = { isLoading: !this.posts.items.some((post) => place(post) === number) };
     this.sought = sought;
     this.reading.isInOrder = this.reading.wasAway = false;
@@ -128,8 +154,9 @@ export class Conversation {
     this.show(); // what is waiting to be sent, even without a connection
     if (this.board.isOffline) this.showCopy();
     else setTimeout(() => this.showCopy(), SLOW);
-    if (!this.reading.hasPosition) return this.#open({ limit: PAGE });
     if (this.chain && !this.chain.root) await insist(() => this.chain.loadRoot(), () => this.open);
+    // A thread's line in a team's channel names the first of its replies.
+    if (this.starts === 1 && isTeam() && this.chain?.root && this.chain.seq !== this.chain.root.seq) number ??= this.chain.seq;
     if (number) return this.#open({ since: number - 1, limit: PAGE }, null, number);
     this.guessedStart = this.board.isLoaded ? undefined : this.reading.position;
     return this.#open({ limit: PAGE }, this.reading.position);
@@ -149,6 +176,7 @@ export class Conversation {
         if (!this.posts.items.length) this.#open({ limit: PAGE }).catch(ignoreRefusal);
         return;
       }
+      if (number && this.open && this.#opensThread(page.messages, number)) return;
       const earlier = readTo !== null && !('since' in range) && this.#earlierNews(page, readTo);
       if (earlier) {
         this.#open(earlier, readTo).catch(ignoreRefusal);
@@ -215,6 +243,7 @@ export class Conversation {
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
     if (event === 'loaded' && this.posts.items.length) this.#drawSoon(); // asks for the quoted posts
     if (event === 'settings' && this.posts.items.length) this.#drawSoon(); // a block folds posts
+    if (change.news && this.foldsReplies) this.#drawSoon(); // a recount may bring a reply into sight
     if (post?.responde) this.counts?.follow(post, event === 'edit');
     if (change.channel === channel && change.importado_ate > this.posts.last) this.catchUp(true);
   }
@@ -408,6 +437,8 @@ export class Conversation {
     const archived = this.archived || this.isReadOnly(); // either disables reactions and votes
     const { user: me, people } = board;
     this.counts?.update();
+    // The read position never passes an unseen post for the reader, so none may be folded.
+    if (this.foldsReplies) for (const seq of board.unread.mentions(name).keys()) this.inSight.add(seq);
     const isCurrent = this.open && board.isLoaded && board.exists(name) && !this.loading && !this.isOutdated;
     const isAside = this.isAtLink && !this.posts.atEnd; // an old post must not replace the recent ones
     if (isCurrent && !isAside && this.posts.items.length) {
@@ -422,14 +453,19 @@ export class Conversation {
       look: (number) => this.look(number),
       isPinned: (post) => this.pins.has(post),
       repliesTo: (post) => this.counts?.of(post),
-      chainAddress: (post) => postAddress({ name, post: post.seq, chain: true }, (each) => board.exists(each)),
+      chainAddress: (post) => this.#address(post.seq, true),
+      known: (number) => this.posts.items.find(({ seq }) => seq === number) ?? this.others.get(number),
       chainRoot: this.chain?.root?.seq,
       question: this.question,
       isByStaff: board.isByStaff,
       hasAskedAnonymously: board.hasAskedAnonymously,
     };
     const [readTo, isChain] = [this.reading.line, Boolean(this.chain)];
-    const all = rows(this.posts, { me, readTo, waiting, isChain, hasReplies: context.repliesTo });
-    this.log.show(all, context);
+    const all = rows(this.posts, { me, readTo, waiting, isChain, hasReplies: context.repliesTo, before: this.rows });
+    this.rows = all;
+    // A line with all replies, right below their first post, replaces that post's link to them.
+    const linked = new Set(all.flatMap(({ thread }, index) =>
+      (thread && all[index - 1].post?.seq === thread.root && thread.replies.length === this.counts.of(all[index - 1].post) ? thread.root : [])));
+    this.log.show(all, { ...context, repliesTo: (post) => !linked.has(post.seq) && context.repliesTo(post) });
   }
 }

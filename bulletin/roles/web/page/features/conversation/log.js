@@ -5,7 +5,7 @@ import { arrange, element, icon } from '../../basics/dom.js';
 import { dateFormatter, language, wanted } from '../../basics/locale.js';
 import { onThisPage } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
-import { beginning, hue } from '../../basics/text.js';
+import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { isFolded, say as sayOfFolding, unfold } from '../../model/folding.js';
 import { linkChannels } from '../../model/formatting/channel-links.js';
@@ -15,6 +15,7 @@ import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
 import { displayName, hasName } from '../../model/names/directory.js';
+import { hueOf } from '../../model/names/hues.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
 import { acceptanceOf, questionBlocks } from '../../model/questions.js';
@@ -36,6 +37,7 @@ import { pollOf } from '../polls/view.js';
 import { Actions } from './actions.js';
 import { startPostKeys } from './post-keys.js';
 import { labelChip } from './reaction-names.js';
+import { showThreadLine } from './thread-line.js';
 import { showUploadState } from './upload-state.js';
 
 const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
@@ -162,7 +164,8 @@ export class Log {
   /** The key of the last post that is on the screen. */
   lastSeen() {
     const end = this.height() + 8;
-    return this.#posts().filter((child) => this.#top(child) + Math.min(child.offsetHeight, 80) <= end).at(-1)?.dataset.key;
+    const last = this.#posts().filter((child) => this.#top(child) + Math.min(child.offsetHeight, 80) <= end).at(-1);
+    return last?.through ?? last?.dataset.key;
   }
 
   /** The keys of the posts on the screen. `needsBeginning` omits one of which only the end shows. */
@@ -190,6 +193,11 @@ function update(child, row, context) {
   if (!('first' in row)) return;
   child.collapsed = row.collapsed;
   child.classList.toggle('collapsed', Boolean(row.collapsed));
+  child.through = row.thread?.through;
+  if (row.thread) {
+    showThreadLine(child, row.thread, context);
+    return namePost(child);
+  }
   if (row.collapsed) return showCollapsed(child, row.collapsed.length);
   const { post } = row;
   if (isFolded(post)) return showFolded(child, row, context);
@@ -207,9 +215,10 @@ function update(child, row, context) {
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
   const version = JSON.stringify([post?.isStandIn, post?.isCut, new Date(row.time * 1000).getTimezoneOffset(),
-    post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted, isFolded(answered), isByTeacher(answered)], marks, names, channels]);
+    post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted, isFolded(answered), isByTeacher(answered)], marks, names, channels, hueOf(row.author)]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
+  child.style.setProperty('--hue', hueOf(row.author));
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
   if (child.wasStandIn) child.querySelector('.files')?.remove(); // an excerpt may lack some files
   child.wasStandIn = post?.isStandIn;
@@ -271,7 +280,6 @@ function create(row) {
   if (row.kind === 'new') return element('div', { className: 'new', role: 'separator', 'aria-label': say('newPosts') }, say('newPosts'));
   if (row.kind === 'beginning') return element('p', { className: 'beginning muted', dir: 'auto' });
   const post = element('article', { className: `post ${row.kind}`, tabIndex: -1 }); // a tap selects it, and shows the buttons
-  post.style.setProperty('--hue', hue(row.author));
   return post;
 }
 
@@ -319,7 +327,7 @@ function quote(number, { answered, look, me }) {
   const words = !post ? '…' : post.deleted ? say('deleted') : renderedExcerpt(post, EXCERPT);
   const result = element('button', { type: 'button', className: 'plain quote', onclick: () => look(number) },
     ...shieldOf(post), ...(author ? [element('b', {}, element('bdi', {}, displayName(author))), ' '] : []), element('span', { dir: 'auto' }, words));
-  result.style.setProperty('--hue', hue(author));
+  result.style.setProperty('--hue', hueOf(author));
   result.classList.toggle('mine', author === me);
   return result;
 }

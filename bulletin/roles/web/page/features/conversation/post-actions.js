@@ -8,8 +8,9 @@ import { publicUrl } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
 import { splitMention } from '../../model/formatting/mention.js';
-import { hasClasses } from '../../model/names/teachers.js';
+import { hasClasses, isTeam } from '../../model/names/teachers.js';
 import { targetOf, withChanges } from '../../model/pending.js';
+import { rootOf } from '../../model/places.js';
 import { place, writtenAt } from '../../model/posts.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
@@ -70,7 +71,7 @@ export class PostActions {
         !board.hasAskedAnonymously(post) && // a reaction has the user's name
         (inChannel || post.dst === board.user) &&
         ((/** @type {HTMLElement} */ anchor) => chooseEmoji(anchor, react)),
-      reply: writes && (() => this.composer.answer(post)),
+      reply: writes && (() => this.#reply(post, conversation)),
       ...(writes && this.#acceptance(post, conversation)),
       reveal: post.anonymous && moderates && (() => askToReveal(board, post)),
       showChain: inChannel && post.responde && !chain && (() => navigate(link(true))),
@@ -105,6 +106,15 @@ export class PostActions {
     return { ...actions, moreActions };
   }
 
+  /** @type {(post: Post, conversation: Conversation) => void} */
+  #reply = (post, { name, foldsReplies }) => {
+    if (!foldsReplies) return this.composer.answer(post);
+    this.composer.text?.focus(); // a phone opens its keyboard only during the tap
+    addEventListener('hashchange', () => this.composer.answer(post), { once: true });
+    const thread = { name, post: rootOf(post) ?? post.seq, chain: true };
+    navigate(postAddress(thread, (each) => this.board.exists(each)));
+  };
+
   /** @param {Post} post Whether it is a plain announcement, and another space has a channel for those. */
   #mayCopy({ channel = '', enquete: poll, responde: parent }) {
     const { announcements, spaces, archived } = this.board;
@@ -125,9 +135,10 @@ export class PostActions {
     const role = board.hasLevel22 ? (topic.moderates ? 'staff' : 'asker') : undefined;
     const accept = (remove = false) => () => sender.change('accept', asked, { seq, remove }, { role });
     const isAccepted = asked.accepted === seq;
+    const confirms = role === 'staff' && !isTeam();
     return {
-      accept: role !== 'staff' && !isAccepted && accept(),
-      confirmAnswer: role === 'staff' && !(isAccepted && isConfirmed) && accept(),
+      accept: !confirms && !isAccepted && accept(),
+      confirmAnswer: confirms && !(isAccepted && isConfirmed) && accept(),
       unaccept: isAccepted && accept(true),
     };
   }
@@ -149,7 +160,7 @@ export class PostActions {
     if (isPending) return; // the last post has no number yet
     const changes = outbox.changes();
     const own = posts.items
-      .filter(this.board.isOwn)
+      .filter((post) => this.board.isOwn(post) && !posts.staysInThread(post))
       .map((post) => withChanges(post, changes, user));
     const last = own.filter((post) => !post.deleted && post.pending?.operation !== 'delete').at(-1);
     if (last && this.#isMine(last) && !last.enquete) this.#edit(last, conversation);

@@ -43,8 +43,6 @@ export class Reading {
     this.log = log;
     this.chain = chain;
     this.isThreaded = isThreaded;
-    /** A reply chain has no read position, except in a threaded channel. */
-    this.hasPosition = !chain || isThreaded;
     const [held, position] = JSON.parse(session.get(HOLD) ?? '[]');
     if (held === name) this.#held = position;
     else session.remove(HOLD);
@@ -54,8 +52,9 @@ export class Reading {
   get position() {
     const { board: { ready, unread }, chain, name } = this;
     if (!ready && !unread.positions.all.has(name)) return null;
-    const start = chain?.first ?? (ready && name[0] === '#' ? unread.beforeFirst(name) : 0);
-    return Math.max(start, unread.readTo(name, chain?.first));
+    // In a threaded channel, having seen the list doesn't mean having read a thread.
+    const start = ready && name[0] === '#' && !(chain && this.isThreaded) ? unread.beforeFirst(name) : 0;
+    return Math.max(start, chain?.first ?? 0, unread.readTo(name, chain?.first));
   }
 
   /** Whether a mark as unread keeps the conversation from being read. Reading on elsewhere ends that. */
@@ -79,7 +78,7 @@ export class Reading {
   }
 
   noteAbsence() {
-    if (this.wasAway || !this.hasPosition) return;
+    if (this.wasAway) return;
     this.wasAway = true;
     this.isInOrder = false;
     this.line = this.position;
@@ -87,7 +86,7 @@ export class Reading {
 
   /** Whether the user has jumped over unread posts, such as by a link. */
   hasSkipped() {
-    if (this.isInOrder || !this.hasPosition || !this.posts.items.length) return false;
+    if (this.isInOrder || !this.posts.items.length) return false;
     const [top] = this.log.inView(this.#isAnnouncements);
     return this.posts.hasNewsAbove(top, this.position ?? Infinity, this.board.user);
   }
@@ -115,7 +114,7 @@ export class Reading {
     const shown = posts
       .filter((post) => post.seq <= last && !post.isCut && inView.has(`post ${place(post)}`));
     const mayHaveGaps = posts.some((post) => post.isStandIn);
-    if (this.hasPosition && !hasSkipped && !mayHaveGaps) {
+    if (!hasSkipped && !mayHaveGaps) {
       const unseen = [...unread.mentions(name)].filter(
         ([seq, root]) =>
           !dismissesMentions && !shown.some((post) => post.seq === seq) && (!chain || root === chain.first),

@@ -54,7 +54,9 @@ async function savePurpose(user, choice, channel) {
   const needsReview = preview && preview.unsupervised.length > 0;
   if (needsReview) accepted.delete('contato');
   // The purpose is last, so that the board's settings propose the rest again after an interruption.
-  for (const [setting, value] of [...accepted, /** @type {const} */ (['finalidade', purpose])]) {
+  // A team's proposal follows it, because a board whose upgrade is held refuses that one.
+  const chosen = /** @type {const} */ (['finalidade', purpose]);
+  for (const [setting, value] of purpose === 'equipe' ? [chosen, ...accepted] : [...accepted, chosen]) {
     await insist(() => write('set', { user, setting, value, ...(setting === 'anuncios' && { channel }) }));
   }
   if (needsReview) await explainUnsaved(sayPurpose('needsReview'));

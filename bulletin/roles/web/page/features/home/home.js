@@ -3,6 +3,7 @@
 
 import { element, find, icon } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { rootOf } from '../../model/places.js';
 import { keyOf } from '../../state/home/live-rows.js';
 import { itemForKey } from '../../widgets/arrows.js';
@@ -11,6 +12,7 @@ import { CHECK } from '../../widgets/drawings.js';
 import { reason } from '../../widgets/question.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { say as sayOfReports } from '../reports/notice.js';
+import { isUnread } from '../sidebar/next-unread.js';
 import { threadAddress } from '../threads/card.js';
 import { conversationRow, postRow, questionRow, reportsRow } from './rows.js';
 import { Section } from './section.js';
@@ -18,6 +20,7 @@ import { say } from './sentences.js';
 
 const HOUSE = 'M3.5 9 10 3.5 16.5 9v7.5H12V12H8v4.5H3.5z';
 const FEW_ANNOUNCEMENTS = 3; // with more, a phone would not show the oldest waiting question
+const FEW_CHANNELS = 20;
 const TWO_COLUMNS = matchMedia('(min-width: 68rem)');
 
 const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (find(id));
@@ -29,7 +32,7 @@ export class Home {
   #refresh = element('button', { type: 'button', className: 'plain' }, say('refresh'));
   #notice = element('p', { id: 'home-notice', hidden: true }, this.#status, this.#refresh);
   #empty = element('div', { className: 'empty', hidden: true },
-    icon(CHECK), element('h2', {}, say('empty')), element('p', { className: 'muted' }, say('emptyHelp')));
+    icon(CHECK), element('h2'), element('p', { className: 'muted' }));
   #unfold = element('button', { type: 'button', id: 'home-anonymous', className: 'plain' }, say('anonymous'));
   /** Screens get projected, so each visit begins with the user's anonymous questions folded. */
   #showsAnonymous = false;
@@ -52,8 +55,8 @@ export class Home {
     this.state = state;
     this.board = state.store;
     this.sender = sender;
-    const names =
-      /** @type {const} */ (['announcements', 'waiting', 'questions', 'private', 'mine', 'mentions']);
+    const names = /** @type {const} */ (
+      ['announcements', 'waiting', 'questions', 'private', 'mine', 'mentions', 'channels']);
     this.sections = Object.fromEntries(names.map((name) => [name, new Section(name, say(name), this.#draw)]));
     const nodes = names.map((name) => this.sections[name].node);
     this.sections.mine.node.append(this.#unfold);
@@ -63,7 +66,7 @@ export class Home {
       part('reports-open').click();
     };
     this.#node.append(this.#notice, this.reports.node, this.#empty, element('div', { className: 'columns' },
-      element('div', {}, ...nodes.slice(0, 3)), element('div', {}, ...nodes.slice(3))));
+      ...[nodes.slice(0, 3), nodes.slice(3, 6), nodes.slice(6)].map((each) => element('div', {}, ...each))));
     part('home-open').append(element('span', { className: 'hash' }, icon(HOUSE)),
       element('span', { className: 'label' }, say('home')), this.#badge);
     this.#node.onkeydown = (event) => this.#step(event);
@@ -103,9 +106,11 @@ export class Home {
     this.#exit = null;
   }
 
+  /** Returns whether a question was waiting. */
   openOldestQuestion() {
     const [oldest] = this.state.spaces.waiting;
     if (oldest) navigate(threadAddress(this.board, oldest.post));
+    return Boolean(oldest);
   }
 
   focus() {
@@ -167,6 +172,7 @@ export class Home {
     this.#drawPrivate();
     const mine = this.#drawMine();
     if (hasMentions) this.#drawMentions([...waiting, ...mine]);
+    this.#drawChannels();
     this.#empty.hidden = !hasMentions || Boolean(status || this.#node.querySelector('section:not([hidden])'));
     if (hadFocus && !this.#node.contains(document.activeElement)) this.#node.focus();
   };
@@ -212,11 +218,26 @@ export class Home {
     const first = TWO_COLUMNS.matches ? 10 : 5;
     const shown = this.sections.waiting.show(rows, { first, total: isCut ? `${count}+` : count });
     // Outside spaces and at a held level, Home has no queue. It must not say that all is done.
-    const lacksQueue = (/** @type {string} */ channel) => !spaces.hasQueue(channel)
+    const lacksQueue = (/** @type {string} */ channel) => !isTeam() && !spaces.hasQueue(channel)
       && board.settings.fios_moderados?.includes(channel) && !board.archived.has(channel);
     this.sections.questions.show(
       this.#conversations((name) => (lacksQueue(name.slice(1)) ? board.unread.count(name) : 0)));
     return threads.slice(0, shown.length).map(({ post }) => post);
+  }
+
+  /** Only a team's Home lists the unread channels. Any other must not claim that everything is read. */
+  #drawChannels() {
+    const { board, board: { unread } } = this;
+    const names = [...unread.posts.keys()].filter((name) => isUnread(board, name));
+    const rows = (isTeam() ? names : [])
+      .filter((name) => !this.#isAnnouncements(name) && unread.count(name) > unread.calls(name))
+      .sort((a, b) => board.shown(a).localeCompare(board.shown(b)))
+      .map((name) => conversationRow(board, name, unread.count(name), false));
+    this.sections.channels.show(rows, { first: FEW_CHANNELS });
+    const [, heading, help] = this.#empty.children;
+    const state = names.length ? 'nothingForYou' : 'empty';
+    if (heading.textContent === say(state)) return;
+    [heading.textContent, help.textContent] = [say(state), say(`${state}Help`)];
   }
 
   #drawPrivate() {

@@ -38,9 +38,9 @@ const THREAD_NAME_LENGTH = 60;
 /** @type {(className: string, ...children: (Node | string)[]) => HTMLElement} */
 const span = (className, ...children) => element('span', { className }, ...children);
 
-/** @type {(content: Node | string, count: number) => HTMLElement[]} */
-const headline = (content, count) => {
-  const badge = newCount('calls');
+/** @type {(content: Node | string, count: number, isForUser?: boolean) => HTMLElement[]} */
+const headline = (content, count, isForUser = true) => {
+  const badge = isForUser ? newCount('calls') : newCount();
   showCount(badge, count, 'unread');
   return [element('span', { className: 'excerpt', dir: 'auto' }, content), badge];
 };
@@ -103,13 +103,14 @@ export function questionRow(board, thread, count = 0) {
 
 /**
  * A conversation with the number of its unread posts, but without their text.
- * @type {(board: Store, name: string, count: number) => Row}
+ * @type {(board: Store, name: string, count: number, isForUser?: boolean) => Row}
  */
-export const conversationRow = (board, name, count) => ({
+export const conversationRow = (board, name, count, isForUser) => ({
   key: name,
   href: address(name),
   version: `${count} ${board.shown(name)}`,
-  draw: () => headline(span('name', name[0] === '@' ? avatar(name.slice(1)) : '', board.shown(name)), count),
+  draw: () =>
+    headline(span('name', name[0] === '@' ? avatar(name.slice(1)) : '', board.shown(name)), count, isForUser),
 });
 
 /** @type {(count: number) => Row} Screens get projected, so it has only the number of the open reports. */

@@ -1,8 +1,8 @@
 // @ts-check
 
-import { sentenceTable } from '../../basics/sentence-table.js';
+import { teamSentenceTable } from '../../model/names/teachers.js';
 
-export const say = sentenceTable({
+export const say = teamSentenceTable({
   isUnread: 'Unread',
   notifications: 'Notifications',
   notificationsIn: 'Notifications in {name}',
@@ -64,4 +64,8 @@ export const say = sentenceTable({
   threadsSet: 'Novos tópicos em {name} vão notificar você.',
   missedPosts: 'Chegaram novas mensagens.',
   didYouMean: '{name} não notificou ninguém. Você quis dizer:',
+}, {
+  mutedHelp: 'No notifications. Only mentions of your name are counted',
+}, {
+  mutedHelp: 'Sem notificações. Só as menções ao seu nome são contadas',
 });

@@ -6,7 +6,8 @@ import { say } from './sentences.js';
 
 /**
  * @typedef {SettingValues['finalidade']} Purpose
- * @typedef {'politica' | 'contato' | 'anuncios' | 'robos_reservados' | 'provas_dias'} Setting
+ * @typedef {'politica' | 'contato' | 'anuncios' | 'robos_reservados' | 'provas_dias' | 'fixar_e_chamar'}
+ *   Setting
  * @typedef {[Setting, SettingValues[Setting]]} Proposal
  */
 
@@ -22,7 +23,7 @@ const PROPOSALS = {
     ['provas_dias', EVIDENCE_DAYS],
   ],
   universidade: [['provas_dias', EVIDENCE_DAYS]],
-  equipe: [],
+  equipe: [['fixar_e_chamar', true]],
 };
 
 /**

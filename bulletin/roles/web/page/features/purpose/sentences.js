@@ -18,6 +18,7 @@ export const say = sentenceTable({
   contato: 'Pupils write privately only with teachers, and create no channels',
   anuncios: 'The first channel, which everybody reads, is only for announcements',
   robos_reservados: 'Only administrators add bots',
+  fixar_e_chamar: 'Everybody may pin posts and use @all in public channels, except announcements',
   provas_dias: 'Administrators keep a reported post for {value} days after its deletion',
   needsPasswords: 'Private messages can be restricted only if everybody has a password. '
     + 'Change who may join, or untick that proposal.',
@@ -55,6 +56,7 @@ export const say = sentenceTable({
   contato: 'Alunos só conversam em privado com docentes e não criam canais',
   anuncios: 'O primeiro canal, que todos leem, é só para avisos',
   robos_reservados: 'Só administradores adicionam bots',
+  fixar_e_chamar: 'Todos podem fixar mensagens e usar @todos nos canais públicos, exceto nos de avisos',
   provas_dias: 'Os administradores guardam uma mensagem denunciada por {value} dias depois de apagada',
   needsPasswords: 'Só é possível restringir as mensagens privadas se todos têm senha. '
     + 'Mude quem pode entrar ou desmarque essa sugestão.',

@@ -4,6 +4,7 @@
 import { Refused } from '../../api/ask.js';
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { AUDIENCES, hasContent } from '../../state/writing/draft.js';
 import { reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
@@ -116,7 +117,7 @@ export class AskForm {
     const offers = {
       named: true,
       anonymous: board.proven && !isStaff && board.details.get(name.slice(1))?.allowsAnonymous,
-      staff: board.proven && !isStaff && staff.length > 0,
+      staff: board.proven && !isStaff && !isTeam() && staff.length > 0,
     };
     // A choice that is no longer offered stays, and is refused. It must never fall back to the user's name.
     const offered = AUDIENCES.filter((each) => offers[each] || each === audience);
@@ -126,8 +127,9 @@ export class AskForm {
     this.#audience.hidden = offered.length < 2;
     this.#staffNote.textContent =
       audience === 'staff' ? say('staffHelp', { names: staff.map(displayName).join(', ') }) : '';
-    title.setAttribute('aria-label', (title.placeholder = say(isStaff ? 'titleForStaff' : 'title')));
-    const label = say(isStaff ? 'post' : 'ask');
+    const asks = !isStaff && !isTeam();
+    title.setAttribute('aria-label', (title.placeholder = say(asks ? 'title' : 'titleForStaff')));
+    const label = say(asks ? 'ask' : 'post');
     if (this.#submit.textContent !== label) this.#submit.textContent = label;
   }
 

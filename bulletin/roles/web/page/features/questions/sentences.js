@@ -1,8 +1,8 @@
 // @ts-check
 
-import { sentenceTable } from '../../basics/sentence-table.js';
+import { teamSentenceTable } from '../../model/names/teachers.js';
 
-export const say = sentenceTable({
+export const say = teamSentenceTable({
   title: 'Ask a question',
   titleForStaff: 'Start a thread',
   details: 'Details (optional)',
@@ -68,4 +68,10 @@ export const say = sentenceTable({
   needHelp: 'Ainda preciso de ajuda',
   keepWaiting: 'Manter pendente após minha resposta',
   writeFollowUp: 'Escreva o que falta. Assim sua pergunta volta para a fila.',
+}, {
+  needsTitle: 'The thread has no title. Write it in one line.',
+  similar: 'Similar threads',
+}, {
+  needsTitle: 'O tópico não tem título. Escreva-o em uma linha.',
+  similar: 'Tópicos parecidos',
 });

@@ -5,8 +5,10 @@ import { local, session } from '../../basics/storage.js';
 import { choose, fold } from '../../basics/text.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { parsePlace } from '../../model/places.js';
 import { DraftStorage } from '../../state/writing/draft-storage.js';
+import { say } from './sentences.js';
 
 const RECENT = 20; // conversations that are listed although they have nothing unread
 
@@ -20,6 +22,9 @@ export function withDrafts({ user }) {
 
 /** @type {(board: Store) => string[]} A group appears with its first post or draft. */
 const groupsOf = (board) => [...board.groups.keys()].filter((channel) => board.channels.get(channel) || withDrafts(board).includes(`#${channel}`)).map((channel) => `#${channel}`);
+
+/** @type {(board: Store) => string[]} While the user is alone, the list has the hint to invite people. */
+const notesOf = (board) => (isTeam() && !board.isAlone ? [`@${board.user}`] : []);
 
 /**
  * Returns the latest conversations, those with unread posts or a draft, and the open one. The latest comes first.
@@ -41,7 +46,8 @@ export function recentConversations(board, current = '') {
     .sort((a, b) => (latest.get(b)?.clock ?? 0) - (latest.get(a)?.clock ?? 0))
     .filter(
       (name, index) => index < RECENT || name === current || unread.count(name) || drafted.includes(name),
-    );
+    )
+    .concat(notesOf(board));
 }
 
 /**
@@ -62,5 +68,7 @@ export function findConversations(board, text, most, reachable) {
   const found = others.filter((user) => byWords.has(user) || fits(user));
   const { names, left } = choose(found, '', hasHistory, most, displayName);
   const groups = groupsOf(board).filter((name) => board.groups.get(name.slice(1))?.some(fits) || fold(board.shown(name)).includes(fold(text)));
-  return { names: [...names.map((/** @type {string} */ user) => `@${user}`), ...groups], left };
+  const notes = notesOf(board)
+    .filter(() => fold(`${board.user} ${displayName(board.user)} ${say('notes')}`).includes(fold(text)));
+  return { names: [...names.map((/** @type {string} */ user) => `@${user}`), ...groups, ...notes], left };
 }

@@ -52,7 +52,8 @@ export class ChannelSections {
     const muted = active.channels.filter(board.isMuted);
     this.#muted.hidden = !muted.length;
     const mutedLabel = sayOfInbox('mutedChannels', { count: muted.length });
-    fill(find('muted-channels'), muted.filter(this.#fold(this.#muted, mutedLabel, [])));
+    const isUnfolded = this.#fold(this.#muted, mutedLabel, []);
+    fill(find('muted-channels'), muted.filter((each) => isUnfolded(each) || board.unread.calls(`#${each}`)));
 
     const count = archived.spaces.length + archived.channels.length;
     const all = [...archived.channels, ...archived.spaces.flatMap(({ channels }) => channels)];

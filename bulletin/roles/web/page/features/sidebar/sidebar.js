@@ -18,6 +18,7 @@ import { findConversations, recentConversations, withDrafts } from './conversati
 import { newDetails, showDetails } from './last-line.js';
 import { bestMatch, parseFilter } from './match.js';
 import { ChannelSections } from './sections.js';
+import { say as sayOfSidebar } from './sentences.js';
 import { showSign } from './sign.js';
 import { SpaceTabs } from './space-tabs.js';
 import { unreadCue } from './unread-cue.js';
@@ -170,13 +171,13 @@ export class Sidebar {
     }, (item, { key }) => {
       const link = item.firstElementChild;
       const isGroup = this.board.isGroup(key);
-      const shown = titleOf(key).slice(key[0] === '#' && !isGroup ? 1 : 0);
+      const shown = key === `@${this.board.user}` ? sayOfSidebar('notes') : titleOf(key).slice(key[0] === '#' && !isGroup ? 1 : 0);
       const label = link.querySelector('bdi');
       if (label.textContent !== shown) {
         label.textContent = shown;
         if (isGroup || this.board.spaceOf(key)) label.title = shown;
-        if (key[0] === '@') paintAvatar(link.firstElementChild, key.slice(1));
       }
+      if (key[0] === '@') paintAvatar(link.firstElementChild, key.slice(1));
       if (key === this.current()) link.setAttribute('aria-current', 'page');
       else link.removeAttribute('aria-current');
       const unread = this.board.unread.count(key);

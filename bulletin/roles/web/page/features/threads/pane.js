@@ -5,6 +5,7 @@ import { address } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
 import { session } from '../../basics/storage.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { LIST } from '../../model/places.js';
 import { isUnconfirmed } from '../../model/questions.js';
 import { keyOf } from '../../state/home/live-rows.js';
@@ -57,8 +58,7 @@ export class ThreadPane {
       { type: 'button', id: `threads-${view}`, className: 'plain', onclick: () => this.#filter(view) },
       say(FILTERS[view][0])),
   );
-  #start = element('a', { id: 'threads-new', title: say('start') },
-    icon(PLUS), element('span', {}, say('start')));
+  #start = element('a', { id: 'threads-new' }, icon(PLUS), element('span'));
   #allRead = element('button', {
     type: 'button', id: 'threads-read', className: 'plain icon', hidden: true,
     title: say('markRead'), 'aria-label': say('markRead'), onclick: () => this.#markAllRead(),
@@ -105,6 +105,7 @@ export class ThreadPane {
     this.#section.hidden = !channel;
     find('conversation')?.classList.toggle('in-thread', Boolean(channel) && hasThread);
     this.#start.hidden = !hasThread;
+    this.#start.title = this.#start.lastChild.textContent = say('start');
     this.#start.href = address(`#${channel}`);
     this.#single?.close();
     this.#single = null;
@@ -165,9 +166,9 @@ export class ThreadPane {
     const { board, queue } = this;
     const channel = this.list?.channel ?? '';
     const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
-    queue.show(moderates && board.hasLevel21 ? channel : '', current);
-    // A team's incidents are often begun by bots or owners. Those never wait, so it needs the open threads.
-    const offered = board.spaces.has(channel) && board.hasLevel21
+    queue.show(moderates && board.hasLevel21 && !isTeam() ? channel : '', current);
+    // Outside spaces, incidents are often begun by bots or owners. Those never wait, so the open threads are offered.
+    const offered = board.spaces.has(channel) && board.hasLevel21 && !isTeam()
       ? ['unanswered', 'all', queue.list ? 'unconfirmed' : 'mine']
       : ['open', 'all', queue.list ? 'unanswered' : 'mine'];
     this.#filters.forEach((button, index) => (button.hidden = !offered.includes(VIEWS[index])));

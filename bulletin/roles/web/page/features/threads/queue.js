@@ -65,7 +65,9 @@ export class Queue {
     if (this.#label.textContent !== label) this.#label.textContent = label;
   }
 
+  /** Returns whether a question was waiting. */
   openNext() {
     if (this.#next) (this.#isInThread ? replacePlace : navigate)(threadAddress(this.board, this.#next));
+    return Boolean(this.#next);
   }
 }

@@ -1,8 +1,8 @@
 // @ts-check
 
-import { sentenceTable } from '../../basics/sentence-table.js';
+import { teamSentenceTable } from '../../model/names/teachers.js';
 
-export const say = sentenceTable({
+export const say = teamSentenceTable({
   kind: 'Kind of channel',
   discussion: 'Discussion',
   discussionHelp: 'One running conversation',
@@ -94,4 +94,10 @@ export const say = sentenceTable({
   reopen: 'Reabrir',
   answer: 'Resposta',
   toAnswer: 'Ir para a resposta',
+}, {
+  start: 'New thread',
+  noneHelp: 'Write a subject below. Its replies stay together.',
+}, {
+  start: 'Novo tópico',
+  noneHelp: 'Escreva um assunto abaixo. As respostas ficam juntas.',
 });

@@ -94,6 +94,8 @@ export function everyoneWords(users) {
 /** Whether the board may have users besides `knownUsers`. */
 export const hasUnknownUsers = () => lookup?.isPartial() ?? false;
 
+export const isRemovedUser = (/** @type {string} */ user) => removedUsers.has(user);
+
 /** Returns the names of all known users. */
 export const knownUsers = () => [...displayNames.keys()];
 

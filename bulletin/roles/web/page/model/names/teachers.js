@@ -16,6 +16,8 @@ export function findTeachersIn(store) {
 export const hasTeachers = (purpose = board?.settings.finalidade) =>
   purpose === 'escola' || purpose === 'universidade';
 
+export const isTeam = () => board?.settings.finalidade === 'equipe';
+
 /** Whether spaces are classes, which need a teacher. A contact rule makes them so, whatever the purpose. */
 export const hasClasses = () => hasTeachers() || (board?.settings.contato ?? 'todos') !== 'todos';
 
@@ -26,14 +28,21 @@ export const hasClasses = () => hasTeachers() || (board?.settings.contato ?? 'to
  * @param {Record<NoInfer<Key>, string>} portuguese
  * @param {Partial<Record<NoInfer<Key>, string>>} englishForClasses
  * @param {Partial<Record<NoInfer<Key>, string>>} portugueseForClasses
+ * @param {() => boolean} applies Whether the other wordings do.
  * @returns {(key: Key, values?: Record<string, string | number>) => string}
  */
-export function spaceSentenceTable(english, portuguese, englishForClasses, portugueseForClasses) {
+export function spaceSentenceTable(
+  english, portuguese, englishForClasses, portugueseForClasses, applies = hasClasses,
+) {
   const forSpaces = sentenceTable(english, portuguese);
   const forClasses = /** @type {typeof forSpaces} */ (
     sentenceTable({ ...english, ...englishForClasses }, { ...portuguese, ...portugueseForClasses }));
-  return (key, values) => (hasClasses() ? forClasses : forSpaces)(key, values);
+  return (key, values) => (applies() ? forClasses : forSpaces)(key, values);
 }
+
+/** @type {typeof spaceSentenceTable} The last two tables have the wordings for a team's board. */
+export const teamSentenceTable = (english, portuguese, englishForTeams, portugueseForTeams) =>
+  spaceSentenceTable(english, portuguese, englishForTeams, portugueseForTeams, isTeam);
 
 /** @param {Replies.Profile} [person] */
 export const isTeacher = (person) => hasTeachers() && Boolean(person?.may_invite && !person.owner);

@@ -3,6 +3,7 @@
 
 import { write } from '../../api/ask.js';
 import { moderatorsIn } from '../../model/channel-settings.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { leavesQueue } from '../../model/pending.js';
 import { writtenAt } from '../../model/posts.js';
 import { countReply, firstSummary } from '../../model/questions.js';
@@ -62,7 +63,7 @@ export class Spaces {
   }
 
   /** Whether Home has a channel's queue. */
-  hasQueue = (channel = '') => Boolean(this.channels.get(channel)?.staff)
+  hasQueue = (channel = '') => !isTeam() && Boolean(this.channels.get(channel)?.staff)
     && Boolean(this.store.settings.fios_moderados?.includes(channel)) && !this.store.archived.has(channel);
 
   /** The questions that wait for this user, the longest wait first. Offline, unsent answers count too. */
@@ -92,7 +93,7 @@ export class Spaces {
   /** The user's questions: unresolved ones first, then the newest. */
   get mine() {
     const isResolved = (/** @type {Row} */ { post }) => Number(Boolean(post.resolved));
-    return this.#active
+    return (isTeam() ? [] : this.#active)
       .filter(({ post }) => this.channels.get(post.channel)?.staff === false && this.store.isOwn(post))
       .sort((a, b) => isResolved(a) - isResolved(b) || b.post.clock - a.post.clock);
   }

@@ -3,6 +3,7 @@
 
 import { THREADS_PER_USER_MAX } from '../../basics/limits.js';
 import { EVERYTHING, NEW_THREADS } from '../../model/levels.js';
+import { isTeam } from '../../model/names/teachers.js';
 import {
   LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf,
 } from '../../model/places.js';
@@ -17,6 +18,7 @@ const LIVE_ROOTS_MAX = 2000;
  * @typedef {object} UnreadPosts
  * @property {Map<number, number | undefined>} mentions Those meant for the user, with their threads' roots.
  * @property {import('../../model/ranges.js').Ranges} others
+ * @property {Set<number>} [named] Includes those of `mentions` that have the user's name.
  * @property {number[]} [marked] The threads that the user has marked as unread.
  * @property {number} newest The last post that was considered for an alert.
  */
@@ -70,11 +72,12 @@ export class Unread {
       return [name, [generation, read, !own || own[2] || own[0] < generation]];
     }), (key) => parsePlace(key).root === undefined && this.positions.all.get(key) === asked.get(key));
     this.posts = new Map(
-      [...states].map(([name, { read, ranges = [], mentions = [], roots = [], marked }]) => [
+      [...states].map(([name, { read, ranges = [], mentions = [], roots = [], marked, named }]) => [
         name,
         {
           mentions: new Map(mentions.map((seq, index) => [seq, roots[index]])),
           others: mentions.reduce((rest, seq) => without(rest, seq), fromBounds(ranges)),
+          named: new Set(named),
           marked,
           newest: Math.max(read, ranges.at(-1) ?? 0, before.get(name)?.newest ?? 0),
         },
@@ -195,6 +198,8 @@ export class Unread {
     if (this.#isCovered(name, seq, root)) return false;
     if (isMention ?? wasMention) unread.mentions.set(seq, root);
     else unread.others = withNumber(unread.others, seq);
+    if (post.mencoes?.includes(this.store.user)) (unread.named ??= new Set()).add(seq);
+    else unread.named?.delete(seq);
     this.#prune(name);
     return true;
   }
@@ -226,7 +231,9 @@ export class Unread {
     const inThreads =
       root === undefined ? [] : this.positions.unsaved().filter((each) => each.root !== undefined);
     for (const oldest of inThreads.slice(0, -THREADS_PER_USER_MAX)) {
-      this.positions.advance(oldest.name, oldest.seq); // as on the board, or its posts would be unread again
+      // As on the board, the channel's position takes over, but passes no unread mention.
+      const firstMention = Math.min(...this.#of(oldest.name).mentions.keys());
+      this.positions.advance(oldest.name, Math.min(oldest.seq, firstMention - 1));
       this.positions.remove((key) => key === oldest.key);
     }
   }
@@ -381,8 +388,13 @@ export class Unread {
     return (name[0] === '@' || this.store.channels.has(channel)) && !this.store.isMuted(channel);
   }
 
-  /** @type {(name: string) => UnreadPosts['mentions']} */
-  mentions = (name) => (this.#isCounted(name) && this.posts.get(name)?.mentions) || new Map();
+  /** @type {(name: string) => UnreadPosts['mentions']} A team's muted channel counts those by name. */
+  mentions = (name) => {
+    const { mentions = new Map(), named } = this.posts.get(name) ?? {};
+    if (this.#isCounted(name)) return mentions;
+    const isCallable = isTeam() && this.store.channels.has(name.slice(1));
+    return new Map(isCallable ? [...mentions].filter(([seq]) => named?.has(seq)) : []);
+  };
 
   /** @type {(name: string) => number} Archiving clears the chatter, but not mentions or announcements. */
   count = (name) => {

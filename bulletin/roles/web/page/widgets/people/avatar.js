@@ -3,10 +3,10 @@
 
 import { element } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
-import { hue } from '../../basics/text.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { displayName } from '../../model/names/directory.js';
 import { ERASED_USER } from '../../model/names/erased.js';
+import { hueOf } from '../../model/names/hues.js';
 import { initials } from '../../model/names/initials.js';
 
 /**
@@ -16,7 +16,7 @@ import { initials } from '../../model/names/initials.js';
  */
 export function paintAvatar(face, user) {
   face.textContent = [ERASED_USER, ANONYMOUS_USER].includes(user) ? '?' : initials(displayName(user));
-  face.style.setProperty('--hue', `${hue(user)}`);
+  face.style.setProperty('--hue', `${hueOf(user)}`);
 }
 
 /** @param {string} user */
