@@ -96,6 +96,7 @@ class Connection:
 class WebTestCase(SynchronousTestCase):
     origin_check = OriginCheck(("board.example.org",))
     make_board = FakeBoard
+    tls = None
 
     def setUp(self):
         self.reactor = MemoryReactorClock()
@@ -105,13 +106,14 @@ class WebTestCase(SynchronousTestCase):
             ConnectionSettings(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), REQUEST_TIMEOUT_SECONDS),
             HostPort("127.0.0.1", 5559),
             self.origin_check,
+            tls=self.tls,
             sockets=self.sockets,
             reactor=self.reactor,
             instant=lambda: Instant(self.reactor.seconds(), WALL_TIME + self.reactor.seconds()),
         )
         self.web.startService()
         self.addCleanup(self.web.stopService)
-        (_, self.factory, _, _) = self.reactor.tcpServers[0]
+        self.factory = (self.reactor.tcpServers or self.reactor.sslServers)[0][1]
         self.factory.doStart()
         self.sockets.turn()
 

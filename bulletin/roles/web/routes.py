@@ -19,10 +19,12 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.operations.files import Upload
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
+from bulletin.core.operations.warnings import ListWarnings
 from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
+from bulletin.roles.web.certificate_expiry import CertificateExpiry
 from bulletin.roles.web.cookies import set_read_positions_cookie
 from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.errors import (
@@ -127,6 +129,7 @@ class RootResource(Resource):
         sso: SingleSignOn,
         renderer: Renderer,
         downloads: Downloads,
+        certificate: CertificateExpiry | None,
         now: Callable[[], Instant],
     ) -> None:
         super().__init__()
@@ -166,6 +169,8 @@ class RootResource(Resource):
             handler = partial(call_on_expected_board, link, streams.feed, name)
             if row is Upload.operation:
                 handler = partial(with_server_timing, handler, lambda: now().monotonic)
+            if row is ListWarnings.operation and certificate is not None:
+                handler = partial(certificate.add_warning, handler)
             self._routes[f"/api/{name}"] = Route(methods, handler, text_field=text_field)
         self._routes["/api/updates"] = Route(READ_METHODS + WRITE_METHODS, streams.serve_updates)
         self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)

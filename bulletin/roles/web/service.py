@@ -19,6 +19,7 @@ from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.oidc.workers import Workers
 from bulletin.roles.rendering.process import WorkerProcess
 from bulletin.roles.rendering.renderer import Renderer
+from bulletin.roles.web.certificate_expiry import REMINDER_INTERVAL_SECONDS, CertificateExpiry
 from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.eager_writes import EagerConnection
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
@@ -134,6 +135,7 @@ class Web(Role):
             sso=self._sso,
             renderer=self._renderer,
             downloads=self.downloads,
+            certificate=self._watch_certificate(),
             now=self.now,
         )
         self._responses = root.metrics
@@ -159,6 +161,14 @@ class Web(Role):
         self.every(PRESENCE_EVENT_INTERVAL_SECONDS, self.streams.broadcast_presence)
         self.every(CACHE_EXPIRY_INTERVAL_SECONDS, self.downloads.expire)
         self.every(KEEPALIVE_INTERVAL_SECONDS, self.streams.keep_alive)
+
+    def _watch_certificate(self) -> CertificateExpiry | None:
+        if self._tls is None:
+            return None
+        expires_at = self._tls.certificate.to_cryptography().not_valid_after_utc
+        certificate = CertificateExpiry(expires_at, lambda: self.now().wall)
+        self.every(REMINDER_INTERVAL_SECONDS, certificate.remind)
+        return certificate
 
     def _call_later(self, seconds: float, function: Callable[[], object]) -> Any:
         return self.reactor.callLater(seconds, self.transport.turn, function)

@@ -24,6 +24,8 @@ export const say = sentenceTable({
     + 'Fix that, and make another backup.',
   backup_overdue: 'A scheduled backup is overdue. Check its timer on the board’s machine. If it was '
     + 'switched off on purpose, run:',
+  certificate_expiring: 'The board’s HTTPS certificate expires within two weeks. After that, browsers '
+    + 'refuse the board. Renew the certificate, and then restart the web service.',
   unknown: 'The board has found a problem. For details, run this on the board’s machine:',
   confirmDate: 'Confirm the date',
   dateHelp: 'Take the date from a calendar or a phone, since this computer’s may be wrong. Posts '
@@ -52,6 +54,8 @@ export const say = sentenceTable({
     + 'motivo. Corrija isso e faça outro backup.',
   backup_overdue: 'Um backup agendado está atrasado. Verifique o agendamento na máquina do mural. Se '
     + 'ele foi desligado de propósito, execute:',
+  certificate_expiring: 'O certificado HTTPS do mural expira em até duas semanas. Depois disso, os '
+    + 'navegadores recusam o mural. Renove o certificado e reinicie o serviço web.',
   unknown: 'O mural encontrou um problema. Para ver os detalhes, execute na máquina do mural:',
   confirmDate: 'Confirmar a data',
   dateHelp: 'Veja a data em um calendário ou celular, pois a deste computador pode estar errada. Em '

@@ -21,6 +21,7 @@ const COMMANDS = {
   mail_overrun: 'bulletin mail',
   backup_failed: '',
   backup_overdue: 'bulletin backup --unschedule',
+  certificate_expiring: '',
   unknown: 'bulletin doctor',
 };
 
