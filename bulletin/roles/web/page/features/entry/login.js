@@ -2,7 +2,7 @@
 
 import { ProxyLoginNeeded, Refused, Unavailable, insist, pause, random, read, write } from '../../api/ask.js';
 import { hasPassword, objection } from '../../api/passwords.js';
-import { find } from '../../basics/dom.js';
+import { element, find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { local } from '../../basics/storage.js';
 import { isKnown } from '../../state/known-users.js';
@@ -27,13 +27,18 @@ export const codeIn = (text) => parseLink(text.slice(Math.max(0, text.indexOf('#
 /**
  * Shows the first screen until the board knows the name. A promise of that name. `again`: somebody who was here under this name.
  * `invitation`: the key of the invitation link that led here. `texts` replace its greeting and its refusal.
+ * A link that creates no accounts has such a refusal, and its form asks for the existing password.
  */
 export function login(again = '', invitation = '', texts = {}) {
   const form = find('login-form');
   const field = find('login-name');
   const button = find('login-button');
   const tell = (sentence) => (find('login-problem').textContent = sentence);
-  const secrets = ['login-password', 'login-invite'].map(find);
+  // It is not in the HTML, where a browser would fill in a saved password before the form's purpose is known.
+  const secrets = [element('input', { id: 'login-password', type: 'password', autocomplete: 'current-password' }), find('login-invite')];
+  const label = find('login-password-label');
+  if (invitation && !texts.refusal) label.replaceWith(newPasswordField(say('password'), secrets[0]));
+  else label.append(secrets[0]);
   const demand = (secret) => {
     secret.parentElement.hidden = false;
     secret.select();
@@ -77,7 +82,6 @@ export function login(again = '', invitation = '', texts = {}) {
   if (!form.querySelector('.shared')) button.before(sharedComputerChoice());
   find('login').hidden = false;
   insist(endLogins);
-  if (invitation) secrets[0].parentElement.replaceWith(newPasswordField(say('password'), secrets[0]));
   greet();
   insist(() => read('about')).then((answer) => {
     about = answer;
@@ -166,9 +170,11 @@ export function login(again = '', invitation = '', texts = {}) {
     form.onkeydown = ({ key }) => {
       if (key === 'Enter' && button.disabled) isSubmitQueued = true;
     };
-    field.oninput = () => {
+    field.oninput = ({ inputType }) => {
       offer(null);
       chooses = false;
+      // The browser filled in the password of the previous name. Its own input events have no type.
+      if (inputType && secrets[0].matches(':-webkit-autofill')) secrets[0].value = '';
       if (greeting()) return;
       for (const secret of secrets) {
         secret.parentElement.hidden = true; // another name may have no password, and would get this one
