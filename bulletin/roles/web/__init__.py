@@ -6,6 +6,7 @@ what they missed from the history.
 ::
 
     service, options, tls                   start the server; its options; its certificate
+    certificate_expiry                      warns before that certificate expires
     http_channel, body, twisted_check       parse requests; stream their bodies; test both at startup
     eager_writes                            sends responses and events with fewer system calls
     routes, api, errors                     map paths to handlers; forward operations; answer errors
@@ -17,6 +18,7 @@ what they missed from the history.
     openapi, json_schemas                   describe the API
     uploads, downloads, previews            transfer attachments; scale pictures down
     file_access, file_cache                 read a file with a visitor's permission; keep recent ones
+    file_links                              opens a file's address as the page's current user, or says why not
     webhooks, slack/                        accept incoming webhooks, and convert their messages
     stream_routes, streams, stream_reads    open event streams; limit them, and their reads
     feed, member_events, update_stream      feed the streams of pages, and of clients with a token

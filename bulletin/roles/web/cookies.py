@@ -6,11 +6,13 @@ Behind a proxy, boards may differ only by path, so the cookie is scoped to the r
 ``/class-a/api``.
 
 A second cookie holds the device key of the user's last login. It outlives a logout.
+The page itself sets a third, which names its current user, because the address of a file names nobody.
 """
 
 import re
 from hashlib import blake2b
 from typing import Any, Final
+from urllib.parse import unquote
 
 from twisted.web.server import Request
 
@@ -25,6 +27,7 @@ _SSO_ATTEMPT_DAYS: Final = 30 * 60 / _SECONDS_PER_DAY
 _DEVICE_SUFFIX: Final = "-device"
 
 _LOGIN_COOKIE: Final = re.compile(rf"\b(bulletin-[0-9a-f]{{24}}(?:{_DEVICE_SUFFIX})?)=")
+_USER_COOKIE: Final = re.compile(r"(?:^|;)\s*bulletin-user(\d*)=([^;\s]*)")
 
 LOGIN_COOKIES_MAX: Final = 40
 """Each person who uses a shared browser leaves two cookies, and nginx refuses a header above 8 KiB."""
@@ -49,6 +52,18 @@ def cookie_token(request: Request, user: str) -> str | None:
     if bearer_token(request):
         return None
     return _read_cookie(request, _token_cookie_name(request, user))
+
+
+def cookie_user(request: Request) -> str | None:
+    """Return the page's current user, an empty text if it has none, or None if the browser doesn't say.
+
+    Each port of a host has its own cookie. If a reverse proxy has replaced the port in ``Host``, the user
+    who has a token for this board is the best match.
+    """
+    own_port = (header(request, "host") or "").rpartition("]")[2].partition(":")[2]
+    cookies = [(port, unquote(name)) for port, name in _USER_COOKIE.findall(header(request, "cookie") or "")]
+    cookies.sort(key=lambda cookie: (cookie[0] != own_port, cookie_token(request, cookie[1]) is None))
+    return cookies[0][1] if cookies else None
 
 
 def cookie_device_key(request: Request, user: str) -> str | None:

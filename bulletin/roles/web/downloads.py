@@ -1,7 +1,11 @@
 """Attachment downloads: ``GET /api/file/ID/NAME``, with support for range requests and previews.
 
-Uploaded content must never run in another user's browser. The response headers therefore allow only images,
-audio, video and PDFs to be shown inline, and forbid content sniffing and scripts.
+Uploaded content must never run with the board's origin. The response headers therefore allow only images,
+audio, video and PDFs to be shown inline, and forbid content sniffing and the scripts of a web page.
+
+A PDF's own scripts do run, in the browser's viewer. In Chromium they can read the document and its address, and
+show alerts and prompts. They have no DOM, cookies, storage or ``fetch``, and its viewer submits no form. But a
+click in the document can follow a link to another site.
 """
 
 import re
@@ -23,10 +27,11 @@ from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.operations.files import UNKNOWN_TYPE
 from bulletin.core.operations.replies import FileRead
 from bulletin.roles.web.api import query_fields
-from bulletin.roles.web.cookies import bearer_token, cookie_token
-from bulletin.roles.web.errors import HttpResponse, header
+from bulletin.roles.web.cookies import bearer_token, cookie_token, cookie_user
+from bulletin.roles.web.errors import HttpResponse, header, refusal_response
 from bulletin.roles.web.file_access import FileAccess
 from bulletin.roles.web.file_cache import FileCache
+from bulletin.roles.web.file_links import is_navigation, redirect_without_user, refusal_page
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.previews import BOXES, Previews
 from bulletin.runtime.allocator import release_freed_memory
@@ -94,9 +99,9 @@ def _parse_range(range_header: str | None, size: int) -> tuple[int, int] | None:
     return (first, end) if first < end else None
 
 
-def user_and_token(request: StreamingRequest) -> tuple[str, str | None]:
+def user_and_token(request: StreamingRequest, default_user: str = "") -> tuple[str, str | None]:
     """Return the user named in the query string, and that user's token if the request has one."""
-    user = dict(query_fields(request)).get("user", "")
+    user = dict(query_fields(request)).get("user", default_user)
     return user, cookie_token(request, user) or bearer_token(request)
 
 
@@ -120,19 +125,21 @@ class Downloads:
     async def serve(self, request: StreamingRequest) -> HttpResponse | None:
         id_ = request.path.decode("latin-1").split("/")[3]
         try:
-            return await self._serve(request, id_)
+            return redirect_without_user(request) or await self._serve(request, id_)
         except (Refusal, Refused, NoAnswer) as error:
             if isinstance(error, Refused) and error.refusal.code is Code.NO_SUCH_FILE:
                 for cache in self.caches.values():
                     cache.forget(id_)
             if not request.startedWriting:
-                raise
+                response = refusal_response(request, error)
+                return refusal_page(request, response) if is_navigation(request) else response
             if request.channel is not None:  # abort, so that the client notices and can resume
                 request.channel.transport.abortConnection()
             return None
 
     async def _serve(self, request: StreamingRequest, id_: str) -> HttpResponse | None:
-        user, token = user_and_token(request)
+        user, token = user_and_token(request, "" if bearer_token(request) else cookie_user(request) or "")
+        is_personal = bool(user or token)
         reader = FileReader(partial(self._link.ask, expected=FileRead, token=token), user, id_)
         access = FileAccess(reader, self._pieces, self._seconds, lambda: request.channel is not None)
         file = await access.open(id_)
@@ -142,9 +149,9 @@ class Downloads:
             await access.renew_permission()  # the job may have waited
             if preview:
                 file = attrs.evolve(file, name=f"{file.name}.webp", type="image/webp", size=len(preview))
-                response, span = _negotiate(request, file, f'"{id_}-{size}"', user)
+                response, span = _negotiate(request, file, f'"{id_}-{size}"', is_personal=is_personal)
                 return response if span is None else attrs.evolve(response, body=preview[slice(*span)])
-        response, span = _negotiate(request, file, f'"{id_}"', user)
+        response, span = _negotiate(request, file, f'"{id_}"', is_personal=is_personal)
         if span is None:
             return response
         await _stream(request, response, access, span)
@@ -152,14 +159,14 @@ class Downloads:
 
 
 def _negotiate(
-    request: StreamingRequest, file: FileRead, etag: str, user: str
+    request: StreamingRequest, file: FileRead, etag: str, *, is_personal: bool
 ) -> tuple[HttpResponse, tuple[int, int] | None]:
     """Apply a request's conditions. Return the response's head, and the byte range of its body, if any."""
     is_same_file = header(request, "if-range") in {None, etag}
     span = _parse_range(header(request, "range") if is_same_file else None, file.size)
     response = _response_head(file, span, wants_viewer=("view", "1") in query_fields(request))
     headers = {**response.headers, "ETag": etag}
-    if user:  # A browser's cache would outlast the logout.
+    if is_personal:  # A browser's cache would outlast the logout.
         headers["Cache-Control"] = "no-store"
     known = {tag.strip().removeprefix("W/") for tag in (header(request, "if-none-match") or "").split(",")}
     if not known.isdisjoint((etag, "*")):

@@ -145,8 +145,8 @@ _ERROR_PAGE: Final = """<!doctype html>
 <meta name="color-scheme" content="light dark">
 <title>BulletInBoard</title>
 <style>body {{ font: 1.1rem/1.5 system-ui, sans-serif; max-width: 36rem; margin: 15vh auto; padding: 0 1rem; overflow-wrap: anywhere }}</style>
-<h1>BulletInBoard</h1>
-<p>{message}</p>
+<main><h1>BulletInBoard</h1>
+{content}</main>
 """
 
 
@@ -188,8 +188,13 @@ def error_response(request: Request, error: HttpError, **values: str) -> HttpRes
     if "text/html" not in (header(request, "accept") or ""):
         return HttpResponse(error.status, _error_json(Refusal(error.code), message), headers=headers)
     headers["Content-Security-Policy"] = "default-src 'none'; style-src 'unsafe-inline'"
-    page = _ERROR_PAGE.format(language=language, message=escape(message))
-    return HttpResponse(error.status, page.encode(), "text/html; charset=utf-8", headers)
+    return error_page(error.status, language, f"<p>{escape(message)}</p>", headers)
+
+
+def error_page(status: int, language: str, content: str, headers: dict[str, str]) -> HttpResponse:
+    """Return a plain page for a browser. ``content`` is HTML."""
+    page = _ERROR_PAGE.format(language=language, content=content)
+    return HttpResponse(status, page.encode(), "text/html; charset=utf-8", headers)
 
 
 def unparsable_request_body(error: HttpError) -> bytes:

@@ -151,3 +151,55 @@ class FileTests(WebTestCase):
         large = bytes(REQUEST_BYTES_MAX + 1)
         self.assertEqual(self.request("/api/publish", "POST", large).status, 413)
         self.assertEqual(self.put(body=large).status, 200)
+
+
+class AddressTests(WebTestCase):
+    """A file's address names nobody, so a cookie names the page's current user."""
+
+    make_board = CoreBoard
+    TAB = {"Upgrade_Insecure_Requests": "1", "Accept": "text/html"}  # noqa: RUF012 - never changed
+
+    def setUp(self):
+        super().setUp()
+        logins = [
+            self.request("/api/login", body={"user": user, "password": "a password"})
+            for user in ("zé", "bia")
+        ]
+        self.tokens = "; ".join(each.head.partition("Set-Cookie: ")[2].partition(";")[0] for each in logins)
+        self.bearer = {"Authorization": f"Bearer {logins[0].json['token']}"}
+        self.request("/api/channel", body={"user": "zé", "channel": "sala", "private": True}, **self.bearer)
+        sent = self.request("/api/files/a.pdf?user=z%C3%A9&channel=sala", "PUT", b"%PDF", **self.bearer)
+        self.path = f"/api/file/{sent.json['id']}/a.pdf"
+
+    def get(self, users, query="", **headers):
+        return self.request(self.path + query, Cookie=f"{self.tokens}; {users}", **headers)
+
+    def test_only_the_current_users_token_is_tried(self):
+        self.assertEqual(self.get("bulletin-user5559=z%C3%A9").body, b"%PDF")
+        for users in ("bulletin-user5559=bia", "bulletin-user5559=", "bulletin-user5559=%ff%00", "other=1"):
+            self.assertIn(self.get(users).status, (400, 401, 403, 404), users)
+
+    def test_board_on_another_port_does_not_choose_the_user(self):
+        self.assertNotEqual(self.get("bulletin-user6559=z%C3%A9; bulletin-user5559=bia").status, 200)
+        behind_proxy = "bulletin-user8443=eva; bulletin-user=z%C3%A9"
+        self.assertEqual(self.get(behind_proxy).status, 200)
+
+    def test_no_authenticated_download_is_stored(self):
+        for response in (
+            self.get("bulletin-user5559=z%C3%A9"),
+            self.get("bulletin-user5559=bia", "?user=z%C3%A9"),
+            self.get("bulletin-user5559=bia", **self.bearer),
+        ):
+            self.assertEqual(response.status, 200)
+            self.assertIn("Cache-Control: no-store", response.head)
+
+    def test_tab_drops_the_name_from_a_released_address(self):
+        response = self.get("bulletin-user5559=bia", "?user=z%C3%A9&view=1", **self.TAB)
+        self.assertEqual(response.status, 303)
+        self.assertIn("Location: ./a.pdf?view=1", response.head)
+        self.assertEqual(self.get("other=1", "?user=z%C3%A9", **self.TAB).status, 200, "an older page's link")
+
+    def test_refusal_is_a_page_for_a_tab_and_json_for_a_program(self):
+        page, program = self.request(self.path, **self.TAB), self.request(self.path, Accept="text/html, */*")
+        self.assertEqual((page.status, program.status, program.json["erro"]), (401, 401, "nao_autorizado"))
+        self.assertIn(b'<p id="login">', page.body)

@@ -7,6 +7,7 @@ const PLACE = new URL('.', location).pathname;
 const PREFIX = `bulletin ${PLACE} `;
 const OLD = 'bulletin/'; // what names began with before they had the path
 const COOKIE = `bulletin-read${location.port}`; // cookies know paths, but no ports
+const USER_COOKIE = `bulletin-user${location.port}`;
 const COOKIE_MAX = 3300; // nginx allows 4096 bytes for all headers of a response
 
 let over = false; // the person has left: this page writes nothing any more
@@ -125,6 +126,7 @@ export function erase(user) {
   keys.push(...local.keys(`folded/${person}/`)); // left by version 1.1
   if (local.get('name') === user) keys.push('name');
   for (const key of keys) local.remove(key);
+  announceUser();
   document.cookie = `${COOKIE}=; Max-Age=0`;
   local.set(`leaving/${user}`, ''); // the first screen ends what proves the name: the board may be away now
 }
@@ -143,6 +145,18 @@ export function keepsCookies() {
   const kept = document.cookie.includes(mark);
   document.cookie = `${mark}; Max-Age=0`;
   return kept;
+}
+
+/**
+ * Tells the web role whose files to serve, and returns that name, or null if cookies are blocked.
+ * The script in `file_links.py` sets the same cookie.
+ */
+export function announceUser() {
+  const user = local.get('name') ?? '';
+  const cookie = `${USER_COOKIE}=${encodeURIComponent(user)}`;
+  const isSet = () => document.cookie.split('; ').includes(cookie);
+  if (!isSet()) document.cookie = `${cookie}; Path=${PLACE}; SameSite=Strict`;
+  return isSet() ? user : null;
 }
 
 // Safari deletes the storage after seven days without a visit, but not a cookie that the server has set.
@@ -167,3 +181,4 @@ function restore() {
 
 if (local.get('visited') === null && local.get('name') === null) restore();
 local.set('visited', 'yes'); // this stays after the person has left: then there is nothing to restore
+announceUser(); // the cookie of an earlier user outlives cleared storage

@@ -8,6 +8,9 @@ import { recordingLabel } from './recordings.js';
 
 export const path = ({ id, nome }) => `api/file/${id}/${encodeURIComponent(nome).replace(/^\.\.?$/, '_')}`; // browsers resolve . and ..
 
+/** @type {(address: string, field: string) => string} */
+const withField = (address, field) => `${address}${address.includes('?') ? '&' : '?'}${field}`;
+
 export const THUMBNAIL = 128;
 export const PREVIEW = 960;
 
@@ -17,7 +20,7 @@ export const PREVIEW = 960;
  */
 export function scaled({ tipo, tamanho, largura: width = 0, altura: height = 0 }, address, side = PREVIEW) {
   const isWhole = tamanho < 16_000 || (side === PREVIEW && overflowOf({ width, height }) === 'tall');
-  return isWhole || !/^image\/(jpeg|png)$/.test(tipo) ? address : `${address}&size=${side}`;
+  return isWhole || !/^image\/(jpeg|png)$/.test(tipo) ? address : withField(address, `size=${side}`);
 }
 
 /**
@@ -26,7 +29,12 @@ export function scaled({ tipo, tamanho, largura: width = 0, altura: height = 0 }
  */
 export const viewerLink = ({ tipo }, address) =>
   (tipo === 'application/pdf' && navigator.pdfViewerEnabled
-    ? { href: `${address}&view=1`, target: '_blank' } : null);
+    ? { href: withField(address, 'view=1'), target: '_blank' } : null);
+
+const NAMED_ADDRESS = /(\/api\/file\/[^\s?]+)\?user=(?:[^\s&#()]|\([^\s&#()]*\))*(&?)/g;
+
+/** Removes the user from each file's address in a text. Earlier releases put it there. */
+export const withoutUsers = (text) => text.replace(NAMED_ADDRESS, (_, file, more) => (more ? `${file}?` : file));
 
 /** For clients that know no files: a line with the name and the address of each. */
 export const withLines = (text, files) => [text, ...files.map((file) => `${file.nome} ${new URL(path(file), location.href)}`)].filter(Boolean).join('\n');

@@ -13,6 +13,7 @@ import { groupTitler, hasGroupName } from '../model/names/group-title.js';
 import { readable } from '../model/names/readable.js';
 import { LIST, placeKey, placeOf, rootOf } from '../model/places.js';
 import { Directory } from './directory.js';
+import { noteBoardLevel } from './file-address.js';
 import { RecentPosts } from './offline/recent-posts.js';
 import { isFromBlocked, withOwnAttention } from './unread/attention.js';
 import { Unread } from './unread/unread.js';
@@ -202,6 +203,7 @@ export class Store {
     this.hasLevel21 = Boolean(reply.questions);
     this.hasLevel22 = Boolean(reply.home);
     this.hasLevel23 = (reply.level ?? 0) >= 23;
+    noteBoardLevel(reply.level);
     this.#isLatestStale = events.some(({ event }) => event === 'stale');
     const news = this.unread.load(reply, asked);
     this.latest = new Map(reply.latest?.map((post) => [placeOf(post, this.user), post]));

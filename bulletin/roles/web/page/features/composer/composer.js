@@ -21,6 +21,7 @@ import { renderText } from '../conversation/log.js';
 import { PasteNote } from '../pasting/note.js';
 import { AskForm } from '../questions/ask-form.js';
 import { FollowUpOptions } from '../questions/follow-up.js';
+import { warnOfNamedLinks } from '../questions/named-links.js';
 import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
 import { formulaPreview } from './formula-preview.js';
@@ -295,8 +296,12 @@ export class Composer {
     if (editing) {
       const text = this.text.value;
       if (!text.trim() && !editing.files.length) return;
-      this.#endEdit();
-      this.save({ ...editing, text });
+      const save = (cleaned) => {
+        this.edits.delete(draft);
+        this.#showDraft();
+        this.save({ ...editing, text: cleaned });
+      };
+      if (!(editing.isAnonymous && warnOfNamedLinks([text], save))) save(text);
       speak(sayOfChanges('editEnded'));
       return;
     }
@@ -309,7 +314,16 @@ export class Composer {
     if (this.chain && !root) return; // it is not loaded yet, and may be the user's anonymous question
     if (root?.anonymous && !this.board.ready) return; // only the user's settings say whose it is
     this.chainLoaded();
-    this.drafts.send(this.draft);
+    this.#sendDraft(this.draft);
+  }
+
+  #sendDraft(place) {
+    const { audience, title, text } = this.drafts.get(place);
+    const send = (title, text) => {
+      this.drafts.update(place, { title, text });
+      this.drafts.send(place);
+    };
+    if (!(audience === 'anonymous' && warnOfNamedLinks([title, text], send))) this.drafts.send(place);
   }
 
   /** While files were on their way, the person may have gone elsewhere. */

@@ -5,9 +5,10 @@ import { insist, read } from '../../api/ask.js';
 import { SAVE, arrange, element, icon } from '../../basics/dom.js';
 import { dateFormatter, wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { path, size, viewerLink } from '../../model/files.js';
+import { size, viewerLink } from '../../model/files.js';
 import { displayName } from '../../model/names/directory.js';
 import { writtenAt } from '../../model/posts.js';
+import { fileAddress } from '../../state/file-address.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { thumbnail } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
@@ -153,7 +154,7 @@ export class FilesDialog {
       this.dialog.close();
       this.openPost(post);
     };
-    const href = `${path(file)}?user=${encodeURIComponent(this.me)}`;
+    const href = fileAddress(file, this.me);
     const view = viewerLink(file, href);
     /** @type {(title: string, drawing: string, target: object) => HTMLElement} */
     const link = (title, drawing, target) =>

@@ -9,12 +9,13 @@ import { EVIDENCE_DAYS_MAX } from '../../basics/limits.js';
 import { language } from '../../basics/locale.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
-import { PREVIEW, THUMBNAIL, path, scaled, size } from '../../model/files.js';
+import { PREVIEW, THUMBNAIL, scaled, size } from '../../model/files.js';
 import { withSpace } from '../../model/formatting/channel-links.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
+import { fileAddress } from '../../state/file-address.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
@@ -31,7 +32,7 @@ const fullName = (user) =>
  * @param {string} user
  */
 function fileLinks(file, user) {
-  const address = `${path(file)}?user=${encodeURIComponent(user)}`;
+  const address = fileAddress(file, user);
   /** @type {(href: string, text: string) => HTMLElement} */
   const link = (href, text) => element('a', { href, target: '_blank' }, text);
   const previews = [

@@ -3,9 +3,10 @@
 import { CLOSE, FILE, SAVE, element, find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { overflowOf } from '../../model/dimensions.js';
-import { PREVIEW, path, scaled, size, viewerLink } from '../../model/files.js';
+import { PREVIEW, scaled, size, viewerLink } from '../../model/files.js';
 import { readable } from '../../model/names/readable.js';
 import { durationInName } from '../../model/recordings.js';
+import { fileAddress } from '../../state/file-address.js';
 import { stoppable } from './animation.js';
 import { audioPlayer } from './audio-player.js';
 import { queueLoad, queuePicture } from './load-queue.js';
@@ -29,7 +30,7 @@ export const kindOf = ({ tipo = '' }) => Object.keys(SHOWN).find((kind) => SHOWN
 export function filesOf(files, user, waiting) {
   const pictures = files.filter((file) => kindOf(file) === 'picture');
   const others = files.filter((file) => kindOf(file) !== 'picture');
-  const address = (file) => `${path(file)}?user=${encodeURIComponent(user)}`;
+  const address = (file) => fileAddress(file, user);
   const show = (file) => {
     const kind = kindOf(file);
     if (!kind || waiting) return chip(file, address(file));

@@ -4,7 +4,7 @@
 import { FILE, element, icon } from '../../basics/dom.js';
 import { dateFormatter, wanted } from '../../basics/locale.js';
 import { captionOf } from '../../model/caption.js';
-import { THUMBNAIL, listedName, path, scaled } from '../../model/files.js';
+import { THUMBNAIL, listedName, scaled } from '../../model/files.js';
 import { isFolded, masked } from '../../model/folding.js';
 import { beginningWithFormulas, splitFormulas } from '../../model/formatting/formulas.js';
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
@@ -12,6 +12,7 @@ import { excerpt, formulasOf, withoutMarks } from '../../model/formatting/plain.
 import { displayName } from '../../model/names/directory.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 import { writtenAt } from '../../model/posts.js';
+import { fileAddress } from '../../state/file-address.js';
 import { avatar, botTag } from '../people/avatar.js';
 import { badgeOf } from '../people/badge.js';
 import { importedTag } from './imported.js';
@@ -48,7 +49,7 @@ export function thumbnail(file, me) {
   const symbol = element('span', { className: 'thumbnail' }, icon(kindOf(file) === 'audio' ? MICROPHONE : FILE));
   if (kindOf(file) !== 'picture') return symbol;
   const image = element('img', { className: 'thumbnail', alt: '', decoding: 'async' });
-  queuePicture(image, scaled(file, `${path(file)}?user=${encodeURIComponent(me)}`, THUMBNAIL));
+  queuePicture(image, scaled(file, fileAddress(file, me), THUMBNAIL));
   image.onerror = () => image.replaceWith(symbol);
   return image;
 }
