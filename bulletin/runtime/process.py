@@ -3,6 +3,7 @@
 import os
 import resource
 import signal
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final, NoReturn
@@ -12,6 +13,7 @@ from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.internet.task import LoopingCall
 from twisted.logger import ILogObserver, Logger
 
+from bulletin.monitoring.health import Health
 from bulletin.runtime import shutdown
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.daemon import ALREADY_REPORTED, Daemon
@@ -25,6 +27,8 @@ from bulletin.runtime.version import version
 WAITING_CHECK_SECONDS: Final = 3.0
 """A missing role is logged if two consecutive checks find it missing, so a normal start logs none."""
 
+HEALTH_REPORT_SECONDS: Final = 1.0
+
 _log = Logger()
 
 
@@ -37,6 +41,9 @@ class Process(MultiService):
     :param pid_file: the absolute path of twistd's pid file, if any.
     :param reactor: replaces the global reactor in tests.
     """
+
+    report_health: Callable[[Health], object] | None = None
+    """Called periodically with a role's health. A supervisor sets it before the start."""
 
     def __init__(
         self,
@@ -92,7 +99,7 @@ class Process(MultiService):
         if self._daemon is not None:
             self._daemon.end_startup()
         if isinstance(self._service, Role):
-            self._service.every(WAITING_CHECK_SECONDS, self._log_missing_roles)
+            self._watch(self._service)
         if notifier:
             loop = LoopingCall(lambda: notifier.send(WATCHDOG=1, STATUS=self._service.health().reason))
             loop.clock = self._reactor
@@ -133,7 +140,12 @@ class Process(MultiService):
         """
         self._service = role
         role.setServiceParent(self)
+        self._watch(role)
+
+    def _watch(self, role: Role) -> None:
         role.every(WAITING_CHECK_SECONDS, self._log_missing_roles)
+        if (report := self.report_health) is not None:
+            role.every(HEALTH_REPORT_SECONDS, lambda: report(role.health()))
 
     def _log_missing_roles(self) -> None:
         before = self._waiting_checks

@@ -1,6 +1,7 @@
 """``bulletin-board``: runs all roles of a board on this machine and supervises them.
 
 - ``service.py`` starts, monitors and restarts the roles, and ``child.py`` tracks one of them.
+- ``health_reports.py`` carries the roles' reports of their health.
 - ``join.py`` joins another machine's board, and ``machine_changes.py`` handles changes of the board's machines.
 - ``options.py`` parses the options, locks the data directory and reserves the ports.
 - ``layout.py`` assigns each role its ports and options.

@@ -25,6 +25,8 @@ class Child:
     process: Any = None
     """The role's `multiprocessing.Process`, or None while it is not running."""
     health = Health(ready=False)
+    health_valid_until = 0.0
+    """The time until which the role's own report of its health makes a check needless."""
     unready_seconds = 0.0
     """For how long the role has failed its health checks, without the time that the machine was suspended."""
     loading_deadline = 0.0

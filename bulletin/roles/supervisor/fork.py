@@ -19,6 +19,7 @@ from twisted.application.app import startApplication
 from twisted.logger import globalLogPublisher
 
 from bulletin.core.board.text.confusables import load_prototypes
+from bulletin.monitoring.health import Health
 from bulletin.roles.mail.options import PASSWORD_VARIABLE
 from bulletin.roles.supervisor import logs
 from bulletin.roles.web.service import PAGE_DIRECTORY
@@ -62,6 +63,7 @@ def run_role(
     argv: Sequence[str],
     log: Path,
     instrument: Callable[[str, Any], object] | None = None,
+    report_health: Callable[[Health], object] | None = None,
 ) -> None:
     """Run a role in a freshly forked child process, the way twistd would.
 
@@ -70,6 +72,7 @@ def run_role(
     :param name: the process name to show in ps and top.
     :param argv: the role's command followed by its options.
     :param instrument: called with the role's name and service before it starts, with ``--laboratory``.
+    :param report_health: called with the role's health every second.
     """
     os.setpgid(0, 0)  # only the supervisor gets Ctrl-C, and then stops the roles
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until the role installs its own handler
@@ -99,6 +102,7 @@ def run_role(
     options.parseOptions(arguments)
     options.log_file = observer
     service = role.makeService(options)
+    service.report_health = report_health
     if instrument is not None:
         instrument(name, service)
     startApplication(service, save=False)

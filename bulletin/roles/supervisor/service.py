@@ -35,6 +35,7 @@ from bulletin.roles.machine.topology_file import SHARED_OPTIONS_FILE, load_topol
 from bulletin.roles.supervisor import banner, logs, machine_changes, setup_link
 from bulletin.roles.supervisor.child import REQUEST_TIMEOUT_SECONDS, Child, format_role_table
 from bulletin.roles.supervisor.fork import import_all, run_role
+from bulletin.roles.supervisor.health_reports import REPORT_VALID_SECONDS, HealthReports
 from bulletin.roles.supervisor.layout import (
     HEALTH_PORTS_FILE,
     HOST,
@@ -94,6 +95,7 @@ class Supervisor(Service):
     :param make_process: creates a `multiprocessing.Process`, given the ``args`` for `run_role`.
     :param reactor: replaces the global reactor in tests.
     :param write: replaces the terminal in tests.
+    :param reports: where the roles report their health. Without it, they are asked at each check.
     """
 
     def __init__(
@@ -102,7 +104,9 @@ class Supervisor(Service):
         make_process: Callable[..., Any],
         reactor: Any = None,
         write: Callable[[str], object] | None = None,
+        reports: HealthReports | None = None,
     ) -> None:
+        self._reports = reports
         self._options = dict(options)
         self._make_process = make_process
         self._data = options["data"]
@@ -147,6 +151,9 @@ class Supervisor(Service):
             self._metrics = MachineMetrics(
                 self._reactor, address, lambda: self._children, self.health, self._warn
             )
+        if self._reports is not None:
+            self._reports.received = self._health_reported
+            self._reactor.addReader(self._reports)
         self._health_loop = LoopingCall(lambda: Deferred.fromCoroutine(self._check_health()))
         self._health_loop.clock = self._reactor
         self._health_loop.start(STARTUP_CHECK_INTERVAL_SECONDS, now=False).addErrback(
@@ -268,7 +275,7 @@ class Supervisor(Service):
             return
         if self._options["http-base-port"] is None and not is_port_free(child.http_port):
             child.http_port = free_port()
-        child.unready_seconds = 0.0
+        child.unready_seconds = child.health_valid_until = 0.0
         child.loading_deadline = self._reactor.seconds() + LOADING_GRACE_SECONDS
         argv = *child.role.argv(), f"--http={HOST}:{child.http_port}"
         log = logs.log_path(self._data, child.role.name)
@@ -324,10 +331,22 @@ class Supervisor(Service):
             self._warn(f"{name} {reason.removesuffix('.')}. Restarting it in {child.restart_delay:g} s.")
         self._reactor.callLater(child.restart_delay, self._start, child)
 
+    def _health_reported(self, pid: int, health: Health) -> None:
+        child = next((each for each in self._children if each.process and each.process.pid == pid), None)
+        # Until the banner is shown, the checks are more frequent than the reports.
+        if child is None or not self.running or self._ready_at_banner is None:
+            return
+        now, has_changed = self._reactor.seconds(), health != child.health
+        child.health, child.loading_deadline = health, 0.0
+        child.health_valid_until = now + REPORT_VALID_SECONDS
+        if has_changed:
+            self._readiness.update(self._children, now, is_starting=False)
+
     async def _check_health(self) -> None:
         """Check the health of all roles and report changes to the user."""
-        running = [child for child in self._children if child.process is not None]
-        await gatherResults([Deferred.fromCoroutine(child.check_health(self._reactor)) for child in running])
+        now = self._reactor.seconds()
+        silent = [each for each in self._children if each.process and now >= each.health_valid_until]
+        await gatherResults([Deferred.fromCoroutine(child.check_health(self._reactor)) for child in silent])
         now, health = self._reactor.seconds(), self.health()
         if not self.running:
             return
@@ -469,7 +488,7 @@ class Supervisor(Service):
 def make_supervisor(options: Options) -> Process:
     """Create the supervisor service, which forks a child process for each server, broker and other role."""
     import_all(uses_etcd=options["log"] is not None, has_laboratory=bool(options["laboratory"]))
-    target = partial(run_role, options.release)
-    return make_process_service(
-        Supervisor(options, partial(get_context("fork").Process, target=target, daemon=True)), options
-    )
+    reports = HealthReports()
+    target = partial(run_role, options.release, report_health=reports.send)
+    make_process = partial(get_context("fork").Process, target=target, daemon=True)
+    return make_process_service(Supervisor(options, make_process, reports=reports), options)

@@ -21,10 +21,12 @@ from bulletin.core.operations.request_codec import read
 from bulletin.core.operations.settings import SetSetting
 from bulletin.monitoring import http_client
 from bulletin.monitoring.checks.disks import check_disk
+from bulletin.monitoring.health import Health
 from bulletin.roles import journald
 from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.roles.machine.topology_file import save_topology
 from bulletin.roles.supervisor import banner, setup_link
+from bulletin.roles.supervisor.health_reports import HealthReports
 from bulletin.roles.supervisor.readiness import UNREADY_WARNING_SECONDS
 from bulletin.roles.supervisor.service import (
     BANNER_TIMEOUT_SECONDS,
@@ -105,7 +107,11 @@ class SupervisorTests(SynchronousTestCase):
         if topology is not None:
             save_topology(self.directory, topology)
             options["keys"] = KEYS
-        self.supervisor = Supervisor(options, self.machine.process, self.machine, self.lines.append)
+        self.reports = HealthReports()
+        self.addCleanup(self.reports.connectionLost, None)
+        self.supervisor = Supervisor(
+            options, self.machine.process, self.machine, self.lines.append, self.reports
+        )
         self.supervisor.startService()
         self.addCleanup(self.stop)
 
@@ -157,6 +163,36 @@ class SupervisorTests(SynchronousTestCase):
 
     def become_unready(self, port, why):
         self.healths[port] = http_client.Response(503, (), why)
+
+    def report(self, port, is_leader=False):
+        self.reports.received(self.machine.processes[port].pid, Health(True, is_leader=is_leader))
+
+    def test_new_leader_is_printed_as_soon_as_the_servers_report_it(self):
+        self.become_ready()
+        self.output_during(1)
+        self.lines.clear()
+        self.report(SERVER2)
+        self.report(SERVER1, is_leader=True)
+        self.assertEqual(self.lines, ["server1 is the leader now."])
+
+    def test_role_is_asked_only_once_its_reports_have_ceased(self):
+        self.become_ready()
+        self.output_during(1)
+        del self.healths[SERVER1]  # it would fail a check
+        for _ in range(12):
+            self.report(SERVER1)
+            self.assertEqual(self.output_during(2), "")
+        shown = self.output_during(UNREADY_WARNING_SECONDS + 2 * CHECK_INTERVAL_SECONDS)
+        self.assertIn("server1 (pid 1003) is not ready", shown)
+
+    def test_report_of_a_change_is_sent_at_once_and_a_repetition_every_second_time(self):
+        received = []
+        self.reports.received = lambda _pid, health: received.append(health.reason)
+        for reason in "aaabbbc":
+            self.reports.send(Health(False, reason))
+        for _ in range(5):
+            self.reports.doRead()
+        self.assertEqual("".join(received), "aabbc")
 
     def test_banner_is_shown_when_all_roles_are_ready(self):
         self.assertIn(str(self.directory), "\n".join(self.lines))
