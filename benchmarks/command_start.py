@@ -4,10 +4,12 @@
     python -m benchmarks.command_start ../old/.venv/bin/bulletin .venv/bin/bulletin
 
 If several programs are given, their runs are interleaved, and each is compared with the first.
+With --instructions, Valgrind counts the instructions of `bulletin post` instead.
 """
 
 import argparse
 import os
+import re
 import resource
 import subprocess
 import sys
@@ -34,10 +36,25 @@ def compare(programs, command, rounds):
         print(f"{command:14} {seconds:.2f} s  {ratio:.2f} of the first  {program}")
 
 
+def instructions(program, command):
+    cpu_seconds(program, command)  # compiles the modules
+    valgrind = ["valgrind", "--tool=cachegrind", "--cache-sim=no", f"--cachegrind-out-file={os.devnull}"]
+    argv = [*valgrind, program, *command.split(), "--timeout=60"]
+    report = subprocess.run(argv, capture_output=True, text=True, check=True).stderr
+    return int(re.search(r"I +refs: +([\d,]+)", report)[1].replace(",", ""))
+
+
+def compare_instructions(programs, command):
+    counts = [instructions(program, command) for program in programs]
+    for program, count in zip(programs, counts, strict=True):
+        print(f"{command:14} {count / 1e6:.0f} million  {count / counts[0]:.2f} of the first  {program}")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("programs", nargs="*", default=[Path(sys.executable).with_name("bulletin")])
     parser.add_argument("--rounds", type=int, default=31)
+    parser.add_argument("--instructions", action="store_true")
     options = parser.parse_args()
     first, port = options.programs[0], free_base_port()
     with tempfile.TemporaryDirectory(prefix="bulletin-commands-") as folder:
@@ -47,8 +64,11 @@ def main():
             try:
                 cpu_seconds(first, f"connect 127.0.0.1:{port} --user ana --timeout 60")
                 cpu_seconds(first, "create geral")
-                for command in COMMANDS:
-                    compare(options.programs, command, options.rounds)
+                if options.instructions:
+                    compare_instructions(options.programs, COMMANDS[-1])
+                else:
+                    for command in COMMANDS:
+                        compare(options.programs, command, options.rounds)
             finally:
                 board.terminate()
 
