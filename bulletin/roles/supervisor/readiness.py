@@ -20,6 +20,7 @@ class ReadinessPrinter:
         self._warn, self._report = warn, report
         self._checked_at, self._woke_at = inf, -inf
         self._leader: str | None = None
+        self._claiming: set[str] = set()
 
     def update(self, children: Sequence[Child], now: float, *, is_starting: bool) -> None:
         elapsed, self._checked_at = max(0.0, now - self._checked_at), now
@@ -28,8 +29,12 @@ class ReadinessPrinter:
         # The other roles may be waiting for one that loads.
         is_loading = any(each.process is not None and now < each.loading_deadline for each in children)
         self._report_roles(children, 0.0 if is_loading else elapsed)
-        # Right after an election, two servers may briefly claim to be the leader.
-        leading = [child.role.name for child in children if child.health.is_leader]
+        # Right after an election, two servers may claim to be the leader. The newer claim counts.
+        before, self._claiming = (
+            self._claiming,
+            {each.role.name for each in children if each.health.is_leader},
+        )
+        leading = [*(self._claiming - before or self._claiming)]
         if len(leading) == 1 and leading[0] != self._leader:
             self._leader = leading[0]
             if not is_starting and now - self._woke_at > UNREADY_WARNING_SECONDS:

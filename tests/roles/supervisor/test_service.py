@@ -167,11 +167,10 @@ class SupervisorTests(SynchronousTestCase):
     def report(self, port, is_leader=False):
         self.reports.received(self.machine.processes[port].pid, Health(True, is_leader=is_leader))
 
-    def test_new_leader_is_printed_as_soon_as_the_servers_report_it(self):
+    def test_new_leader_is_printed_as_soon_as_it_reports_although_the_old_one_is_silent(self):
         self.become_ready()
         self.output_during(1)
         self.lines.clear()
-        self.report(SERVER2)
         self.report(SERVER1, is_leader=True)
         self.assertEqual(self.lines, ["server1 is the leader now."])
 
