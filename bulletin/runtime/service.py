@@ -132,6 +132,10 @@ class Role(Service):
     def health(self) -> Health:
         return Health(self.running != 0)
 
+    def probed_health(self) -> Health:
+        """Return the health for a request to ``/readyz`` or ``/metrics``, which is likely to be repeated."""
+        return self.health()
+
     def missing_roles(self) -> Iterable[str]:
         """Return a log message for each role that this one is waiting for; see `waiting_for`."""
         return ()
@@ -190,7 +194,7 @@ class Role(Service):
                 from bulletin.monitoring.site import make_monitoring_site  # noqa: PLC0415 - load twisted.web only with --http
 
                 laboratory = None if self.probe is None else self.probe.answer
-                site = make_monitoring_site(self.health, self._samples, self.reactor, laboratory)
+                site = make_monitoring_site(self.probed_health, self._samples, self.reactor, laboratory)
                 self._http_listener = self.reactor.listenTCP(
                     self.http.port, site, interface=self.http.interface
                 )
@@ -245,7 +249,7 @@ class Role(Service):
         for name, connection in self._watched.items():
             yield from counters("socket", connection.counters, _SOCKET_COUNTER_HELP, socket=name)
             yield gauge("socket_backlog", waiting, connection.counters.backlog, socket=name)
-        yield gauge("ready", "Whether the service is ready.", float(self.health().ready))
+        yield gauge("ready", "Whether the service is ready.", float(self.probed_health().ready))
         yield gauge("build_info", "Always 1; the label holds the program's version.", 1, version=version())
         yield from self.samples()
 

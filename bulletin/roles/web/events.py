@@ -9,9 +9,11 @@ The change feed cannot serve these listeners: it says nothing about a stream to 
 
 from collections.abc import Callable, Collection
 from functools import partial
-from typing import Any
+from math import inf
+from typing import Any, Final
 
 import attrs
+from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 
 from bulletin.client.connection import BoardConnection
@@ -28,6 +30,18 @@ from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published, to_flat_fields
 from bulletin.roles.web.presence import OnlineUsers
 from bulletin.roles.web.streams import encode_event
+
+CHANNEL_REFRESH_INTERVAL_SECONDS: Final = 2.0
+"""How often to check for new channels, lost publications, and whether the board is reachable or closed."""
+
+UNUSED_REFRESH_INTERVAL_SECONDS: Final = 10.0
+"""The interval while the board answers and nobody relies on the result."""
+
+IN_USE_SECONDS: Final = 120.0
+"""After a use, the result stays in use for this long, which spans the interval of a health probe."""
+
+FRESH_WAIT_SECONDS: Final = 1.0
+"""How long a request waits for a fresh result. During an outage, the last one applies."""
 
 _log = Logger()
 
@@ -60,9 +74,19 @@ class Listener:
 
 
 class EventHub:
-    """Follows the board's streams and fans their events out to the listeners."""
+    """Follows the board's streams and fans their events out to the listeners.
 
-    def __init__(self, link: BoardConnection, online: OnlineUsers) -> None:
+    :param seconds: returns the monotonic time.
+    :param call_later: schedules a function, like the reactor's ``callLater``.
+    """
+
+    def __init__(
+        self,
+        link: BoardConnection,
+        online: OnlineUsers,
+        seconds: Callable[[], float],
+        call_later: Callable[..., Any],
+    ) -> None:
         self.requires_login = True
         """Whether reading the board requires authentication. It is True until the board says otherwise."""
         self.board_reachable = False
@@ -76,6 +100,12 @@ class EventHub:
         self._listed: Collection[str] = ()
         """The channels in the board's latest list, which omits group conversations."""
         self._refreshing = self._refresh_again = False
+        self._seconds, self._call_later = seconds, call_later
+        self._used_at = self._asked_at = -inf
+        self._is_stale = False
+        """Whether a refresh was skipped, and none has been answered since."""
+        self._waiting: list[Deferred[None]] = []
+        self._wait_timer: Any = None
 
     def __len__(self) -> int:
         return len(self._listeners)
@@ -129,11 +159,43 @@ class EventHub:
         inbox = listener.inbox
         return listener.user is None or inbox in self._private or self._reader.last_seq(inbox) is not None
 
+    def tick(self) -> None:
+        """Refresh the channel list if that is due. Call this every `CHANNEL_REFRESH_INTERVAL_SECONDS`."""
+        now = self._seconds()
+        is_used = bool(self._listeners) or now - self._used_at < IN_USE_SECONDS
+        if is_used or not self.board_reachable or now - self._asked_at >= UNUSED_REFRESH_INTERVAL_SECONDS:
+            self.refresh_channels()
+        else:
+            self._is_stale = True
+
+    def note_use(self) -> None:
+        """Keep `requires_login` and `board_reachable` fresh from now on, since somebody relies on them."""
+        self._used_at = self._seconds()
+
+    async def is_closed_to_strangers(self) -> bool:
+        """Return `requires_login`. A stale "no" is checked first, since the board may have been closed."""
+        self.note_use()
+        if self._is_stale and not self.requires_login:
+            fresh: Deferred[None] = Deferred()
+            self._waiting.append(fresh)
+            if self._wait_timer is None:
+                self._wait_timer = self._call_later(FRESH_WAIT_SECONDS, self._end_wait)
+                self.refresh_channels()
+            await fresh
+        return self.requires_login
+
+    def _end_wait(self) -> None:
+        if self._wait_timer is not None and self._wait_timer.active():
+            self._wait_timer.cancel()
+        waiting, self._waiting, self._wait_timer, self._is_stale = self._waiting, [], None, False
+        for each in waiting:
+            each.callback(None)
+
     def refresh_channels(self) -> None:
         """Fetch the channel list, to detect lost publications and new channels that have no posts yet."""
         self._refresh_again = self._refreshing
         if not self._refreshing:
-            self._refreshing = True
+            self._refreshing, self._asked_at = True, self._seconds()
             waiting = [
                 listener
                 for listener in self._listeners
@@ -166,6 +228,8 @@ class EventHub:
                     self._send_heads(listener)
         if self._refresh_again:
             self.refresh_channels()
+        else:
+            self._end_wait()
 
     def _update_channel(self, channel: Stream, seq: int | None) -> None:
         """Start or continue to follow a channel that appears in the board's channel list.

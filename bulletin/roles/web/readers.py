@@ -36,7 +36,7 @@ class Readers:
         """Return the error response for a visitor who may not read the board, or None."""
         user, token = user_and_token(request)
         permitted, now = self._permitted_until, self._seconds()
-        if not self._events.requires_login or now < permitted.get(token, now):
+        if now < permitted.get(token, now) or not await self._events.is_closed_to_strangers():
             return None
         response = await check_read_permission(self._link, request, user)
         was_permitted = permitted.pop(token, None) is not None

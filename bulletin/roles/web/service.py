@@ -22,6 +22,7 @@ from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.certificate_expiry import REMINDER_INTERVAL_SECONDS, CertificateExpiry
 from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.eager_writes import EagerConnection
+from bulletin.roles.web.events import CHANNEL_REFRESH_INTERVAL_SECONDS
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.options import FILE_CACHE_MIB
 from bulletin.roles.web.origins import OriginCheck
@@ -48,9 +49,6 @@ After a timeout, the page retries with the same request id.
 
 CONNECTIONS_MAX: Final = 4096
 CLOSING_CONNECTIONS_MAX: Final = 1024
-
-CHANNEL_REFRESH_INTERVAL_SECONDS: Final = 2.0
-"""How often to check for new channels and lost publications."""
 
 PRESENCE_EVENT_INTERVAL_SECONDS: Final = 1.0
 KEEPALIVE_INTERVAL_SECONDS: Final = 10.0
@@ -157,7 +155,7 @@ class Web(Role):
         if isinstance(self._port, tcp.Port) and sys.platform == "linux":  # accepted sockets inherit this
             milliseconds = round(1000 * TCP_USER_TIMEOUT_SECONDS)
             self._port.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, milliseconds)
-        self.every(CHANNEL_REFRESH_INTERVAL_SECONDS, self.events.refresh_channels)
+        self.every(CHANNEL_REFRESH_INTERVAL_SECONDS, self.events.tick)
         self.every(PRESENCE_EVENT_INTERVAL_SECONDS, self.streams.broadcast_presence)
         self.every(CACHE_EXPIRY_INTERVAL_SECONDS, self.downloads.expire)
         self.every(KEEPALIVE_INTERVAL_SECONDS, self.streams.keep_alive)
@@ -209,6 +207,10 @@ class Web(Role):
         if not self.events.board_reachable:
             return Health(False, NO_ANSWER_MESSAGE)
         return Health(True, "Ready.")
+
+    def probed_health(self) -> Health:
+        self.events.note_use()
+        return self.health()
 
     def missing_roles(self) -> Iterable[str]:
         if not self.link.is_connected:

@@ -56,7 +56,7 @@ class StreamRoutes:
         self._reads: Final = StreamReads(link)
         self._online: Final = OnlineUsers(seconds)
         self.streams: Final = OpenStreams()
-        self.events: Final = EventHub(link, self._online)
+        self.events: Final = EventHub(link, self._online, seconds, call_later)
         self.feed: Final = ChangeFeed(poll_link, seconds, call_later, renderer)
         self._members: Final[set[Listener]] = set()
         """The listeners of ``/api/events`` that the feed serves, instead of ``events``."""
@@ -99,7 +99,7 @@ class StreamRoutes:
 
     async def open_events(self, request: StreamingRequest) -> HttpResponse | None:
         user, token = _credentials(request)
-        if self.events.requires_login:
+        if await self.events.is_closed_to_strangers():
             response = await check_read_permission(self._link, request, user)
             if response.status != 200:
                 return response

@@ -360,6 +360,22 @@ class AccessTests(FeedTestCase):
         self.pass_time(1.1)
         self.assertEqual([response.status for response in responses], [401, 200])
 
+    def test_idle_web_role_asks_rarely_but_never_admits_a_stranger_on_a_stale_answer(self):
+        self.pass_time(1)
+        self.board.operations.clear()
+        self.pass_time(22)
+        self.assertEqual(len(self.board.operations), 2)
+        self.change(self.ana, "politica", "convite")
+        self.sockets.silent.add("tcp://127.0.0.1:5560")
+        responses = [self.open(self.caio, path) for path in ("/api/cluster", "/api/events")]
+        self.assertEqual([response.status for response in responses], [401, 401])
+
+    def test_health_probe_keeps_the_answer_fresh(self):
+        self.web.probed_health()
+        self.board.operations.clear()
+        self.pass_time(21)
+        self.assertEqual(len(self.board.operations), 10)
+
 
 class ShareTests(FeedTestCase):
     def test_whoever_has_the_most_streams_loses_one_to_others(self):
