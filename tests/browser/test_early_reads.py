@@ -26,6 +26,12 @@ REPLACE_SETTINGS = """{
     window.fetch = async (url, options) => (isOwnSettings(url) && ++requests && %s) || send(url, options);
 }"""
 """Replaces the reply to a request for the user's settings with an expression's value, unless that is false."""
+WITHOUT_BATCH = """{
+    const send = fetch;
+    window.fetch = (url, options) => send(String(url).replace('api/batch', 'api/unknown'), options);
+}"""
+"""Makes the web role look like an older one, so that each read is a request that a test can delay."""
+REQUESTS = r"return performance.getEntries().flatMap(({ name }) => name.match(/api\/(\w+)/)?.[1] ?? [])"
 PLAIN_HTTP = "Object.defineProperty(window, 'isSecureContext', { value: false });"
 """Turns off the offline copy, as on a board without HTTPS."""
 
@@ -56,8 +62,8 @@ class EarlyReadTests(BrowserCase):
         ana.wait_until(lambda: all(text in ana.run(STORED) for text in wanted), "the offline copy")
         ana.driver.get("about:blank")
 
-    def come_back(self, script="", path="/#geral"):
-        self.ana.inject(script)
+    def come_back(self, script="", path="/#geral", *, has_batch=False):
+        self.ana.inject(script if has_batch else WITHOUT_BATCH + script)
         self.ana.open(path)
 
     def release_after(self, operation):
@@ -65,6 +71,22 @@ class EarlyReadTests(BrowserCase):
         self.ana.wait_until(lambda: self.ana.run(has_reply, f"api/{operation}"), operation)
         self.ana.wait_until_idle()
         self.ana.run("release()")
+
+    def test_repeated_visit_reads_in_one_batch_and_follows_what_another_device_did(self):
+        ana = self.ana
+        self.visit()
+        self.block()
+        for seq in range(3, 70):
+            self.write("caio", "publish", channel="geral", message=f"post {seq}")
+        self.write("ana", "set", setting="lido", which="geral", value=65)
+        self.come_back(PLAIN_HTTP + WATCH_FOR_INSULT, has_batch=True)
+        ana.expect(lambda: ana.run(IN_VIEW)).to_contain("post 66")
+        ana.wait_until_idle()
+        requests = set(ana.run(REQUESTS))
+        self.assertEqual(requests & {"batch", "settings", "channels", "find_people", "unread"}, {"batch"})
+        self.assertIs(ana.run("return window.sawInsult"), False)
+        self.write("caio", "publish", channel="geral", message="ao vivo")
+        ana.expect(ana.page_text).to_contain("ao vivo")
 
     def test_position_from_another_device_wins_although_it_overtakes_the_history(self):
         self.visit()

@@ -22,6 +22,7 @@ from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.operations.warnings import ListWarnings
 from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.roles.rendering.renderer import Renderer
+from bulletin.roles.web.batch import serve_batch
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.certificate_expiry import CertificateExpiry
@@ -145,6 +146,7 @@ class RootResource(Resource):
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
             "/api/events": Route(("GET",), streams.open_events, kind="events"),
             "/api/feed": Route(("GET",), streams.open_feed, kind="events"),
+            "/api/batch": Route(WRITE_METHODS, partial(serve_batch, link)),
             "/api/online": Route(("GET",), streams.serve_online),
             "/api/health": Route(READ_METHODS, partial(serve_health, link), skip_origin_check=True),
             "/api/reload": Route(READ_METHODS, reload_advice.serve),

@@ -3,6 +3,7 @@
 import { REQUEST_BYTES_MAX as REQUEST_MAX } from '../basics/limits.js';
 import { say } from '../basics/sentences.js';
 import { backOff } from './backoff.js';
+import { fromBatch } from './batch.js';
 import { exchange, pauseSeconds } from './proxies.js';
 
 /** No answer, or one that says: send the same request again in `after` seconds. `code` is the board's reason, if it gave one. */
@@ -115,10 +116,10 @@ export function timeout(duration) {
   return controller.signal;
 }
 
-async function ask(name, { onHeaders, ...request }, id) {
+async function ask(name, { onHeaders, batched, ...request }, id) {
   const headers = { 'Bulletin-Names': 'wire', ...request.headers };
   const { kind, response, answer, mayHaveArrived = false } =
-    await exchange(`api/${name}`, { signal: timeout(15000), ...request, headers }, id);
+    batched ?? await exchange(`api/${name}`, { signal: timeout(15000), ...request, headers }, id);
   if (kind === 'tooLarge') throw new TooLargeForProxy();
   if (kind === 'blocked') throw new RefusedByProxy({ description: say('blockedByProxy') });
   if (kind === 'login') throw new ProxyLoginNeeded();
@@ -170,9 +171,11 @@ export function read(name, fields = {}, { allNames = false } = {}) {
   const reader = me && { user: me, ...(!allNames && summaryFields(name)) };
   // On a large board, other people's private channels would be most of these lists.
   const scope = ['settings', 'channels'].includes(name) && !fields.which && !fields.channel && { mine: true };
-  const get = (more) => ask(`${name}?${queryOf({ ...reader, ...scope, ...fields, ...more })}`, {});
-  const send = () => withLocalFallback(name, get);
-  return readsHeld ? readsHeld.then(send) : send();
+  const all = { ...reader, ...scope, ...fields };
+  const get = (batched) => (more) => ask(`${name}?${queryOf({ ...all, ...more })}`, more.leitura ? {} : { batched });
+  const send = () => withLocalFallback(name, get());
+  const separately = () => (readsHeld ? readsHeld.then(send) : send());
+  return fromBatch(name, all)?.then((batched) => (batched ? withLocalFallback(name, get(batched)) : separately())) ?? separately();
 }
 
 export function write(name, fields, options) {
@@ -185,7 +188,8 @@ async function post(name, fields, { board = expectedBoard, keepalive = false } =
   // A server may close the connection while such a body is being sent, which looks like an outage: the outbox would retry for ever.
   if (fields.message && new Blob([body]).size > REQUEST_MAX) throw new Refused({ erro: 'grande_demais', description: say('textTooLong') });
   const headers = { 'Content-Type': 'application/json', ...(board && name !== 'login' && { 'Bulletin-Board': board }) }; // a new board needs a login first
-  return ask(name, { method: 'POST', headers, body, keepalive }, fields.id);
+  const pending = POSTED_READS.includes(name) && fromBatch(name, JSON.parse(body));
+  return ask(name, { method: 'POST', headers, body, keepalive, batched: pending ? await pending : null }, fields.id);
 }
 
 export const writeBytes = (name, fields, body, options) =>

@@ -46,6 +46,15 @@ export class Follower {
     return done;
   }
 
+  /**
+   * Runs a job that may load everything at a cursor of its own. It starts at once, and the stream's batches wait.
+   * @param {(load: (cursor: string) => Promise<unknown>) => Promise<unknown>} job
+   */
+  loadFirst(job) {
+    const done = job((cursor) => this.#reload(cursor));
+    this.inTurn(() => done);
+  }
+
   /** Loads everything again. */
   reload() {
     return this.inTurn(async () => this.cursor && this.#reload(this.cursor));

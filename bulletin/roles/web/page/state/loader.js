@@ -4,6 +4,7 @@
 import {
   beforeReply, expectBoard, holdPosts, holdReads, ignoreRefusal, insist, onEtcdFull, read,
 } from '../api/ask.js';
+import { loadInBatch } from '../api/batch.js';
 import { coalesced } from '../basics/coalesced.js';
 import { spread } from '../basics/spread.js';
 import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
@@ -11,6 +12,7 @@ import { erasedAmong } from '../model/names/erased.js';
 import { hasGroupName } from '../model/names/group-title.js';
 import { Follower } from './follower.js';
 import { knownBoard, setKnownBoard, setLargeBoard, wasLargeBoard } from './known-users.js';
+import { openingReads } from './opening-reads.js';
 import { NameLookup, loadNearPeople } from './people-requests.js';
 import { fetchUnread } from './unread/requests.js';
 
@@ -86,16 +88,23 @@ export class Loader {
       .catch(ignoreRefusal);
   }
 
-  /**
-   * Call this before any view reads. Whatever is read before the first cursor must be read again, so a large
-   * board waits briefly for it. A small one can afford that, and shows its posts one round trip sooner.
-   */
+  /** Call this before any view reads. Their reads then share one request with the load. */
   start() {
+    const { store, follower } = this;
     this.#releasePosts = holdPosts();
-    if (wasLargeBoard(this.store.user)) {
-      this.#releaseReads = holdReads();
-      setTimeout(() => this.#releaseReads && this.#readWithoutCursor(), FIRST_CURSOR_WAIT_MS);
-    } else if (this.boardId) this.#readWithoutCursor(); // a first visit shows nothing before the load
+    if (!this.boardId) return; // a first visit shows nothing before the load
+    this.#releaseReads = holdReads();
+    follower.loadFirst((load) => loadInBatch(store.user, this.boardId, openingReads(store),
+      async (cursor) => (cursor ? load(cursor) : this.#startWithoutBatch())));
+  }
+
+  /**
+   * Whatever is read before the first cursor must be read again, so a large board waits briefly for it.
+   * A small one can afford that, and shows its posts one round trip sooner.
+   */
+  #startWithoutBatch() {
+    if (!wasLargeBoard(this.store.user)) this.#readWithoutCursor();
+    else setTimeout(() => this.#releaseReads && this.#readWithoutCursor(), FIRST_CURSOR_WAIT_MS);
   }
 
   #readWithoutCursor() {

@@ -1,0 +1,107 @@
+// @ts-check
+// Sends the opening reads of a visit in one request. Whatever that doesn't answer is asked separately.
+
+const READS_MAX = 8;
+const CURSOR_TIMEOUT_MS = 6000; // even an overloaded board answers sooner
+const TIMEOUT_MS = 15_000;
+
+/** @typedef {import('./proxies.js').Outcome | null} Outcome */
+/** @typedef {{operation: string, fields: object, after?: number}} Read `after`: the index of a read that must not be newer. */
+
+class Entry {
+  isTaken = false;
+  /** @type {(outcome: Outcome) => void} */
+  settle = () => {};
+  /** @type {Promise<Outcome>} */
+  outcome = new Promise((resolve) => (this.settle = resolve));
+
+  /** @param {Read} read */
+  constructor(read) {
+    this.read = read;
+  }
+}
+
+/** @type {Entry[]} The reads that the page is expected to make. */
+let prefetched = [];
+/** @type {Entry[] | null} The reads that it has made, until the batch is sent. */
+let joined = null;
+
+/**
+ * Returns the batch's outcome for a read, if the read was prefetched or may still join.
+ * @type {(operation: string, fields: object) => Promise<Outcome> | undefined}
+ */
+export const fromBatch = (operation, fields) => {
+  const same = JSON.stringify(fields);
+  let entry = prefetched.find(({ read }) => read.operation === operation && JSON.stringify(read.fields) === same);
+  if (entry?.isTaken) return void (prefetched = []); // the others would be older than this second reply
+  if (!entry && joined && joined.length + prefetched.length < READS_MAX) joined.push((entry = new Entry({ operation, fields })));
+  if (entry) entry.isTaken = true;
+  return entry?.outcome;
+};
+
+/** @param {ReadableStream<Uint8Array>} body */
+async function* jsonLines(body) {
+  const [reader, decoder] = [body.getReader(), new TextDecoder()];
+  let rest = '';
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const lines = (rest + decoder.decode(chunk.value, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines.map((line) => JSON.parse(line));
+  }
+}
+
+/**
+ * @param {string} user
+ * @param {string} board
+ * @param {Entry[]} entries
+ * @param {(cursor: string) => void} begin
+ */
+async function send(user, board, entries, begin) {
+  const controller = new AbortController();
+  const timers = [CURSOR_TIMEOUT_MS, TIMEOUT_MS].map((delay) => setTimeout(() => controller.abort(), delay));
+  const { ok, body } = await fetch('api/batch', {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json', 'Bulletin-Names': 'wire', 'Bulletin-Board': board },
+    body: JSON.stringify({ user, reads: entries.map(({ read }) => read) }),
+    redirect: 'manual',
+    signal: controller.signal,
+  });
+  if (!ok || !body) return;
+  const waiting = [...entries];
+  for await (const line of jsonLines(body)) {
+    if (line?.cursor) {
+      clearTimeout(timers[0]);
+      begin(line.cursor);
+    } else if (!line?.reply) waiting.shift()?.settle(null);
+    else waiting.shift()?.settle({ kind: 'board', response: new Response(null, { status: line.status }), answer: line.reply });
+  }
+}
+
+/**
+ * Prefetches reads, together with those that the page makes in the current task. Replies arrive in order.
+ * @param {string} user
+ * @param {string} board The id of the board that the user knows.
+ * @param {Read[]} reads The page's own reads follow the first of these.
+ * @param {(cursor: string) => Promise<unknown>} load Gets a cursor that no reply predates, or '' if the batch has
+ *   failed, as with an older web role. Prefetched replies are kept until it settles.
+ */
+export async function loadInBatch(user, board, reads, load) {
+  prefetched = reads.map((read) => new Entry(read));
+  const [first, ...others] = prefetched;
+  const made = (joined = /** @type {Entry[]} */ ([]));
+  await new Promise((resolve) => queueMicrotask(() => resolve(null)));
+  joined = null;
+  const entries = [first, ...made, ...others];
+  const cursor = await new Promise((resolve) => {
+    // The separate requests tell an outage from a proxy's refusal.
+    send(user, board, entries, resolve).catch(() => {}).then(() => {
+      resolve('');
+      for (const entry of entries) entry.settle(null);
+    });
+  });
+  try {
+    await load(cursor);
+  } finally {
+    prefetched = [];
+  }
+}
