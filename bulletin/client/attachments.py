@@ -15,7 +15,13 @@ from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.operations.files import CancelUpload, Download, Upload
 from bulletin.core.operations.replies import FileRead
 from bulletin.core.operations.table import ReadLevel
-from bulletin.core.wire.pacing import CLIENT_CHUNK_SECONDS_MAX, DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, Pacer
+from bulletin.core.wire.pacing import (
+    CHUNK_PIECES_MAX,
+    CLIENT_CHUNK_SECONDS_MAX,
+    DOWNLOAD_PIECES,
+    DOWNLOAD_PIECES_MAX,
+    Pacer,
+)
 
 CANCEL_TIMEOUT_SECONDS: Final = 1.0
 """How long to wait for uploads to be cancelled, which delays the exit after Ctrl-C.
@@ -36,15 +42,18 @@ async def upload(
     progress: Callable[[int], object] = lambda _: None,
     *,
     board_seconds: Callable[[], float | None] = lambda: None,
+    is_local: bool = False,
 ) -> None:
     """Upload a file in binary chunks, which have as many pieces as the link carries without delaying posts.
 
     :param ask: sends a request to the board, with retries.
     :param progress: called with the number of bytes uploaded so far.
     :param board_seconds: returns the board's time for the latest chunk, if a web role has reported it.
+    :param is_local: whether the whole board runs on this machine.
     """
-    pacer, sent = Pacer(seconds_max=CLIENT_CHUNK_SECONDS_MAX), 0
-    unsent = b""
+    first = CHUNK_PIECES_MAX if is_local else 1
+    pacer = Pacer(first, seconds_max=CLIENT_CHUNK_SECONDS_MAX, is_local=is_local)
+    sent, unsent = 0, b""
     while sent < piece_count(size):
         pieces = min(pacer.begin(time.monotonic()), piece_count(size) - sent)
         # The reading is timed too, so a slow source gets small chunks, and its upload never looks idle.
@@ -70,6 +79,7 @@ class FileReader:
     """Fetches the pieces of one file, as many at a time as the link carries without delay.
 
     :param ask: sends a request to the board, with retries.
+    :param is_local: whether the whole board runs on this machine.
     """
 
     def __init__(
@@ -77,11 +87,18 @@ class FileReader:
         ask: Callable[[Download], Awaitable[FileRead]],
         user: str,
         id_: str,
+        *,
+        is_local: bool = False,
     ) -> None:
         self._ask: Final = ask
         self._user: Final = user
         self._id: Final = id_
-        self._pacer: Final = Pacer(DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, CLIENT_CHUNK_SECONDS_MAX)
+        self._pacer: Final = Pacer(
+            DOWNLOAD_PIECES_MAX if is_local else DOWNLOAD_PIECES,
+            DOWNLOAD_PIECES_MAX,
+            CLIENT_CHUNK_SECONDS_MAX,
+            is_local=is_local,
+        )
         self._level = ReadLevel.LINEARIZABLE
 
     async def read(self, since: int) -> FileRead:

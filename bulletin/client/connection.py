@@ -168,6 +168,8 @@ class BoardConnection:
         """Returns the user whose private messages an event stream includes."""
         self.on_close: Final[set[Callable[[], object]]] = set()
         """Functions that release what lasts no longer than the connection."""
+        self.has_one_machine = False
+        """Whether the whole board is known to run on this machine. Only the web role is told that."""
         self.activity: Final = Activity()
         self._role = role
         self._label = "broker"

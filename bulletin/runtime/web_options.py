@@ -51,6 +51,11 @@ def _parse_push_origins(text: str) -> tuple[Origin, ...]:
     return tuple(origins)
 
 
+ONE_MACHINE: Final = Option(
+    "one-machine",
+    FLAG,
+    "all roles and attachments are on this machine, so files travel in the largest chunks",
+)
 ADDRESS: Final = Option(
     "address",
     OptionType(_parse_address),

@@ -45,6 +45,7 @@ class ServerConfig:
     :param trace: whether to log each request, replication and clock round.
     :param holds_upgrade: whether the board's level may rise only at the operator's request.
     :param refused_commands: the names of the kinds of command that the server doesn't propose.
+    :param has_one_machine: whether all peers are known to run on this machine.
     :param newest_level: the highest level that the server offers. Tests lower it.
     """
 
@@ -66,5 +67,6 @@ class ServerConfig:
     requires_policy: bool = False
     trace: bool = False
     holds_upgrade: bool = False
+    has_one_machine: bool = False
     newest_level: int = NEWEST_LEVEL
     refused_commands: frozenset[str] = frozenset()

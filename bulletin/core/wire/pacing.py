@@ -33,9 +33,19 @@ class Pacer:
     :param first: the size of a chunk while the link's speed is unknown.
     :param most: the maximum size of a chunk.
     :param seconds_max: chunks don't grow if they might then take longer than this, and shrink if they do.
+    :param is_local: whether the chunks stay on one machine. A delay then means a busy processor, which smaller
+        chunks would load even more, so only ``seconds_max`` counts.
     """
 
-    def __init__(self, first: int = 1, most: int = CHUNK_PIECES_MAX, seconds_max: float = inf) -> None:
+    def __init__(
+        self,
+        first: int = 1,
+        most: int = CHUNK_PIECES_MAX,
+        seconds_max: float = inf,
+        *,
+        is_local: bool = False,
+    ) -> None:
+        self._is_local: Final = is_local
         self._first: Final = first
         self._most: Final = most
         self._seconds_max: Final = seconds_max
@@ -59,8 +69,12 @@ class Pacer:
         total, self._answered_at = now - self._sent_at, now
         elapsed = total if board_seconds is None else board_seconds
         self._fastest = min(self._fastest, elapsed)
-        delay = elapsed - self._fastest
-        if delay > 2 * DELAY_TARGET_SECONDS or elapsed > self._seconds_max:
+        delay = 0.0 if self._is_local else elapsed - self._fastest
+        if (
+            self._is_local and elapsed > self._seconds_max
+        ):  # a slow source, which halving would follow too late
+            self._pieces = max(1, int(pieces * self._seconds_max / elapsed))
+        elif delay > 2 * DELAY_TARGET_SECONDS or elapsed > self._seconds_max:
             self._pieces = max(1, self._pieces // 2)
         elif delay <= DELAY_TARGET_SECONDS and pieces >= self._pieces and 2 * elapsed <= self._seconds_max:
             self._pieces = min(self._most, 2 * self._pieces)

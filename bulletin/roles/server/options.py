@@ -36,7 +36,7 @@ from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.reservations import is_port_reserved, reserve_port
 from bulletin.runtime.shutdown import print_error
 from bulletin.runtime.twistd_options import as_service_user
-from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
+from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, ONE_MACHINE, PUSH_ORIGINS
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, acquire_slot, has_board
@@ -269,6 +269,7 @@ class Options(ProgramOptions):
         Option("clock-offset", CLOCK_OFFSET, "for tests: the clock offset, in seconds", "0"),
         Option("clock-drift", CLOCK_DRIFT, "for tests: the clock drift, in microseconds per second", "0"),
         MACHINES,
+        ONE_MACHINE,
         KEYS,
         HTTP,
     )

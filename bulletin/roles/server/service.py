@@ -245,6 +245,7 @@ class ServerRole(Role):
             requires_policy=options["closed-until-setup"],
             trace=options["trace"],
             holds_upgrade=self.holds_upgrade,
+            has_one_machine=bool(options["one-machine"]),
             refused_commands=frozenset(options["refuse-commands"] or ()),
         )
         if refused := ", ".join(sorted(config.refused_commands)):

@@ -123,6 +123,8 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     log = {} if options["log"] is None else {"log": options["log"].url}
     keys = {} if options["keys"] is None else {"keys": str(options["keys"].file)}
     common = keys if machine is None else keys | {"machines": str(data / TOPOLOGY_FILE)}
+    is_alone = machine is None and not options.get("files") and options["log"] is None
+    alone = {"one-machine": ""} if is_alone else {}
     serving = {"encrypted-only": ""} if options["encrypted-only"] else {}
     reference = {"reference": at(HOST, Port.REFERENCE)}
     numbers = machine.servers if machine else range(1, options["servers"] + 1)
@@ -141,7 +143,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
             if number in (options[skew] or {})
         }
         passed = passed_on(*_SERVER_OPTIONS, "trace", "hold-upgrade", "refuse-commands")
-        return RoleSpec(name, own | others | cluster | log | common | passed | skews)
+        return RoleSpec(name, own | others | cluster | log | common | alone | passed | skews)
 
     broker = {"clients": at(public_host, Port.CLIENTS), "servers": at(internal_host, Port.SERVERS)}
     proxy = {
@@ -165,7 +167,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
         ),
         *map(server, numbers),
         # Roles are forks, so the secret appears in no command line.
-        RoleSpec("web", web | reference | keys | passed_on(*_WEB_OPTIONS, "sso-secret")),
+        RoleSpec("web", web | reference | keys | alone | passed_on(*_WEB_OPTIONS, "sso-secret")),
         *([] if machine is None else [RoleSpec("machine", agent | common)]),
     ]
 

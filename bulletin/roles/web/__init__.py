@@ -66,5 +66,6 @@ def makeService(options: Options) -> "Process":
         keys=options["keys"],
         http=options["http"],
     )
+    web.link.has_one_machine = bool(options["one-machine"])
     reuse_large_buffers()
     return make_process_service(web, options)

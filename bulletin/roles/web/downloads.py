@@ -140,7 +140,12 @@ class Downloads:
     async def _serve(self, request: StreamingRequest, id_: str) -> HttpResponse | None:
         user, token = user_and_token(request, "" if bearer_token(request) else cookie_user(request) or "")
         is_personal = bool(user or token)
-        reader = FileReader(partial(self._link.ask, expected=FileRead, token=token), user, id_)
+        reader = FileReader(
+            partial(self._link.ask, expected=FileRead, token=token),
+            user,
+            id_,
+            is_local=self._link.has_one_machine,
+        )
         access = FileAccess(reader, self._pieces, self._seconds, lambda: request.channel is not None)
         file = await access.open(id_)
         size = dict(query_fields(request)).get("size", "")

@@ -8,7 +8,7 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import FILE, FLAG, HOST_PORT, Option, OptionType, endpoint, integer
 from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
-from bulletin.runtime.web_options import ADDRESS
+from bulletin.runtime.web_options import ADDRESS, ONE_MACHINE
 from bulletin.transport.endpoints import default_proxy_endpoints, quote_input
 
 _ORIGIN: Final = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?")
@@ -95,6 +95,7 @@ class Options(ProgramOptions):
         SSO_SECRET,
         FILE_CACHE,
         NO_PREVIEWS,
+        ONE_MACHINE,
         Option("certificate", FILE, "a file with the certificate for HTTPS, in PEM format"),
         Option("key", FILE, "a file with the certificate's private key"),
         KEYS,

@@ -97,7 +97,13 @@ class Uploads:
             if (request.body.length or 0) > limit:
                 raise _too_large()
             result: dict[str, Any] = {"status": "sucesso", "id": id_, "nome": name}
-            send = partial(upload, partial(self._link.ask, expected=PieceStored, token=token), user, id_)
+            send = partial(
+                upload,
+                partial(self._link.ask, expected=PieceStored, token=token),
+                user,
+                id_,
+                is_local=self._link.has_one_machine,
+            )
             try:
                 result["tamanho"] = await self._store(request.body, send, account, limit)
                 if post is not None:

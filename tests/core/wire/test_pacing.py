@@ -23,6 +23,15 @@ class PacerTests(SynchronousTestCase):
         for round_trip in (0.001, 0.5):
             self.assertEqual(chunk_seconds(Pacer(), 0.0, round_trip, 1000)[-1][0], CHUNK_PIECES_MAX)
 
+    def test_busy_processor_does_not_shrink_local_chunks(self):
+        pacer = Pacer(CHUNK_PIECES_MAX, seconds_max=0.5, is_local=True)
+        pacer.end(pacer.begin(0.0), 0.01)
+        self.assertEqual({pieces for pieces, _ in chunk_seconds(pacer, 0.01, 0.3, 1000)}, {CHUNK_PIECES_MAX})
+
+    def test_slow_source_gets_small_local_chunks_from_the_second_on(self):
+        pacer = Pacer(CHUNK_PIECES_MAX, seconds_max=0.5, is_local=True)
+        self.assertEqual({pieces for pieces, _ in chunk_seconds(pacer, 0.0, 0.001, 0.5)[1:]}, {1})
+
     def test_no_chunk_blocks_a_link_of_10_mbit_for_long_even_if_it_was_fast_earlier(self):
         pacer = Pacer()
         chunk_seconds(pacer, 0.0, 0.001, 1000)

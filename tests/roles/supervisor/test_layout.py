@@ -36,16 +36,21 @@ class LayoutTests(SynchronousTestCase):
         self.assertEqual(
             " ".join(roles["server2"].argv()),
             "bulletin-server --name=server2 --listen=tcp://127.0.0.1:5562 --data=/data/server2 "
-            "--broker=tcp://127.0.0.1:5556 --proxy=tcp://127.0.0.1:5557 --reference=tcp://127.0.0.1:5560 --expect=3",
+            "--broker=tcp://127.0.0.1:5556 --proxy=tcp://127.0.0.1:5557 --reference=tcp://127.0.0.1:5560 --expect=3 "
+            "--one-machine",
         )
         self.assertEqual(
             " ".join(roles["web"].argv()),
             "bulletin-web --listen=127.0.0.1:5559 "
-            "--broker=tcp://127.0.0.1:5555 --proxy=tcp://127.0.0.1:5558 --reference=tcp://127.0.0.1:5560",
+            "--broker=tcp://127.0.0.1:5555 --proxy=tcp://127.0.0.1:5558 --reference=tcp://127.0.0.1:5560 --one-machine",
         )
         *listening, web = [endpoint for role in roles.values() for _, endpoint in role.endpoints()]
         self.assertEqual(listening, [f"tcp://127.0.0.1:{port}" for port in required_ports(3, 5555)])
         self.assertEqual(web, "127.0.0.1:5559")
+
+    def test_chunks_stay_paced_if_attachments_travel_to_a_bucket(self):
+        roles = roles_of(files="s3://bucket")
+        self.assertEqual([name for name, role in roles.items() if "one-machine" in role.options], [])
 
     def test_every_role_gets_the_key_file(self):
         roles = roles_of(keys=KEYS, encrypted_only=True)

@@ -9,7 +9,7 @@ import attrs
 
 from bulletin.core.board.content.attachments import blob_hash
 from bulletin.core.server.context import ServerContext
-from bulletin.core.wire.pacing import Pacer
+from bulletin.core.wire.pacing import CHUNK_PIECES_MAX, Pacer
 from bulletin.core.wire.peers import BlobData, BlobRequest, PeerMessage
 
 TIMEOUT_SECONDS: Final = 2.0
@@ -120,7 +120,8 @@ class Fetcher:
             job.done(job.found)
 
     def _request(self, peer: bytes, now: float) -> None:
-        pieces = self._pacers.setdefault(peer, Pacer()).begin(now)
+        paced = self._pacers.setdefault(peer, Pacer()).begin(now)
+        pieces = CHUNK_PIECES_MAX if self._context.config.has_one_machine else paced
         unasked = dict.fromkeys(hash_ for job in self._jobs if job.peers[0] == peer for hash_ in job.unasked)
         hashes = list(islice(unasked, pieces))
         self._in_flight = _InFlight(self._context.rng.getrandbits(62), peer, hashes, now + TIMEOUT_SECONDS)
