@@ -115,7 +115,7 @@ class RefreshTests(BrowserCase):
         ana.run(HOLD_WRITES)
         ana.find("#settings-form footer button").click()
         ana.confirm()
-        ana.driver.back()
+        ana.run("location.hash = 'grades'")  # as a notification does; Back would only close the dialog
         self.wait_for_texts("#title", ["#grades"])
         ana.run("releaseWrites()")
         ana.wait_until(lambda: self.write("settings")["settings"]["privados"] == ["grades"], "a public party")
@@ -123,7 +123,7 @@ class RefreshTests(BrowserCase):
         self.open_channel("party")
         ana.find("#settings-open").click()
         ana.find("#settings-delete").click()
-        ana.driver.back()
+        ana.run("location.hash = 'grades'")
         self.wait_for_texts("#title", ["#grades"])
         ana.find("#question footer button:last-child").click()
         ana.wait_until_gone("#question")
