@@ -233,6 +233,19 @@ class LogoutTests(BrowserCase):
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#login-password")
 
+    def test_login_with_a_password_survives_cleared_storage(self):
+        """Safari clears storage after seven days without a visit, but keeps the cookies that a server set."""
+        self.page.write("login", user="ana", password="um segredo")
+        self.page.write("channel", channel="geral")
+        ana = self.person("ana")
+        ana.log_in_with_password("um segredo", "/#geral")
+        ana.wait_until(lambda: "user=ana" in ana.run("return document.cookie"), "a cookie")
+        ana.open("/icon.svg")
+        ana.run("localStorage.clear(); sessionStorage.clear()")
+        ana.open("/#geral")
+        ana.send_posts("Voltei")
+        ana.wait_for_posts(["Voltei"])
+
     def test_read_positions_survive_cleared_storage(self):
         """Safari clears storage after seven days without a visit. Posts that came since still count as unread."""
         self.page.write("login", user="ana")

@@ -171,8 +171,13 @@ export async function remember(user, read) {
   if (answer?.ok) remembered = cookie; // else it is tried again soon
 }
 
+const keptCookie = () => document.cookie.split('; ').find((cookie) => cookie.startsWith(`${COOKIE}=`));
+
+/** For a user with a password, whose read positions the board keeps. Without the name, their login would be lost. */
+export const rememberName = (user) => keptCookie() || remember(user, {});
+
 function restore() {
-  const kept = document.cookie.split('; ').find((cookie) => cookie.startsWith(`${COOKIE}=`));
+  const kept = keptCookie();
   if (!kept) return;
   const [[, user], ...read] = new URLSearchParams(kept.slice(COOKIE.length + 1));
   local.set('name', user);

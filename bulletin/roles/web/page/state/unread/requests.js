@@ -2,7 +2,7 @@
 // Exchanges read positions with the board. A name without a password keeps them in a cookie instead.
 
 import { Refused, Unavailable, blockedAsOutage, read, write } from '../../api/ask.js';
-import { remember } from '../../basics/storage.js';
+import { remember, rememberName } from '../../basics/storage.js';
 
 const SAVE_INTERVAL_MS = 30_000;
 const BEFORE_PUSH_MS = 2000; // the board waits 5 s before it pushes a post
@@ -106,5 +106,9 @@ export function keepPositionsSaved(store) {
     BEFORE_PUSH_MS,
   );
   document.addEventListener('visibilitychange', () => document.hidden && savePositions(store));
-  store.onChange(({ event }) => event === 'loaded' && store.proven && savePositions(store));
+  store.onChange(({ event }) => {
+    if (event !== 'loaded' || !store.proven) return;
+    savePositions(store);
+    rememberName(store.user);
+  });
 }
