@@ -2,6 +2,7 @@
 
     python -m benchmarks.outages --rounds 5
     python -m benchmarks.outages --log etcd
+    for tree in ../old . ../old .; do python -m benchmarks.outages --only leader --tree $tree; done
 
 Four clients post, one post at a time each. Prints, for each kind of outage, the longest time without an acknowledgement, and the longest
 time that one post took: the median of the rounds, and the worst. Killed processes restart at once, and paused ones resume after 5 s.
@@ -21,6 +22,7 @@ import zmq
 from bulletin.torture.cluster import ProcessCluster, RoleProcess
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.raw_client import RawClient
+from tests.recorded.sample_data import checkout_environment
 
 CLIENTS = 4
 REQUEST_TIMEOUT_SECONDS = 60.0
@@ -89,10 +91,14 @@ def main() -> None:
     )
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--log", choices=("servers", "etcd"), default="servers")
+    parser.add_argument("--only", choices=("leader", "follower", "broker"))
+    parser.add_argument("--tree", type=Path, help="the checkout that the roles run")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bulletin-outages-") as folder:
         log = EtcdCluster(Path(folder), None) if options.log == "etcd" else None
         board = ProcessCluster(Path(folder), log=log)
+        for role in board.roles:
+            role.environment |= checkout_environment(options.tree and options.tree.resolve())
         context = zmq.Context()
         try:
             board.start()
@@ -113,6 +119,8 @@ def main() -> None:
                 ("pause", "leader"),
                 ("pause", "follower"),
             ):
+                if options.only not in {None, target}:
+                    continue
                 rounds = [measure_outage(board, clients, fault, target) for _ in range(options.rounds)]
                 columns = [(statistics.median(column), max(column)) for column in zip(*rounds, strict=True)]
                 print(

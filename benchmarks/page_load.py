@@ -40,7 +40,7 @@ WATCH = """
 FILES = """
     return performance.getEntriesByType('resource').filter((each) => each.transferSize && !each.name.includes('/api/')).length;
 """
-IS_SETTLED = "return performance.getEntriesByType('resource').some((each) => each.name.includes('people')) && document.querySelector('#filter:not([hidden])')"
+IS_SETTLED = "return performance.getEntriesByType('resource').some((each) => /people|batch/.test(each.name)) && document.querySelector('#filter:not([hidden])')"
 
 
 def fill(board: ProcessCluster, page: WebRole) -> None:
