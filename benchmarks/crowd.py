@@ -140,7 +140,7 @@ class Hall:
             )
             await asyncio.sleep(0.1)
 
-    async def set_up(self):
+    async def found_board(self):
         policy = {"invite": "convite", "open": "aberto"}[self.options.policy]
         key = setup_key(self.board)
         founder = {
@@ -154,6 +154,9 @@ class Hall:
         await self.teacher.ask("create_link", write=True, kind="invite", key=INVITATION)
         await self.teacher.ask("set", write=True, setting="anuncios", channel=CHANNEL, value=True)
         await self.announce()
+
+    async def set_up(self):
+        await self.found_board()
         fill(self.board, self.options.posts, self.teacher.token)
         if not self.options.formulas:
             fill_threads(self.board, self.teacher.token)
