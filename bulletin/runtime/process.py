@@ -3,6 +3,7 @@
 import os
 import resource
 import signal
+import sys
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -118,6 +119,7 @@ class Process(MultiService):
             shutdown.print_error(message)
         if self._daemon is not None:
             self._daemon.end_startup(message)
+            sys.excepthook = lambda *_: None  # twistd raises it again, and the log already has the cause
             raise StartError(ALREADY_REPORTED) from None
         if self._pid_file is not None:
             with suppress(OSError):  # after --uid, it may be out of reach

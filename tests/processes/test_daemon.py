@@ -194,5 +194,6 @@ class OperatorTests(SynchronousTestCase):
         self.assertEqual(second.returncode, 1)
         self.assertRegex(reason, f"{self.base}|{self.base + 1}")
         self.assertIn("twistd-broker.log", log)
+        self.assertIn(reason, (self.folder / "twistd-broker.log").read_text().splitlines()[-1])
         self.assertEqual(self.twistd("-n", "--pidfile=second.pid", *self.broker).returncode, 1)
         self.assertEqual([path.name for path in self.folder.glob("*.pid")], ["twistd.pid"])

@@ -36,6 +36,7 @@ class ProcessTests(SynchronousTestCase):
     def process(self, role_class, daemon):
         self.reactor = MemoryReactorClock()
         self.patch(sys, "__stderr__", io.StringIO())
+        self.patch(sys, "excepthook", sys.excepthook)
         role = role_class(sockets=NO_SOCKETS, reactor=self.reactor)
         return role, Process(role, daemon=mock.Mock(Daemon) if daemon else None, reactor=self.reactor)
 
