@@ -84,6 +84,10 @@ groups:
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(bulletin_web_response_seconds_bucket{route="api"}[5m]))) > 1
         for: 10m
         annotations: {summary: "{{ $labels.instance }} takes over a second for 5 % of API requests"}
+      - alert: BulletinWebWorkerFails
+        expr: bulletin_web_worker_failing == 1
+        for: 10m
+        annotations: {summary: "the worker for {{ $labels.worker }} keeps failing at {{ $labels.instance }}"}
       - alert: BulletinSsoFails
         # Other failed exchanges don't count, because any visitor can cause them with a made-up code.
         expr: |-

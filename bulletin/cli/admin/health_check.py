@@ -19,6 +19,7 @@ from bulletin.runtime.option_types import HostPort
 
 _VERSION: Final = re.compile(r'^bulletin_build_info\{version="([^"]*)"\}', re.MULTILINE)
 _WEB_PORT: Final = re.compile(r'^bulletin_web_port\{scheme="(https?)"\} (\d+)', re.MULTILINE)
+_FAILING_WORKER: Final = re.compile(r'^bulletin_web_worker_failing\{worker="(\w+)"\} 1', re.MULTILINE)
 
 
 @attrs.frozen
@@ -28,6 +29,7 @@ class HealthReport:
     :param name: the role's name, or its address if the name is unknown.
     :param problem: the reason that it gives for not being ready, or None.
     :param page_url: where a web role serves the page, without a reverse proxy. None for other roles.
+    :param failing_workers: those of a web role's worker processes that keep failing.
     """
 
     name: str
@@ -36,6 +38,7 @@ class HealthReport:
     problem: str | None = None
     version: str | None = None
     page_url: str | None = None
+    failing_workers: tuple[str, ...] = ()
 
 
 async def check_roles(admin: Admin, extra_addresses: Iterable[HostPort]) -> list[HealthReport]:
@@ -69,5 +72,6 @@ async def _check_role(admin: Admin, name: str, address: HostPort) -> HealthRepor
         answers=True,
         problem=problem,
         version=None if version is None else version[1],
+        failing_workers=tuple(_FAILING_WORKER.findall(metrics.body)),
         page_url=None if web is None else f"{web[1]}://{HostPort(address.host, int(web[2]))}/",
     )

@@ -45,7 +45,7 @@ class Previews:
     def __init__(self, reactor: Callable[[], Any], seconds: Callable[[], float], *, is_enabled: bool) -> None:
         self._reactor, self._seconds = reactor, seconds
         self._is_enabled = is_enabled and find_spec("PIL") is not None
-        self._worker: Final = PictureProcess(reactor)
+        self.worker: Final = PictureProcess(reactor)
         self._worker_lock: Final = DeferredLock()
         self._jobs: Final = RequestWindow(seconds, WAIT_SECONDS, JOBS_MAX, JOBS_MAX, JOBS_MAX)
         self._paused_until = float("-inf")
@@ -61,7 +61,7 @@ class Previews:
 
     def stop(self) -> None:
         self._is_enabled = False
-        self._worker.stop()
+        self.worker.stop()
 
     async def _make(self, file: FileAccess, box: tuple[int, int], token: str | None) -> list[bytes]:
         """Return the entry for the cache, or an empty list if a later attempt may succeed."""
@@ -85,7 +85,7 @@ class Previews:
         if not self._is_enabled or self._seconds() < self._paused_until:
             return []
         try:
-            preview = await self._worker.scale(pieces, box)
+            preview = await self.worker.scale(pieces, box)
         except WorkerFailed as error:
             if self._is_enabled:
                 _log.error("The picture worker failed, so pages load whole pictures: {error}", error=error)

@@ -96,8 +96,8 @@ class Web(Role):
         self._port: Any = None
         self.link = VisitorConnection(self, reach)
         self._poll_link = BoardConnection(self, reach)
-        worker = WorkerProcess(lambda: self.reactor)
-        self._renderer = Renderer(worker, lambda: self.now().monotonic, self._call_later)
+        self._worker = WorkerProcess(lambda: self.reactor)
+        self._renderer = Renderer(self._worker, lambda: self.now().monotonic, self._call_later)
         self.streams = StreamRoutes(
             self.link, self._poll_link, lambda: self.now().monotonic, self._call_later, self._renderer
         )
@@ -225,6 +225,10 @@ class Web(Role):
             yield counter("web_renderings_total", "Jobs of the rendering worker.", count, outcome=outcome)
         for outcome, count in self._previews.outcomes.items():
             yield counter("web_previews_total", "Jobs of the picture worker.", count, outcome=outcome)
+        for name, worker in (("renderings", self._worker), ("previews", self._previews.worker)):
+            yield gauge(
+                "web_worker_failing", "Whether a worker keeps failing.", int(worker.is_failing), worker=name
+            )
         for name, cache in self.downloads.caches.items():
             yield gauge("web_cache_bytes", "Memory of cached attachments.", cache.bytes_used, cache=name)
         for (step, reason), count in self._sso.failures.items():

@@ -235,6 +235,10 @@ class FindingTests(SynchronousTestCase):
         reports = [HealthReport("web", HostPort("h", 1), answers=True, problem="The board does not answer.")]
         self.assertEqual(self.findings(reports=reports), [("role_not_ready", "web")])
 
+    def test_failing_worker_is_reported(self):
+        reports = [HealthReport("web", HostPort("h", 1), answers=True, failing_workers=("previews",))]
+        self.assertEqual(self.findings(reports=reports), [("worker_failing", "web")])
+
 
 class EvidenceTests(SynchronousTestCase):
     """What is hard to bring about on the real boards of ``tests.processes.doctor_table``."""

@@ -266,6 +266,15 @@ def _check_roles(cluster: ClusterView, reports: Iterable[HealthReport]) -> Itera
             yield Finding("role_silent", report.name, template, {"address": report.address})
         elif report.problem is not None:
             yield Finding("role_not_ready", report.name, N_("{role}: {problem}"), {"problem": report.problem})
+        for worker in report.failing_workers:
+            template = N_(
+                "{role} cannot show formulas or highlight code, because its worker keeps failing. Its log has the cause."
+            )
+            if worker == "previews":
+                template = N_(
+                    "{role} sends whole pictures, because its worker for previews keeps failing. Its log has the cause."
+                )
+            yield Finding("worker_failing", report.name, template)
 
 
 def _check_local_servers(cluster: ClusterView, stray_endpoints: set[str]) -> Iterator[Finding]:
