@@ -63,14 +63,14 @@ class IncidentTests(ScreenCase):
         phone.open()
         phone.find("#login-name").send_keys(phone.name, Keys.ENTER)
         phone.find("#login-password").send_keys(PASSWORD, Keys.ENTER)
-        phone.find("#text")
+        phone.find("#home")
         ana.expect(
             lambda: [person.find_all("#cluster-link")[0].get_property("hidden") for person in (ana, phone)]
         ).to_equal([False, True])
 
     def open_group(self):
         ana = self.ana
-        ana.expect_all("#people li").to_be_absent()
+        ana.expect_all("#people li:not([data-key='@ana'])").to_be_absent()
         ana.find("#new-message-open").click()
         ana.find("#recipients").send_keys("vit")
         ana.find("#new-message [aria-selected=true][data-user=vr]")
@@ -89,7 +89,7 @@ class IncidentTests(ScreenCase):
         self.group = ana.run("return location.hash.slice(1)")
         self.assertEqual(self.write("caio", "group", members=["ana", "vr"])["channel"], self.group)
         ana.expect_text("#title").to_equal("Caio and Vitória")
-        self.phone.expect_all("#people li").to_be_absent()
+        self.phone.expect_all("#people .group").to_be_absent()
 
     def answer_on_the_phone(self):
         ana, phone = self.ana, self.phone
@@ -167,8 +167,8 @@ class IncidentTests(ScreenCase):
         self.check_screen(phone, "members")
         phone.find("#group-leave").click()
         phone.find(CONFIRM).click()
-        wait_for_text(phone, "#title", self.channel)
-        phone.wait_until(lambda: not phone.find_all("#people li"), "the group is gone")
+        phone.find("#home")
+        phone.wait_until(lambda: not phone.find_all("#people .group"), "the group is gone")
         ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio and you"], "one member less")
         phone.find("#menu").click()
         phone.menu_entry("#open-left-posts").click()

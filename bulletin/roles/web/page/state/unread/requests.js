@@ -22,7 +22,7 @@ export const unsavedPositions = ({ unread }) =>
 /** @type {(store: Store) => Promise<UnreadReply>} */
 export const fetchUnread = async (store) => {
   const { user, unread } = store;
-  const reply = await write('unread', { user, final: true, positions: unsavedPositions(store) });
+  const reply = await write('unread', { user, final: true, named: true, positions: unsavedPositions(store) });
   const { conversations } = reply;
   return conversations ? { ...reply, conversations } : estimateUnread(reply.channels, unread.positions);
 };
