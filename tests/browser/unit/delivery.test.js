@@ -30,3 +30,25 @@ test('an announcement goes only to the channels that have no copy and await none
   delivery.send(channels, []);
   assert.deepEqual(queued.map(({ to }) => to), ['#waiting', '#yesterday', '#colleague', '#withFile']);
 });
+
+test('a corrected attachment with the same name and size has not been sent yet', async (context) => {
+  const contents = { first: 'Friday', fixed: 'Monday', sibling: 'Monday' };
+  const withFile = (id, clock, more) =>
+    announcement({ clock, arquivos: [{ id, nome: 'exam.txt', tamanho: 6, ...more }] });
+  const histories = {
+    outdated: [withFile('first', 1)],
+    earlierCopy: [withFile('first', 2), withFile('sibling', 3)],
+    laterCopy: [withFile('not downloaded', 6)],
+    described: [withFile('not downloaded', 7, { descricao: 'The date' })],
+  };
+  context.mock.method(globalThis, 'fetch', async (url) => {
+    const { pathname, searchParams } = new URL(url, 'http://board/');
+    const id = pathname.match(/api\/file\/([^/]+)/)?.[1];
+    if (id) return new Response(contents[id]);
+    return Response.json({ status: 'sucesso', messages: histories[searchParams.get('channel')] });
+  });
+  const sender = { board: newStore(0), outbox: { changes: () => [], posts: () => [] } };
+  const delivery = new Delivery(withFile('fixed', 5), sender);
+  await delivery.findArrived(Object.keys(histories));
+  assert.deepEqual([...delivery.states().keys()].sort(), ['earlierCopy', 'laterCopy']);
+});

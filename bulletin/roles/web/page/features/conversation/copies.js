@@ -1,13 +1,11 @@
 // @ts-check
 // The dialog that sends an announcement to the user's other classes.
 
-import { Refused } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { onChange } from '../../basics/storage.js';
-import { path } from '../../model/files.js';
 import { hasClasses } from '../../model/names/teachers.js';
 import { fetchSpaces, titleOf } from '../../state/space-requests.js';
 import { panel, showOnce } from '../../widgets/panel.js';
@@ -20,7 +18,6 @@ const say = sentenceTable({
   none: 'You can’t post announcements anywhere else.',
   loading: 'Loading…',
   all: 'Select all',
-  noFile: 'Nothing was sent, because {name} could not be loaded. Check your connection, and try again.',
   waiting: 'Sending… Keep the page open.',
   sent: '✓ Sent',
   refused: 'Not sent: {refusal}',
@@ -30,7 +27,6 @@ const say = sentenceTable({
   none: 'Você não pode publicar avisos em nenhum outro lugar.',
   loading: 'Carregando…',
   all: 'Marcar tudo',
-  noFile: 'Nada foi enviado, pois não foi possível carregar {name}. Verifique sua conexão e tente de novo.',
   waiting: 'Enviando… Mantenha a página aberta.',
   sent: '✓ Enviado',
   refused: 'Não enviado: {refusal}',
@@ -59,15 +55,6 @@ async function fetchTargets(post, { board }) {
     .sort((a, b) => a.title.localeCompare(b.title, wanted, { numeric: true }));
 }
 
-/** @type {(file: Attachment, user: string) => Promise<Blob>} */
-const fetchContent = async (file, user) => {
-  const content = await fetch(`${path(file)}?user=${encodeURIComponent(user)}`)
-    .then((response) => (response.ok ? response.blob() : undefined)).catch(console.warn);
-  // A proxy's login page has another size.
-  if (content && content.size === file.tamanho) return content;
-  throw new Refused({ description: say('noFile', { name: file.nome }) });
-};
-
 /**
  * @param {Delivery} delivery
  * @param {{channel: string, title: string}} target
@@ -92,7 +79,7 @@ function targetRow(delivery, { channel, title }) {
  * @param {{channel: string, title: string}[]} targets
  */
 function targetsForm(delivery, targets) {
-  const { sender, files } = delivery;
+  const { sender } = delivery;
   const rows = targets.map((target) => targetRow(delivery, target));
   const available = () => rows.map(({ box }) => box).filter((box) => !box.disabled);
   const chosen = () => available().filter((box) => box.checked).map((box) => box.value);
@@ -119,7 +106,7 @@ function targetsForm(delivery, targets) {
     isLoading = true;
     draw();
     try {
-      const contents = await Promise.all(files.map((file) => fetchContent(file, sender.board.user)));
+      const contents = await delivery.fetchContents();
       delivery.send(chosen(), contents); // a wrong class can be unticked until now
     } catch (error) {
       if (form.isConnected) problem.textContent = reason(error);
