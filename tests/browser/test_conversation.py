@@ -76,7 +76,7 @@ class ConversationTests(BrowserCase):
         self.assertFalse(ana.run(PASTE, "10\t20"))
         ana.expect_all("#attached li").to_be_absent()
         self.assertTrue(ana.run(PASTE, ""))
-        ana.find("#attached li button").click()
+        ana.find("#attached li button.icon").click()
         ana.wait_until_gone("#attached")
 
     def check_viewer_keeps_the_preview_if_the_original_fails(self, ana, image):

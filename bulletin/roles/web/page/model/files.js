@@ -42,6 +42,9 @@ export const withLines = (text, files) => [text, ...files.map((file) => `${file.
 /** A file's name in a list. A recording is called 'Voice message, 0:23'. */
 export const listedName = ({ nome, tipo }) => (tipo?.startsWith('audio/') && recordingLabel(nome)) || readable(nome);
 
+/** @type {(label: string, file: Attachment) => string} */
+export const withDescription = (label, { descricao }) => (descricao ? `${label}: ${descricao}` : label);
+
 /** A post in words: what somebody wrote, or else the names of the files. */
 export const inWords = (post) => captionOf(post).trim() || (post.arquivos ?? []).map(listedName).join(', ') || post.message;
 

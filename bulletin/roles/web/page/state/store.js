@@ -21,7 +21,7 @@ import { Unread } from './unread/unread.js';
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
   'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
-  'latest', 'spaces', 'spaceTitles', 'details', 'hasLevel21', 'hasLevel22', 'hasLevel23',
+  'latest', 'spaces', 'spaceTitles', 'details', 'hasLevel21', 'hasLevel22', 'hasLevel23', 'hasLevel24',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
@@ -68,6 +68,7 @@ export class Store {
   /** Whether it has those of level 22, such as `home`. */
   hasLevel22 = false;
   hasLevel23 = false;
+  hasLevel24 = false;
   directory = new Directory(() => this.signal({ event: 'names' }));
   profiles = this.directory.profiles;
   people = this.directory.people;
@@ -203,6 +204,7 @@ export class Store {
     this.hasLevel21 = Boolean(reply.questions);
     this.hasLevel22 = Boolean(reply.home);
     this.hasLevel23 = (reply.level ?? 0) >= 23;
+    this.hasLevel24 = (reply.level ?? 0) >= 24;
     noteBoardLevel(reply.level);
     this.#isLatestStale = events.some(({ event }) => event === 'stale');
     const news = this.unread.load(reply, asked);

@@ -4,6 +4,7 @@ import { CLOSE, FILE, arrange, element, find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { size } from '../../model/files.js';
 import { speak } from '../../widgets/attention.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { explainDelay } from '../conversation/upload-state.js';
@@ -13,8 +14,8 @@ const MOST = 20; // files of a post
 
 export class Attachments {
   /** here() is the open conversation. Each has its own files. changed() is called after the person did something with them. */
-  constructor({ outbox: { uploads } }, drafts, here, changed) {
-    Object.assign(this, { uploads, drafts, here, changed });
+  constructor({ board, outbox: { uploads } }, drafts, here, changed) {
+    Object.assign(this, { board, uploads, drafts, here, changed });
     this.problem = '';
     uploads.listeners.push(() => here() && this.show());
     uploads.onStored = (reply) => {
@@ -90,6 +91,11 @@ export class Attachments {
     this.changed();
   }
 
+  async #describe(item) {
+    const module = await orOfferReload(import('./description.js'));
+    module?.askDescription(item, () => this.show());
+  }
+
   #remove(item) {
     this.drafts.detach(this.here(), item);
     speak(sayOfChanges('removed', { name: item.label.name }));
@@ -116,7 +122,7 @@ export class Attachments {
     find('whole').parentElement.hidden = !hasOriginals;
     find('whole').checked = draft.sendsOriginals;
     arrange(find('attached').querySelector('ul'), items, (item) => this.#row(item), (row, item) => {
-      const [sign, about, progress, consent, retry] = row.children;
+      const [sign, about, progress, consent, retry, describe] = row.children;
       const { error, label, upload } = item;
       const [preview, risk] = [item.prepared?.preview, item.riskFor(draft)];
       const job = this.uploads.all.get(upload?.key);
@@ -129,7 +135,9 @@ export class Attachments {
       retry.hidden = error?.code !== 'sem_espaco';
       if (!retry.hidden) find('quota-notice')?.remove(); // the refusal says the same
       row.classList.toggle('asking', Boolean(question));
-      about.lastElementChild.textContent = problem || question || explainDelay(job) || size(label.size);
+      about.lastElementChild.textContent =
+        problem || question || explainDelay(job) || item.description || size(label.size);
+      describe.hidden = Boolean(problem || question) || !this.board.hasLevel24;
       row.classList.toggle('failed', Boolean(problem));
       progress.hidden = Boolean(upload?.about.id || problem || question);
       progress.value = job?.share ?? 0;
@@ -147,6 +155,8 @@ export class Attachments {
     element('button', { type: 'button', className: 'consent', hidden: true, onclick: () => this.#consent(item) }, say('sendAnyway')),
     element('button', { type: 'button', className: 'retry', hidden: true, onclick: () => this.#retry(item) },
       say('uploadAgain')),
+    element('button', { type: 'button', className: 'plain describe', onclick: () => this.#describe(item),
+      'aria-label': `${sayOfChanges('describe')} ${item.label.name}` }, sayOfChanges('describe')),
     element('button', { type: 'button', className: 'plain icon', title: say('removeFile'),
       'aria-label': say('removeWho', { name: item.label.name }), onclick: () => this.#remove(item) },
     icon(CLOSE)),

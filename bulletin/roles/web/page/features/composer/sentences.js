@@ -1,16 +1,18 @@
 // @ts-check
-// What a screen reader says about changes that others see around the message field.
+// The sentences around the message field. Most tell a screen reader of changes that others see.
 
 import { sentenceTable } from '../../basics/sentence-table.js';
 
 export const say = sentenceTable({
   attached: 'Attached: {names}',
+  describe: 'Describe',
   removed: 'Removed: {name}',
   answering: 'Replying to',
   editCancelled: 'Edit cancelled',
   editEnded: 'Edit finished',
 }, {
   attached: 'Anexado: {names}',
+  describe: 'Descrever',
   removed: 'Removido: {name}',
   answering: 'Respondendo a',
   editCancelled: 'Edição cancelada',

@@ -3,7 +3,7 @@
 
 import { collator } from '../../basics/locale.js';
 import { wordsOf } from '../../basics/text.js';
-import { listedName } from '../../model/files.js';
+import { listedName, withDescription } from '../../model/files.js';
 import { masked } from '../../model/folding.js';
 
 /**
@@ -57,7 +57,8 @@ export class Listing {
     for (const file of masked(post).arquivos ?? []) {
       const [key, name] = [`${post.clock} ${file.id}`, listedName(file)];
       if (this.#rows.has(key) && !isByStaff) continue;
-      this.#rows.set(key, { key, name, words: split(name).join(' '), post, file, isByStaff });
+      this.#rows.set(key, { key, name, words: split(withDescription(name, file)).join(' '),
+        post, file, isByStaff });
     }
   }
 

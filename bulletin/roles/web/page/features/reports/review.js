@@ -40,7 +40,8 @@ function fileLinks(file, user) {
     [scaled(file, address, THUMBNAIL), say('thumbnail')],
   ].filter(([href]) => href !== address);
   return element('p', {}, link(address, `${readable(file.nome)} (${size(file.tamanho)})`),
-    ...previews.flatMap(([href, text]) => [' · ', link(href, text)]));
+    ...previews.flatMap(([href, text]) => [' · ', link(href, text)]),
+    ...(file.descricao ? [' · ', element('bdi', {}, file.descricao)] : []));
 }
 
 export class ReviewDialog {

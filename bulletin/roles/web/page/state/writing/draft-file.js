@@ -32,6 +32,7 @@ import { size } from '../../model/files.js';
 
 export class DraftFile {
   key = random(16);
+  description = '';
   /** @type {Prepared | undefined} */
   prepared;
   /** @type {FileUpload | undefined} */
@@ -68,6 +69,7 @@ export class DraftFile {
     const { key, about } = upload;
     const file = new DraftFile(services, { name: about.nome, size: about.tamanho });
     file.upload = upload;
+    file.description = about.descricao ?? '';
     return file.#prepareWith(services.uploads.content(key).then(async (kept) => {
       if (!kept && !about.id) throw new Refused({ description: say('fileNotKept') });
       const named = { about, content: new File(kept ? [kept] : [], about.nome, { type: about.tipo }) };

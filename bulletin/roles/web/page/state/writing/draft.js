@@ -90,7 +90,10 @@ export const isQuestion = ({ title, audience, answered }, place, isThreaded) => 
 export function toEntry(draft, { place, user, staff }) {
   const { title, text, audience, answered, outcome } = draft;
   const { name, root } = parsePlace(place);
-  const uploads = draft.files.flatMap((file) => file.uploadFor(draft) ?? []);
+  const uploads = draft.files.flatMap((file) => {
+    const [upload, descricao] = [file.uploadFor(draft), file.description || undefined];
+    return upload ? { ...upload, about: { ...upload.about, descricao } } : [];
+  });
   const entry = {
     to: name,
     text: title ? `${title.trim()}\n\n${text}`.replace(/\n\s*$/, '') : text,

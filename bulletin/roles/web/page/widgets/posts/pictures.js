@@ -33,11 +33,11 @@ export function filesOf(files, user, waiting) {
   const address = (file) => fileAddress(file, user);
   const show = (file) => {
     const kind = kindOf(file);
-    if (!kind || waiting) return chip(file, address(file));
-    return player(kind, file, address(file));
+    const shown = !kind || waiting ? chip(file, address(file)) : player(kind, file, address(file));
+    return file.descricao ? [shown, element('p', { className: 'description muted', dir: 'auto' }, file.descricao)] : [shown];
   };
   const row = element('div', { className: pictures.length > 1 ? 'row many' : 'row' }, ...pictures.map((file) => picture(file, address(file), pictures.length === 1, waiting)));
-  return element('div', { className: 'files', inert: waiting }, ...(pictures.length ? [row] : []), ...others.map(show));
+  return element('div', { className: 'files', inert: waiting }, ...(pictures.length ? [row] : []), ...others.flatMap(show));
 }
 
 function player(kind, file, href) {
@@ -62,7 +62,7 @@ function picture(file, href, alone, waiting) {
   const tall = overflowOf({ width, height: whole }) === 'tall';
   const height = tall ? 1.5 * width : whole; // only its top is shown
   const scale = alone ? Math.min(1, WIDE / width, HIGH / height) : ROW / height;
-  const image = element('img', { width: Math.round(width * scale), height: Math.round(height * scale), alt: file.nome, decoding: 'async' });
+  const image = element('img', { width: Math.round(width * scale), height: Math.round(height * scale), alt: file.descricao ?? file.nome, decoding: 'async' });
   const link = element('a', { className: 'picture', href, title: file.nome, target: '_blank' }, image);
   image.classList.toggle('tall', tall);
   if (!(file.largura && file.altura)) {
@@ -75,7 +75,7 @@ function picture(file, href, alone, waiting) {
   const source = scaled(file, href);
   Object.assign(link.dataset, { source, width: file.largura ?? 0 });
   queuePicture(image, source, { width, height: whole });
-  image.onerror = () => showInstead(link, 'img', chip(file, href), () => picture(file, href, alone, false));
+  image.onerror = () => showInstead(link, 'img', chip(file, href, file.descricao), () => picture(file, href, alone, false));
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // another tab
     event.preventDefault();
@@ -129,6 +129,7 @@ function enlarge(link) {
     if (overflow) frame.focus(); // the keyboard scrolls it
   };
   const name = element('bdi');
+  const caption = element('p', { className: 'description', dir: 'auto', tabIndex: 0 }); // a long one scrolls
   const save = element('a', { className: 'icon', title: say('saveFile'), 'aria-label': say('saveFile') }, icon(SAVE));
   const button = (label, drawing, onclick) => element('button', { type: 'button', className: `plain icon ${label}`, title: say(label), 'aria-label': say(label), onclick }, icon(drawing));
   let post;
@@ -145,9 +146,11 @@ function enlarge(link) {
     const all = [...document.querySelectorAll('#list .post:not(.waiting) .picture')];
     post = link.closest('.post');
     save.href = link.href;
-    const alt = (name.textContent = save.download = link.title);
+    name.textContent = save.download = link.title;
     const { source, width } = link.dataset;
     const listed = link.firstChild;
+    const alt = (caption.textContent = listed.alt);
+    caption.hidden = alt === link.title;
     const loadedWidth = listed.getAttribute('src') === source ? listed.naturalWidth : 0;
     // This density makes the preview as large as the original, so that nothing jumps.
     const density = Math.min(1, loadedWidth / width) || 1;
@@ -168,7 +171,7 @@ function enlarge(link) {
   };
   const dialog = element('dialog', { className: 'large', 'aria-label': say('picture') },
     element('header', {}, name, save, button('close', CLOSE, () => dialog.close())),
-    before, frame, after);
+    before, frame, caption, after);
   dialog.onkeydown = ({ key }) => {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
     if (step && !(frame.matches('.wide:focus') && frame.scrollWidth > frame.clientWidth)) move(step);

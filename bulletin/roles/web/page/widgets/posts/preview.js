@@ -4,7 +4,7 @@
 import { FILE, element, icon } from '../../basics/dom.js';
 import { dateFormatter, wanted } from '../../basics/locale.js';
 import { captionOf } from '../../model/caption.js';
-import { THUMBNAIL, listedName, scaled } from '../../model/files.js';
+import { THUMBNAIL, listedName, scaled, withDescription } from '../../model/files.js';
 import { isFolded, masked } from '../../model/folding.js';
 import { beginningWithFormulas, splitFormulas } from '../../model/formatting/formulas.js';
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
@@ -73,7 +73,7 @@ export function preview(post, { me, open, place, terms = [] }) {
   const isRendered = (/** @type {string} */ source) =>
     formulas.includes(source) && !highlighted(source, terms).some(({ hit }) => hit);
   const words = splitFormulas(text, isRendered).flatMap((piece, index) => (index % 2 ? formula : marked)(piece));
-  const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(listedName(file)))));
+  const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(withDescription(listedName(file), file)))));
   return element('button', { type: 'button', className: 'plain preview', onclick: open },
     avatar(author),
     element('span', { className: 'byline' },
