@@ -7,7 +7,7 @@ from typing import Final
 import attrs
 
 from bulletin.cli.last_teacher import warn_before_leaving_staff
-from bulletin.cli.lists.groups import GroupChoice, left_out_groups, notify_of_groups
+from bulletin.cli.lists.groups import GroupChoice, review_groups
 from bulletin.cli.lists.preview import notify_of_columns
 from bulletin.cli.output import CommandContext, name_list, shown_name
 from bulletin.cli.parser import Argument, command
@@ -64,9 +64,9 @@ async def resolve_people(
             entries.append(ClassListEntry(word, (user,)))
         else:
             read = await board.preview_class_list(word, adding=not removes)
-            read, of_table = _choose_groups(read, choice or GroupChoice())
+            of_table = [Group(each.heading, each.value, each.rows, each.chosen) for each in read.groups]
             notify_of_columns(host.show, ColumnUse(read.used, read.guessed, read.ignored), of_table)
-            notify_of_groups(host.show, of_table, choice)
+            read = _choose_groups(host, read, of_table, choice)
             entries += _usable_entries(host, read, removes=removes)
             groups += of_table
     if choice:
@@ -78,18 +78,17 @@ async def resolve_people(
     return [people[user] for user in users if user in people]
 
 
-def _choose_groups(read: ClassListRead, choice: GroupChoice) -> tuple[ClassListRead, list[Group]]:
-    """Return a class list with only the chosen groups' entries, and all its groups."""
-    groups = [Group(each.heading, each.value, each.rows, each.chosen) for each in read.groups]
-    if choice.is_unattended:
-        included = {position for entry in read.entries for position in entry.groups}
-        return read, [each._replace(is_chosen=position in included) for position, each in enumerate(groups)]
-    groups = choice.apply(groups)
-    unchosen = left_out_groups(groups)
-    rows = [*read.entries, *(attrs.evolve(each, status="") for each in read.left_out if each.groups)]
+def _choose_groups(
+    host: CommandContext, read: ClassListRead, groups: Sequence[Group], choice: GroupChoice | None
+) -> ClassListRead:
+    """Print a class list's groups, and return it with only the chosen groups' entries."""
+    by_role = [each for each in read.left_out if each.groups]  # A row's first group is its role.
+    unchosen = (choice or GroupChoice()).left_out(groups, {each.groups[0] for each in by_role})
+    review_groups(host.show, groups, choice, unchosen)
+    rows = [*read.entries, *(attrs.evolve(each, status="") for each in by_role)]
     entries = tuple(each for each in rows if unchosen.isdisjoint(each.groups))
-    left_out = tuple(each for each in read.left_out if not each.groups)
-    return attrs.evolve(read, entries=entries, left_out=left_out), groups
+    left_out = tuple(each for each in read.left_out if not each.groups or each.groups[0] in unchosen)
+    return attrs.evolve(read, entries=entries, left_out=left_out)
 
 
 def _usable_entries(host: CommandContext, read: ClassListRead, *, removes: bool) -> Sequence[ClassListEntry]:

@@ -160,9 +160,14 @@ class TableTests(SynchronousTestCase):
         for footer in "Total,4", "Total,3 alunos,", "Total,,4", ",4", "Total de linhas: 4", "Total,Total,4":
             read = EnrolmentReader().read(table + footer)
             self.assertEqual((len(read.rows), read.footers), (4, ["6"]), footer)
-        for row in "8A,zeca", "Arte,20239999", "Arte,40", "Arte,4,student", "7B,4":
+        for row in "8A,zeca", "Arte,20239999", "Arte,40", "Arte,4,student", "7B,4", "Sala 4,eva", "Arte,a4":
             self.assertEqual(len(enrolled(table + row)), 5, row)
         self.assertEqual(enrolled("space,user,role\nArte,1\nArte,3\nCoro,2"), ["1", "3", "2"])
+
+    def test_subtotals_are_no_spaces(self):
+        text = "space,user,role\n7A,ana\n7A,bia\nSubtotal,2\n7B,20231001\nSubtotal,1\nTotal,3"
+        read = EnrolmentReader().read(text)
+        self.assertEqual(({row.space for row in read.rows}, read.footers), ({"7A", "7B"}, ["4", "6", "7"]))
 
     def test_del_of_moodle_means_leaving_one_class(self):
         for heading in "operation", "Ação", "status", "User status":
@@ -209,7 +214,7 @@ class GroupTests(SynchronousTestCase):
     def test_sync_neither_enrols_nor_removes_a_group_that_is_left_out(self):
         text = "space,user,role,Perfil\n7A,ana,,Aluno\n7A,bia,,Responsável"
         for choice, statuses in (
-            (GroupChoice(), [Status.ACTIVE, Status.UNKNOWN]),
+            (GroupChoice(), [Status.ACTIVE, Status.ACTIVE]),
             (GroupChoice(yes=True), [Status.ACTIVE, Status.ACTIVE]),
             (GroupChoice(ONLY.kind.parse("Perfil=Responsável"), yes=True), [Status.UNKNOWN, Status.ACTIVE]),
         ):
@@ -296,13 +301,14 @@ class LeaverTests(SynchronousTestCase):
         rows = "20231001\t{}\n20231002\t8A\n20231003\t8B"
         for header, cell in product(
             ("Matrícula\tTurma\n", "Matrícula\tNome\n", ""),
-            ("Formado", "Concluído", "Cursando", "9A (transferida)", "Formado em 2026"),
+            ("Formado", "Concluído", "Cursando", "9A (transferida)", "Formado em 2026", "Leaver", "Formados"),
         ):
             text = header + rows.format(cell)
             self.assertIn("--ignore-columns", str(self.assertRaises(UserError, leavers, text)), text)
             self.assertEqual(len(leavers(text, ignored="2")), 3)
-        for cell in "Maria del Carmen", "Ensino Regular", "Active Learning":
+        for cell in "Maria del Carmen", "Ensino Regular", "Active Learning", "EJA":
             self.assertEqual(len(leavers("user\tTurma\n" + rows.format(cell), labels={"Active Learning"})), 3)
+        self.assertEqual(len(leavers("user;Curso\nana;Regular\nbia;Técnico")), 2)
 
     def test_accounts_below_a_line_that_is_no_person_are_refused(self):
         for template, lines in (
@@ -314,6 +320,7 @@ class LeaverTests(SynchronousTestCase):
             ("Nome;Matrícula;Turma\nAna Reis;20231001;9A\n{}\nBia Reis;20231002;8A", ("REPROVADOS;;8A",)),
             ("Formandos\n20231001\n{}\n20231002", ("Ficam", "8B", "2027", "20231003 fica")),
             ("\nana\n{}\nbia", ("Estes ficam", "REPROVADOS", "ficam:", "-----", "# ficam", "ativo")),
+            ("ana\n\n{}\nbia", ("Staying",)),
         ):
             for text, erases in product(map(template.format, lines), (True, False)):
                 self.assertIn(
@@ -326,6 +333,7 @@ class LeaverTests(SynchronousTestCase):
             "20231001\n20239999\n2023999-X\n20231002",
             "ana\nzeca.reis2\nZeca\nd'avila\nbia",
             "Matrícula;Nome\n20231001;Aluna Um\n-;Zeca Reis\n20231002;Aluno Dois",
+            "ana\n\nzeca\nbia",
             "Formandos de 2026:\nana\nbia\nTotal: 2",
             "Matrícula;Nome\n20231001;Aluna Um\n20239999;\n;Zeca dos Reis\n20231002;Aluno Dois\nTotal;3",
             "user;Nome;Turma\nzeca;Zeca Reis;7A\nana;Aluna Um;7A\n;RUI REIS;7A\nbia;Aluno Dois;7B",

@@ -127,7 +127,8 @@ class SpaceTests(SpaceCase):
         table = "user,Perfil\nbia,Aluno\ncaio,Responsável"
         self.run_as("ana", "create --private lab")
         for options, added in (
-            ("", ["bia"]),
+            ("", ["bia", "caio"]),
+            ("--only Perfil=Aluno,Perfil=Professor", ["bia"]),
             ("--yes", ["bia", "caio"]),
             ("--yes --only perfil=aluno", ["bia"]),
             ("--only Perfil=Responsavel", ["caio"]),
@@ -135,10 +136,31 @@ class SpaceTests(SpaceCase):
             (plan,) = self.records("ana", f"space member 7A --dry-run {options}", table)
             self.assertEqual(plan["users"], added)
             self.assertIn("Responsável (1)", str(self.screen.stderr_lines))
-        self.run_as("ana", "space member 7A --only Prefil=Aluno", table, status=1)
+        for misspelled in "Prefil=Aluno", "Perfil=Alunos":
+            self.run_as("ana", f"space member 7A --only {misspelled}", table, status=1)
+            self.assertIn("--only", self.screen.stderr_lines[-1])
         self.run_as("ana", "channel lab member --only Role=Mãe", "user,Role\nbia,Aluno\ncaio,Mãe")
         self.run_as("caio", "history lab")
         self.run_as("bia", "history lab", status=1)
+
+    def test_doubtful_groups_stop_a_command_at_a_terminal_until_the_user_chooses(self):
+        def add(options, table, status):
+            terminal = CapturedConsole()
+            terminal.console.err.isatty = lambda: True
+            self.run_as("ana", f"space member 7A {options}", table, console=terminal.console, status=status)
+            return str(terminal.stderr_lines)
+
+        for table, option in (
+            ("user,Perfil\nbia,Aluno\ncaio,Mãe", "--only Perfil=Aluno"),
+            ("user,Role\nbia,Students\ncaio,Guardian", "--only Role=Students"),
+        ):
+            self.assertIn(option, add("", table, 1))
+            self.assertEqual(list(self.roster("7A")), ["ana"])
+            add(option, table, 0)
+            self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
+            self.run_as("ana", "space remove 7A bia")
+        add("--yes", "user,Post\nbia,Student\ncaio,Prefect", 0)
+        self.assertEqual(list(self.roster("7A")), ["ana", "bia", "caio"])
 
     def test_roles_and_end_dates_leave_nobody_out_unless_the_caller_is_adding(self):
         text = "user,role,end_date\nbia,student,1969-06-30\ncaio,guardian,"

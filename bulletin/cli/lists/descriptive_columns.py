@@ -8,7 +8,7 @@ from typing import Final
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.class_lists.headings import Column, Header
 from bulletin.core.class_lists.rows import keyword
-from bulletin.core.class_lists.status import Status, is_likely_status, is_telling, meaning
+from bulletin.core.class_lists.status import Status, is_likely_status, is_ordinary, meaning
 
 _KINDS: Final = {
     *(Column.NAME, Column.SURNAME, Column.EMAIL),
@@ -32,6 +32,8 @@ _CODE: Final = re.compile(r"\d{5}|\d ?[^\W\d]|[^\W\d][ -]?\d")
 _MARK: Final = re.compile(r"[x\W]*|ok|s|sim|n|nao|y|yes|no|true|false|verdadeiro|falso|0|1")
 """The keywords with which people tick rows, including symbols such as ✓."""
 _ADDRESS: Final = re.compile(r"\S@\S")
+_ABBREVIATION_LENGTH_MAX: Final = 4
+"""Inside a longer text, such a short word is no status: the "del" of "Maria del Carmen" isn't."""
 
 
 def has_descriptive_heading(header: Header, index: int) -> bool:
@@ -55,10 +57,18 @@ def has_partial_status(cells: Sequence[str], labels: Container[str]) -> bool:
     """
 
     def statuses(cell: str) -> frozenset[Status]:
-        words = [] if cell in labels else filter(is_telling, words_of(cell))
-        return frozenset(map(meaning, {keyword(cell), *words})) - {Status.UNKNOWN}
+        inner = [] if cell in labels else words_of(cell)
+        words = {keyword(cell), *(word for word in inner if len(word) > _ABBREVIATION_LENGTH_MAX)}
+        return frozenset(meaning(word) for word in words if not is_ordinary(word)) - {Status.UNKNOWN}
 
     return len(set(map(statuses, set(cells)))) > 1
+
+
+def mixes_codes_and_words(cells: Sequence[str], labels: Container[str]) -> bool:
+    """Return whether a column has both short codes and words, as "8A" and "Leaver". A word may be a status."""
+    short = {cell for cell in cells if len(cell) <= _ABBREVIATION_LENGTH_MAX}
+    has_word = any(cell.isalpha() and cell not in labels for cell in set(cells) - short)
+    return has_word and any(map(str.isdigit, "".join(short)))
 
 
 def has_descriptive_cells(cells: Sequence[str], labels: Container[str], *, may_be_spaces: bool) -> bool:

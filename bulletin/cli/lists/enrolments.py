@@ -13,8 +13,8 @@ from typing import Final, NamedTuple
 import attrs
 
 from bulletin.cli.lists.files import check_shape
-from bulletin.cli.lists.groups import GroupChoice, left_out_groups
-from bulletin.cli.lists.odd_rows import is_footer
+from bulletin.cli.lists.groups import GroupChoice
+from bulletin.cli.lists.odd_rows import totals
 from bulletin.cli.lists.options import ROLES, Words, as_argument
 from bulletin.core.board.text import validation
 from bulletin.core.class_lists.end_dates import has_passed
@@ -85,7 +85,7 @@ class Enrolments:
     :param columns: by the name of each file of an export. A single file's name is empty.
     :param titles: by the name of the space.
     :param is_delta: whether the export declares that it has only changes.
-    :param footers: the file and line of each last row that only counts the others.
+    :param footers: the file and line of each row that only counts the others.
     """
 
     rows: list[Enrolment] = attrs.Factory(list)
@@ -142,10 +142,9 @@ class EnrolmentReader:
         is_canvas = not {"courseid", "sectionid"}.isdisjoint(header.keywords)
         first = next(iter(courses.values()))
         space, user = first[Column.SPACE], first[Column.USER]
-        if table.rows and is_footer(
-            table.rows[-1], table.rows[:-1], space=space, user=user, role=first.get(Column.ROLE)
-        ):
-            result.footers.append(self._place(table.rows.pop()))
+        for row in totals(table.rows, space=space, user=user, role=first.get(Column.ROLE)):
+            table.rows.remove(row)
+            result.footers.append(self._place(row))
         used = {index for each in courses.values() for index in each.values()}
         result.groups, unchosen = self._choose_groups(table, used)
         for row in table.rows:
@@ -166,10 +165,8 @@ class EnrolmentReader:
     def _choose_groups(self, table: Table, used: set[int]) -> tuple[list[Group], dict[int, Doubt]]:
         """Return the groups in the other columns, and by line number the group that leaves a row out."""
         groups, positions = join_columns(sort_by_other_columns(table, table.rows, used))
-        if self.choice.is_unattended:
-            groups = [each._replace(is_chosen=True) for each in groups]
-        groups = self.choice.apply(groups)
-        doubts = {i: Doubt(Cause.GROUP, groups[i].value, groups[i].heading) for i in left_out_groups(groups)}
+        left_out = self.choice.left_out(groups)
+        doubts = {i: Doubt(Cause.GROUP, groups[i].value, groups[i].heading) for i in left_out}
         rows = zip(table.rows, positions, strict=False)
         return groups, {row.line: doubts[i] for row, of_row in rows for i in of_row if i in doubts}
 

@@ -1,8 +1,11 @@
-"""Chooses among the groups of a table's rows, and prints the choice."""
+"""Chooses among the groups of a table's rows, and prints the choice.
 
-from collections.abc import Collection, Mapping, Sequence
+A command never follows the board's suggestion by itself. So a preview, the real run and a script all choose
+the same people.
+"""
+
+from collections.abc import Collection, Container, Iterable, Mapping, Sequence
 from itertools import groupby
-from operator import attrgetter
 from typing import Final, NamedTuple
 
 from bulletin.cli.lists.options import as_argument
@@ -13,7 +16,7 @@ from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 
 _NO_GROUPS: Final = N_(
-    "Nothing was changed, because the board found no groups under '{heading}'. Correct --only, or remove it."
+    "Nothing was changed, because --only matches no group under '{heading}'. Correct it, or remove it."
 )
 
 
@@ -27,56 +30,63 @@ class GroupChoice(NamedTuple):
     only: Mapping[str, Collection[str]] = {}
     yes: bool = False
 
-    @property
-    def is_unattended(self) -> bool:
-        """Whether only the columns known as roles count. Scripts that nobody watches rely on that."""
-        return self.yes and not self.only
+    def left_out(self, groups: Sequence[Group], withheld: Container[int] = ()) -> set[int]:
+        """Return the positions of the groups that are not chosen.
 
-    def apply(self, groups: Sequence[Group]) -> list[Group]:
-        """Replace the suggestion in each column that ``--only`` names."""
-        return [
-            group._replace(is_chosen=keyword(group.value) in self.only[heading])
-            if (heading := keyword(group.heading)) in self.only
-            else group
-            for group in groups
-        ]
+        :param withheld: the positions of the roles that add nobody, unless ``--only`` names their column.
+        """
+
+        def is_left_out(position: int, group: Group) -> bool:
+            chosen = self.only.get(keyword(group.heading))
+            return position in withheld if chosen is None else keyword(group.value) not in chosen
+
+        return {position for position, group in enumerate(groups) if is_left_out(position, group)}
 
     def check(self, groups: Sequence[Group]) -> None:
-        """Refuse an ``--only`` that would choose nothing, so that a misspelled heading doesn't add everybody."""
-        if missing := self.only.keys() - {keyword(group.heading) for group in groups}:
-            raise UserError(_NO_GROUPS, heading=min(missing))
+        """Refuse a misspelled ``--only``. One group may be absent, since a script's file changes."""
+        for heading, chosen in self.only.items():
+            if not any(keyword(each.heading) == heading and keyword(each.value) in chosen for each in groups):
+                raise UserError(_NO_GROUPS, heading=heading)
 
 
-def left_out_groups(groups: Sequence[Group]) -> set[int]:
-    """Return the positions of the groups that are not chosen."""
-    return {position for position, group in enumerate(groups) if not group.is_chosen}
-
-
-def notify_of_groups(show: Printer, groups: Sequence[Group], choice: GroupChoice | None) -> None:
+def review_groups(
+    show: Printer, groups: Sequence[Group], choice: GroupChoice | None, left_out: Container[int]
+) -> None:
     """Print each column's groups, and how to choose others.
 
-    :param choice: None if the command has no option for that.
+    :param choice: None if the command has no options for that.
+    :raises UserError: the board suggests other groups, and somebody is at the terminal to decide.
     """
-    for heading, of_column in groupby(groups, attrgetter("heading")):
-        column = list(of_column)
-        for is_chosen, template in (
-            (True, N_("Included under {heading}: {groups}")),
-            (False, N_("Left out under {heading}: {groups}")),
+    empty = show.translate(N_("(empty)"))
+    for heading, of_column in groupby(range(len(groups)), lambda position: groups[position].heading):
+        positions = list(of_column)
+        for is_left_out, template in (
+            (False, N_("Included under {heading}: {groups}")),
+            (True, N_("Left out under {heading}: {groups}")),
         ):
-            empty = show.translate(N_("(empty)"))
-            if found := [
-                f"{each.value or empty} ({each.rows})" for each in column if each.is_chosen == is_chosen
-            ]:
-                show.notice(template, heading=heading, groups=", ".join(found))
-    if choice is None or choice.only or not groups:
+            if found := [groups[each] for each in positions if (each in left_out) == is_left_out]:
+                counts = ", ".join(f"{each.value or empty} ({each.rows})" for each in found)
+                show.notice(template, heading=heading, groups=counts)
+    if choice is None:
         return
-    # The example repeats the choice in the first column, or else picks its largest group.
-    first = [each for each in groups if each.heading == groups[0].heading]
-    chosen = [each for each in first if each.is_chosen]
-    example = chosen if 0 < len(chosen) < len(first) else first[:1]
-    option = ",".join(
-        f"{as_argument(each.heading)}={each.value and as_argument(each.value)}" for each in example
+    doubtful = {
+        group.heading
+        for position, group in enumerate(groups)
+        if group.is_chosen == (position in left_out) and keyword(group.heading) not in choice.only
+    }
+    if doubtful:
+        option = _as_option(each for each in groups if each.is_chosen and each.heading in doubtful)
+        show.notice(N_("These may be the wrong groups. If so, add --only {option}"), option=option)
+        if not choice.yes and show.console.err.isatty():
+            raise UserError(N_("Nothing was changed. Choose groups with --only, or accept these with --yes."))
+    elif groups and not choice.only:
+        show.notice(
+            N_("To choose the groups yourself, list them as in --only {option}"),
+            option=_as_option(groups[:1]),
+        )
+
+
+def _as_option(groups: Iterable[Group]) -> str:
+    return ",".join(
+        f"{as_argument(each.heading)}={each.value and as_argument(each.value)}" for each in groups
     )
-    show.notice(N_("To choose the groups yourself, list them as in --only {option}"), option=option)
-    if not choice.yes and left_out_groups(groups):
-        show.notice(N_("With --yes and without --only, only a column such as 'role' leaves groups out."))

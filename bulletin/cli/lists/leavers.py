@@ -9,6 +9,7 @@ from bulletin.cli.lists.descriptive_columns import (
     has_descriptive_heading,
     has_partial_status,
     has_selecting_cells,
+    mixes_codes_and_words,
 )
 from bulletin.cli.lists.files import check_shape
 from bulletin.cli.lists.odd_rows import interruptions
@@ -104,7 +105,8 @@ def read_leavers(
     if not any(names):
         raise UserError(N_("The list names nobody. Give one person in each line."))
     if not table.status_columns:  # Otherwise each row has said that the person has left.
-        _check_other_columns(table, {index, *skipped}, labels)
+        accounts = [row for row, name in zip(table.rows, names, strict=True) if name in users]
+        _check_other_columns(table, accounts, {index, *skipped}, labels)
     columns = table.column_use([index]) if len(table.header.keywords) > 1 else ColumnUse()
     return Leavers(list(dict.fromkeys(filter(None, names))), columns)
 
@@ -182,7 +184,9 @@ def _check_one_block(table: Table, names: list[str], users: Container[str]) -> N
         )
 
 
-def _check_other_columns(table: Table, explained: Container[int], labels: Container[str]) -> None:
+def _check_other_columns(
+    table: Table, accounts: list[Row], explained: Container[int], labels: Container[str]
+) -> None:
     """Refuse a column that may choose among the rows, as an X under "Formado" does."""
     header = table.header
     is_plain = header.row.line == _NO_LINE
@@ -191,7 +195,8 @@ def _check_other_columns(table: Table, explained: Container[int], labels: Contai
         cells = [row.cell(index) for row in table.rows]
         if header.kinds.get(index) is Column.STATUS:
             return True  # It is unread only because of ``--columns status=-``.
-        if has_partial_status(cells, labels):
+        of_accounts = [row.cell(index) for row in accounts]
+        if has_partial_status(cells, labels) or mixes_codes_and_words(of_accounts, labels):
             return False
         if is_plain or not header.row.cells[index]:
             return has_descriptive_cells(cells, labels, may_be_spaces=is_plain and index == 1)

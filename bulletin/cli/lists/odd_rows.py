@@ -12,7 +12,8 @@ _NUMBER_DIGITS_MIN: Final = 4
 """User names with this many digits are numbers, such as students' ids."""
 
 _UNUSUAL_CHARACTER: Final = re.compile(r"[^\w.@+'-]")
-_COUNT: Final = re.compile(r"\D*(\d{1,3}(?:[., ]\d{3})+|\d+)\D*")
+_COUNT: Final = re.compile(r"\D*[\t:] ?(\d{1,3}(?:[., ]\d{3})+|\d{1,9})(?:[\t ]\D*)?")
+"""A row's only number, which begins a cell or follows a colon. That of "Sala 2" or "aluno2" is no count."""
 
 
 def _traits(name: str) -> set[str]:
@@ -51,6 +52,8 @@ def interruptions(rows: Sequence[Row], names: Sequence[str], users: Container[st
     traits = set[str]().union(*map(_traits, known))
     digits, width = min(map(_digits, known)), min(_width(rows[position]) for position in accounts)
     are_addresses = all("@" in name[1:] for name in known)
+    are_lowercase = not any(name[0].isupper() for name in known)
+    lines = {row.line for row in rows}
 
     def is_like_the_others(row: Row, name: str) -> bool:
         if name in ("", "-"):  # Somebody without an account may have no login either, but has a full name.
@@ -59,6 +62,8 @@ def interruptions(rows: Sequence[Row], names: Sequence[str], users: Container[st
             return width == 2 and any(map(_is_full_name, row.cells))
         if not _traits(name) <= traits or meaning(keyword(name)) is not Status.UNKNOWN:
             return False
+        if are_lowercase and name[0].isupper() and row.line - 1 not in lines and row is not rows[0]:
+            return False  # A capitalized word after a blank line begins another block.
         if are_addresses:
             return "@" in name
         if digits >= _NUMBER_DIGITS_MIN:
@@ -69,20 +74,26 @@ def interruptions(rows: Sequence[Row], names: Sequence[str], users: Container[st
     return [row for row, name in above if name not in users and not is_like_the_others(row, name)]
 
 
-def is_footer(row: Row, others: Sequence[Row], *, space: int, user: int, role: int | None) -> bool:
-    """Return whether a last row only counts the others, as ``Total,3`` does.
+def totals(rows: Sequence[Row], *, space: int, user: int, role: int | None) -> list[Row]:
+    """Return the rows that only count others, as ``Total,3`` does. The keywords are columns' positions.
 
-    It may count the rows, the people, or those with the commonest role. The keywords are columns' positions.
+    They may count all rows, those of one space, the people, or those with the commonest role.
     """
-    count = _COUNT.fullmatch("\t".join(dict.fromkeys(filter(None, row.cells))))
-    if (
-        not (count and others)
-        or _width(row) > 2
-        or any(each.cell(space) == row.cell(space) for each in others)
-    ):
-        return False
-    people = {each.cell(user) for each in others}
-    if any(name.isdigit() and len(name) <= len(row.cell(user)) for name in people):
-        return False  # The users are small numbers too.
-    roles = Counter(each.cell(role) for each in others)
-    return int(re.sub(r"\D", "", count[1])) in (len(others), len(people), max(roles.values()))
+    stated = {row.line: count for row in rows if (count := _stated_count(row)) and count <= len(rows)}
+    others = [row for row in rows if row.line not in stated]
+    if not (stated and others):
+        return []
+    spaces, roles = (Counter(row.cell(column) for row in others) for column in (space, role))
+    counts = {len(others), *spaces.values(), len({row.cell(user) for row in others}), max(roles.values())}
+    found = {
+        row.line: row for row in rows if stated.get(row.line) in counts and row.cell(space) not in spaces
+    }
+    names = (row.cell(user) for row in rows if row.line not in found)
+    if any(name.isdigit() and len(name) < _NUMBER_DIGITS_MIN for name in names):
+        return []  # The users are small numbers too.
+    return list(found.values())
+
+
+def _stated_count(row: Row) -> int:
+    match = _width(row) <= 2 and _COUNT.fullmatch("\t".join(dict.fromkeys(row.cells)))
+    return int(re.sub(r"\D", "", match[1])) if match else 0

@@ -14,7 +14,7 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.last_teacher import warn_of_no_teacher
 from bulletin.cli.lists.enrolments import EnrolmentReader, Enrolments
 from bulletin.cli.lists.exports import read_enrolments
-from bulletin.cli.lists.groups import GroupChoice, notify_of_groups
+from bulletin.cli.lists.groups import GroupChoice, review_groups
 from bulletin.cli.lists.options import Words, as_argument
 from bulletin.cli.output import describe_refusal
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
@@ -89,7 +89,7 @@ class Sync:
         choice = GroupChoice(only or {}, yes)
         reader = EnrolmentReader(columns or {}, words or Words(), today, choice)
         enrolments = read_enrolments(file, reader, show.language)
-        notify_of_groups(show, enrolments.groups, choice)
+        review_groups(show, enrolments.groups, choice, choice.left_out(enrolments.groups))
         choice.check(enrolments.groups)
         if enrolments.is_delta and self.removal is Removal.MISSING:
             raise UserError(

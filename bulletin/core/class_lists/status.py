@@ -66,7 +66,6 @@ _LEFT_SCHOOL: Final = (
     f"graduated|(formad|desligad|jubilad|egress|falecid){_GENDER}|transferid{_GENDER}extern(o|a|amente)"
     f"|cancelamento(compulsorio|pordesligamento)|cancelad{_GENDER}(compulsoria|voluntaria)mente"
 )
-_ABBREVIATION_LENGTH_MAX: Final = 4
 _HINT_IN_HEADING: Final = re.compile("status|situac|^sit$")
 _EVERYDAY_WORDS: Final = re.compile(
     "add|current|regular|enabled|disabled|completed|pending|pendente|invited|intercambio|cumpriu"
@@ -114,13 +113,9 @@ def meaning(word: str, vocabulary: Vocabulary = WORDS_BY_SCOPE[Scope.UNSTATED]) 
     return next(found, Status.UNKNOWN)
 
 
-def is_telling(word: str) -> bool:
-    """Return whether a status keeps its meaning inside a longer text.
-
-    The "del" of "Maria del Carmen" doesn't, and neither does the "regular" of "Ensino Regular".
-    """
-    is_ordinary = _EVERYDAY_WORDS.fullmatch(word) and meaning(word) is Status.ACTIVE
-    return len(word) > _ABBREVIATION_LENGTH_MAX and not is_ordinary
+def is_ordinary(word: str) -> bool:
+    """Return whether a status, such as "regular", is as likely to name a kind of course."""
+    return bool(_EVERYDAY_WORDS.fullmatch(word)) and meaning(word) is Status.ACTIVE
 
 
 def _known(words: Counter[str]) -> list[str]:
