@@ -126,8 +126,10 @@ async def _keep_teacher_quota(admin: Admin, of_teachers: int, of_others: int) ->
     """
     if of_teachers > of_others and (await fetch_settings(admin))[TEACHER_QUOTA] < of_teachers:
         await send_request(admin, SetSetting("", TEACHER_QUOTA, "", "", of_teachers))
-        message = N_("Teachers and administrators keep their {size}. To change that, use --teacher-space.")
-        admin.show.notice(message, size=f"{of_teachers / MIB:g} MiB")
+        message = N_(
+            "Teachers and administrators keep their {size} MiB. To change that, use --teacher-space."
+        )
+        admin.show.notice(message, size=f"{of_teachers / MIB:g}")
 
 
 @command(

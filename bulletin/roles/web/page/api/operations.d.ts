@@ -1761,6 +1761,7 @@ interface SettingValues {
   correio: boolean;
   correio_config: unknown;
   correio_rodada: unknown;
+  correio_falha: string;
   email: unknown;
   correio_devido: unknown;
   resumos_pausados: boolean;
