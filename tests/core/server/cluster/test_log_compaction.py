@@ -37,6 +37,18 @@ class RetentionTests(CatchUpCase):
         cluster.run(45.0)
         self.assertEqual(cluster.leader.replica.log.status().first, first)
 
+    def test_tables_are_synced_only_after_a_change(self):
+        cluster = self.cluster()
+        cluster.run(25.0)
+        disk, syncs = cluster.leader.disk, []
+        sync = disk.sync
+        self.patch(disk, "sync", lambda: syncs.append(sync()))
+        cluster.run(25.0)
+        self.assertEqual(len(syncs), 0)
+        self.publish(cluster, 1, "new")
+        cluster.run(25.0)
+        self.assertEqual(len(syncs), 1)
+
     def test_removed_learner_rejoins_without_a_snapshot(self):
         cluster = self.cluster()
         absent = cluster.add()
