@@ -114,7 +114,6 @@ class AccessibilityTests(BrowserCase):
         ana.wait_for_posts(["mine"])
         ana.press(Keys.ARROW_UP)
         editing = ana.find("#editing-state").text
-        self.expect_spoken().to_contain(editing)
         self.assertEqual(self.focused_for_screen_reader()[1], editing)
         ana.press(Keys.ESCAPE)
         self.assertEqual(self.focused_for_screen_reader()[1], "")

@@ -4,7 +4,7 @@
 // Browsers drop it to <body>. A screen reader then says nothing, and the keys of a list or a dialog stop working.
 
 /** The focus goes to a container, because a second Enter would press a neighbouring button. */
-const CONTAINERS = '[tabindex], dialog, form:not(#composer), section, li, nav, main';
+const CONTAINERS = '[tabindex], dialog, form:not(#composer), section, li, nav';
 const MAIN_AREAS = ['#scroller', '#home', '#threads .card[tabindex="0"]', '#threads .scroller', 'main'];
 
 /** @param {Element} node */
@@ -13,13 +13,18 @@ const isUsable = (node) =>
   getComputedStyle(node).visibility === 'visible' &&
   !node.matches(':disabled, [inert], [inert] *');
 
-/** @param {HTMLElement} node It needn't be focusable. */
+/**
+ * Returns whether the element took the focus, which it can't behind a modal dialog.
+ * @param {HTMLElement} node It needn't be focusable.
+ */
 function focusContainer(node) {
-  if (!node.hasAttribute('tabindex')) {
-    node.tabIndex = -1;
-    node.addEventListener('blur', () => node.removeAttribute('tabindex'), { once: true });
-  }
+  const restore = node.hasAttribute('tabindex') ? () => {} : () => node.removeAttribute('tabindex');
+  if (!node.hasAttribute('tabindex')) node.tabIndex = -1;
   node.focus({ preventScroll: true });
+  const hasFocus = document.activeElement === node;
+  if (hasFocus) node.addEventListener('blur', restore, { once: true });
+  else restore();
+  return hasFocus;
 }
 
 /** Focuses what the page is about: the posts, the threads, Home, or the screen before the login. */
@@ -57,11 +62,9 @@ export function keepFocus() {
       if (activeElement === body) path = []; // the user has clicked beside it
       return;
     }
-    const modal = [...document.querySelectorAll('dialog:modal')].at(-1);
-    const around = ancestors.filter((each) => !modal || modal.contains(each));
-    const container = around.find((each) => each.matches(CONTAINERS) && isUsable(each)) ?? modal;
-    if (!container || container.matches('main')) focusMainArea();
-    else focusContainer(/** @type {HTMLElement} */ (container));
+    const containers = ancestors.filter((each) => each.matches(CONTAINERS) && isUsable(each));
+    const modals = [...document.querySelectorAll('dialog')].filter((each) => each.matches(':modal'));
+    if (![...containers, ...modals].some(focusContainer)) focusMainArea();
     if (last.matches(':disabled')) disabled = { button: last, container: document.activeElement };
   }
 

@@ -2,15 +2,25 @@
 // The line that says how a search went. It has the role "status", so a screen reader reads out each change.
 
 import { sentenceTable } from '../basics/sentence-table.js';
+import { beginning } from '../basics/text.js';
 
-const say = sentenceTable(
-  { one: '1 result.', some: '{count} results.', more: 'More than {count} results.' },
-  { one: '1 resultado.', some: '{count} resultados.', more: 'Mais de {count} resultados.' },
-);
+const say = sentenceTable({
+  one: '1 result for “{query}”.',
+  some: '{count} results for “{query}”.',
+  more: 'More than {count} results for “{query}”.',
+}, {
+  one: '1 resultado para “{query}”.',
+  some: '{count} resultados para “{query}”.',
+  more: 'Mais de {count} resultados para “{query}”.',
+});
+const QUERY_MAX = 60; // characters
 
-/** @type {(count: number, hasMore?: boolean) => string} */
-export const resultCount = (count, hasMore = false) =>
-  say(hasMore ? 'more' : count === 1 ? 'one' : 'some', { count });
+/**
+ * Each key silences a screen reader. With the query in it, the line changes after the last key too.
+ * @type {(count: number, query: string, hasMore?: boolean) => string}
+ */
+export const resultCount = (count, query, hasMore = false) =>
+  say(hasMore ? 'more' : count === 1 ? 'one' : 'some', { count, query: beginning(query, QUERY_MAX) });
 
 /**
  * Leaves an equal text alone, which a screen reader would repeat.

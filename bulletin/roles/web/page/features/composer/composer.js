@@ -143,7 +143,6 @@ export class Composer {
 
   #showDraft(takesFocus = true) {
     this.editing = this.edits.get(this.draft);
-    if (this.editing && find('editing').hidden) speak(say('editing'));
     find('editing').hidden = !this.editing;
     this.#describeField();
     this.text.value = this.editing?.text ?? this.drafts.get(this.draft).text;

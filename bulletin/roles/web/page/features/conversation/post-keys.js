@@ -18,6 +18,12 @@ export function startPostKeys(list, posts, entry) {
     event.preventDefault();
     focusPost(all[at + step]);
   });
+  // Orca reads on from the caret, which Chromium would leave in the message field.
+  list.addEventListener('focusin', (event) => {
+    const target = /** @type {HTMLElement} */ (event.target);
+    const selection = getSelection();
+    if (target.matches('.post:focus-visible') && selection?.isCollapsed) selection.collapse(target);
+  });
   const scroller = /** @type {HTMLElement} */ (list.parentElement);
   scroller.addEventListener('keydown', (event) => {
     if (event.target !== scroller || event.altKey || !['ArrowUp', 'ArrowDown'].includes(event.key)) return;

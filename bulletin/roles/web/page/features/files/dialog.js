@@ -141,8 +141,8 @@ export class FilesDialog {
     this.#others.show(rows.filter((row) => !row.isByStaff));
     this.#others.heading.hidden = this.#staff.section.hidden;
     if (this.#isLoading) return;
-    const [isFiltered, count] = [Boolean(this.#filter.value), rows.length];
-    const outcome = !count ? say(isFiltered ? 'noMatch' : 'none') : isFiltered ? resultCount(count) : '';
+    const [query, count] = [this.#filter.value, rows.length];
+    const outcome = !count ? say(query ? 'noMatch' : 'none') : query && resultCount(count, query);
     showStatus(this.#status, this.listing.mayLackFiles ? say('indexing') : outcome);
   }
 

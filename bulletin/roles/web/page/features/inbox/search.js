@@ -152,7 +152,7 @@ export class Search {
     const isEmpty = !results.length && !this.closeMatches.length;
     if (this.query && isEmpty && !incomplete) notes.unshift(say('nothingFound'));
     const count = new Set([...results, ...this.closeMatches].map(({ clock }) => clock)).size;
-    if (count) notes.unshift(resultCount(count, more));
+    if (count) notes.unshift(resultCount(count, this.query.text, more));
     showStatus(find('search-state'), problem || notes.join(' '));
     this.show();
   }

@@ -144,7 +144,7 @@ export class Sidebar {
     find('filter').hidden = alone && board.channels.size < FEW && !filtering;
     const left = channels.left + people.left;
     const listed = find('lists').querySelectorAll('li[data-key]').length;
-    const outcome = !filter ? '' : listed ? resultCount(listed) : say('nothingFound');
+    const outcome = !filter ? '' : listed ? resultCount(listed, filter) : say('nothingFound');
     showStatus(find('left-out'), gap ? sayOfPeople(gap) : left ? say('more', { count: left }) : outcome);
 
     const here = this.current();
