@@ -23,10 +23,12 @@ class ScreenCase(PartialCase):
     timeout = 300
 
     def check_screen(self, person, name):
-        """Run axe-core. It is slow, so only one test should check a screen in a given theme and size.
+        """Check that the focus isn't lost and that the screen works at 400 % zoom, and run axe-core.
 
+        axe-core is slow, so only one test should check a screen in a given theme and size.
         If ``$SCREENSHOTS`` names a folder, save the screen there, light and dark.
         """
+        self.assertEqual(person.run("return usabilityProblems()"), [], name)
         if folder := os.environ.get("SCREENSHOTS"):
             width, height, is_dark = person.run(LOOK)
             for dark in (not is_dark, is_dark):
