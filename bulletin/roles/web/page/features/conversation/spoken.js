@@ -2,6 +2,7 @@
 // Tells a screen reader what changes in the open conversation, away from the focus.
 
 import { sentenceTable } from '../../basics/sentence-table.js';
+import { masked } from '../../model/folding.js';
 import { plainText } from '../../model/formatting/plain.js';
 import { speak } from '../../widgets/attention.js';
 import { spokenAuthor } from '../../widgets/people/badge.js';
@@ -20,6 +21,10 @@ const say = sentenceTable({
 
 /** @typedef {{isThreaded: boolean, chain?: {first: number}, posts: {items: Post[]}}} Shown */
 
+/** @param {Post} post Returns its text, followed by the descriptions of its attachments. */
+const spokenText = (post) =>
+  [plainText(post), ...(masked(post).arquivos ?? []).flatMap((file) => file.descricao ?? [])].join('. ');
+
 /**
  * A post that is not on the screen is read out only if it notifies, and never as if it were an answer.
  * @param {Post} post A new one in the open channel or private conversation.
@@ -31,7 +36,7 @@ export function speakPost(post, { isThreaded, chain, posts }, notifies) {
   const isShown = chain
     ? post.thread === chain.first || posts.items.some(({ seq }) => seq === post.responde)
     : !isThreaded;
-  const tell = (/** @type {string} */ source) => speak(`${source}: ${plainText(post)}`);
+  const tell = (/** @type {string} */ source) => speak(`${source}: ${spokenText(post)}`);
   if (isShown) tell(author);
   else if (isThreaded && !post.responde && (!chain || notifies)) tell(say('began', { author }));
   else if (notifies) tell(say(chain ? 'elsewhere' : 'replied', { author }));
@@ -48,5 +53,5 @@ const announced = new WeakSet();
 export function speakOpenedThread(conversation, root) {
   if (!root || root.deleted || announced.has(conversation)) return;
   announced.add(conversation);
-  speak(`${say('opened', { author: spokenAuthor(root) })}: ${plainText(root)}`);
+  speak(`${say('opened', { author: spokenAuthor(root) })}: ${spokenText(root)}`);
 }
