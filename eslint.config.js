@@ -59,17 +59,31 @@ const requireTsCheck = {
   }),
 };
 
-// bulletin/roles/web/bundles.py rewrites scripts with patterns, and can't tell code from the text of a literal.
-const REWRITTEN_TEXT = /\n|; \/\/ |\/\*\* @type |import\('\./;
+// The conventions on which bundles.py and minify.py in bulletin/roles/web rely.
+const REWRITTEN_TEXT = /\n(import|export) |import\('\.|\\\n/;
+const TEMPLATE_DEPTH_MAX = 3;
 const survivesBundling = {
   create(context) {
-    const check = (node, text) => {
-      if (!REWRITTEN_TEXT.test(text)) return;
-      context.report({ node, message: 'Bundling would change this text. Use escapes, such as \\n and \\x2f.' });
-    };
+    const { sourceCode } = context;
+    const refuse = (node, advice) => context.report({ node, message: `Bundling would change this. ${advice}` });
+    const checkText = (node, text) => REWRITTEN_TEXT.test(text) && refuse(node, 'Use an escape sequence.');
     return {
-      TemplateElement: (node) => check(node, node.value.raw),
-      Literal: (node) => check(node, node.raw),
+      Literal: (node) => checkText(node, node.raw),
+      TemplateElement: (node) => checkText(node, node.value.raw),
+      TemplateLiteral(node) {
+        const depth = sourceCode.getAncestors(node).filter(({ type }) => type === node.type).length + 1;
+        const tokens = sourceCode.getTokens(node, { includeComments: true });
+        const isAmbiguous = sourceCode.getText(node).slice(1, -1).includes('`')
+          && tokens.some(({ type, value }) => type !== 'Template' && /[`}]/.test(value));
+        if (isAmbiguous || depth > TEMPLATE_DEPTH_MAX) refuse(node, 'Move the inner code into a variable.');
+      },
+      Program() {
+        for (const token of sourceCode.ast.tokens.filter(({ value }) => value.startsWith('/'))) {
+          const looksLikeOperator = /^\/=? /.test(sourceCode.text.slice(token.range[0], token.range[0] + 3));
+          if (token.type === 'Punctuator' && !looksLikeOperator) refuse(token, 'Put a blank after the operator.');
+          if (token.type === 'RegularExpression' && looksLikeOperator) refuse(token, 'Write the blank as [ ].');
+        }
+      },
     };
   },
 };

@@ -28,7 +28,8 @@ what they missed from the history.
     push, qr_codes, health                  Web Push; QR codes; ``/api/health``
     metrics                                 counts responses and their latency
     page/                                   the files that run in browsers
-    static_files, bundles, compression      serve, join and compress those files
+    static_files, bundles                   serve and join those files
+    minify, compression                     shrink them
     page_builds                             decides whether an open page must reload
 """
 

@@ -7,8 +7,7 @@ In a bundle, each module is a function that returns its exports to a registry, i
 named imports, ``export`` before ``const``, ``class`` or ``function``, and ``import()`` with a literal path.
 ``import.meta`` would describe the bundle.
 
-The patterns can't tell code from the text of a literal. So ESLint's rule ``survives-bundling`` refuses a literal that
-they would change, such as a template literal of several lines.
+The patterns would also find these statements inside a literal, so ESLint's rule ``survives-bundling`` refuses that.
 """
 
 import posixpath
@@ -16,19 +15,15 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Final
 
+from bulletin.roles.web.minify import minify
+
 _MODULE_SCRIPT: Final = re.compile(r'(?<=<script type="module" src=")[^"]+')
 _STYLESHEETS: Final = re.compile(
     r'<link rel="stylesheet" href="[^"]+">(?:\s*<link rel="stylesheet" href="[^"]+">)+'
 )
 _IMPORT: Final = re.compile(r"\nimport (\{[^}]*\}) from '(\.[^']+)';")
 _EXPORT: Final = re.compile(r"\nexport ((?:const|class|(?:async )?function\*?) ([\w$]+))")
-_LAZY_IMPORT: Final = re.compile(r"import\('(\.[^']+)'\)(?!\.[A-Z])")
-"""A capital after it marks a type in a JSDoc comment."""
-_COMMENT: Final = re.compile(r"\n */(?:\*\*[^*]*(?:\*(?!/)[^*]*)*\*/|/ .*)(?=\n)")
-"""A comment on lines of its own, which bundles omit."""
-_PADDING: Final = re.compile(r"\n[\n ]+|(?<=;) // [^\n]*\n *")
-"""Indentation, empty lines, and a comment after a statement. Bundles omit them."""
-_TYPE_CAST: Final = re.compile(r"/\*\* @type \{[^*\n]*\} \*/ ?")
+_LAZY_IMPORT: Final = re.compile(r"import\('(\.[^']+)'\)")
 _STYLE_PADDING: Final = re.compile(
     r"""("[^"]*"|'[^']*')|/\*.*?\*/\n?|(?<=[\n{;:,])\s+| (?=[{}])""", re.DOTALL
 )
@@ -124,10 +119,9 @@ class _Bundler:
         def lazy(match: re.Match[str]) -> str:
             return f"import('./{self._script(page, _resolve(path, match[1]), loaded)}')"
 
-        code = _TYPE_CAST.sub("", _COMMENT.sub("", self._texts[path]))
-        body = _LAZY_IMPORT.sub(lazy, _EXPORT.sub(r"\n\1", _IMPORT.sub(static, code)))
+        body = _EXPORT.sub(r"\n\1", _IMPORT.sub(static, self._texts[path]))
         if unsupported := _UNSUPPORTED.search(body):
             raise ValueError(f"{path} cannot be bundled, because of: {unsupported[0].strip()}")
-        body = _PADDING.sub("\n", body)
+        body = _LAZY_IMPORT.sub(lazy, minify(body))
         call = f"(() => {{{body}\nreturn {{{self._exports(path)}}};\n}})()"
         return f"const {aliases[path]} = $modules['{path}'] ??= {call};\n"

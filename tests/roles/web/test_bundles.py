@@ -28,7 +28,7 @@ class BundleTests(SynchronousTestCase):
     def test_chat_starts_with_three_files_and_without_the_administration_dialog(self):
         files = page_files()
         _retry, _styles, script = loaded_by(files, "/index.html")
-        self.assertIn(b"class Conversation ", script)
+        self.assertIn(b"class Conversation{", script)
         self.assertNotIn(b"class AdminDialog ", script)
 
     def test_stylesheets_keep_their_order_and_lose_their_comments(self):
@@ -36,6 +36,24 @@ class BundleTests(SynchronousTestCase):
         files = {"/index.html": page, "/a.css": b"a :is(i) { b: ', ' }", "/b.css": b"/* x\n */\nb {}"}
         (styles,) = loaded_by(with_bundles(files), "/index.html")
         self.assertEqual(styles.strip(), b"b{}\na :is(i){b:', '}")
+
+    def test_scripts_lose_their_comments_and_keep_their_literals(self):
+        literals = (
+            r"'a , // b'",
+            r'"\" /* c */ "',
+            r"/[/'] , \/ /",
+            "`d\n    // e\n ${f ? ` ; ${g} ` : ''} , `",
+        )
+        script = f"/** It's `h`. */\nconst all = /** @type {j} */ [ {' , '.join(literals)} ]; // it's i\n"
+        (bundle,) = loaded_by(
+            with_bundles({"/index.html": PAGE, "/start.js": script.encode()}), "/index.html"
+        )
+        self.assertIn(f"const all=[{','.join(literals)}];\nreturn", bundle.decode())
+
+    def test_scripts_keep_the_blanks_and_line_breaks_that_separate_tokens(self):
+        for code in ("a + +b", "a - -b", "a / b / c", "/a/ instanceof b", "return\na", "a\n++b"):
+            files = with_bundles({"/index.html": PAGE, "/start.js": code.encode()})
+            self.assertIn(code, loaded_by(files, "/index.html")[0].decode())
 
     def test_first_visit_stays_within_its_budget(self):
         files = page_files()
@@ -58,13 +76,6 @@ class BundleTests(SynchronousTestCase):
             [[text in bundle for text in (b"'shared'", b"'own'")] for bundle in (script, lazy)],
             [[True, False], [False, True]],
         )
-
-    def test_comment_on_lines_of_its_own_is_left_out_and_no_code_with_it(self):
-        code = b"\n/** @type {number} */ (a).b();\nconst c = '/** kept */';"
-        source = b"// dropped\n/** dropped */" + code + b"\n  /**\n   * dropped\n   */\nd();"
-        (script,) = loaded_by(with_bundles({"/index.html": PAGE, "/start.js": source}), "/index.html")
-        self.assertIn(b"\n(a).b();\nconst c = '/** kept */';\nd();", script)
-        self.assertNotIn(b"dropped", script)
 
     def test_unsupported_syntax_and_cycles_are_refused_with_the_name_of_the_file(self):
         for source in (

@@ -45,7 +45,8 @@ const OUTDATED_BODY = navigator.language.toLowerCase().startsWith('pt')
  */
 async function isRepeated({ user, clock, time }) {
   const seen = await caches.open(`pushed ${PAGE}`);
-  const key = `${PAGE}?${new URLSearchParams({ user, post: `${clock} ${time}` })}`;
+  const query = new URLSearchParams({ user, post: `${clock} ${time}` });
+  const key = `${PAGE}?${query}`;
   if (await seen.match(key)) return true;
   await seen.put(key, new Response());
   for (const old of (await seen.keys()).slice(0, -POSTS_REMEMBERED)) await seen.delete(old);

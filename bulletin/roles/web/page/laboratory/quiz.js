@@ -33,7 +33,11 @@ function figure(events, tags, starts) {
   const sends = events.filter(({ type }) => type === 'send');
   const words = [
     ...[...(starts ?? [])].map(([lane, clock]) => say('spokenStart', { name: laneName(lane), clock })),
-    ...events.map((event) => `${tags.get(event) ?? ''} ${say(`spoken.${event.type}`, { name: laneName(event.process), number: sends.indexOf(messages.get(event)?.send ?? event) + 1 })}`),
+    ...events.map((event) => {
+      const number = sends.indexOf(messages.get(event)?.send ?? event) + 1;
+      const spoken = say(`spoken.${event.type}`, { name: laneName(event.process), number });
+      return `${tags.get(event) ?? ''} ${spoken}`;
+    }),
   ];
   return shape('svg', { class: 'drawing', viewBox: `0 0 ${WIDTH} ${height}`, role: 'img', 'aria-label': words.join(' ') }, drawBody(scene, HEADER, height), drawHeader(scene), ...clocks);
 }

@@ -39,7 +39,7 @@ const KEPT_SPACE = '\ufdd1';
 /** @param {string} text Collapses spaces as a browser does, and ends a line between two blocks. */
 const laidOut = (text) =>
   text.replace(/[ \ufdd0]+/g, (run) => (run.includes(BLOCK_EDGE) ? BLOCK_EDGE : ' '))
-    .replace(/ ?\n[ \ufdd0]?|\ufdd0/g, '\n').trim();
+    .replace(/[ ]?\n[ \ufdd0]?|\ufdd0/g, '\n').trim();
 
 const block = (/** @type {string} */ text) => BLOCK_EDGE + text + BLOCK_EDGE;
 

@@ -20,14 +20,15 @@ const PROSE_SIGN = new RegExp(anyOf(
 ), 'gm');
 const SIGN_BESIDE_FENCES = /^[ \t]+(?:[-*] |[A-ZÀ-Ý][a-zß-ÿ]*,? [a-zß-ÿX])|^# [A-Z]/m;
 const OUTSIDE_LISTS_AND_LATEX = /^(?![ \t]*(?:\\|\*\*|\(?[0-9a-z][.)] |[-•*] (?![a-z_]+:)))/.source;
-const CODE_SIGN = new RegExp(`${OUTSIDE_LISTS_AND_LATEX}(?:${anyOf(
+const CODE_PATTERNS = anyOf(
   /(?:[ \t]+[\w.[\]]+|[a-zA-Z_][\w.[\]]+|[a-z](?= <-)) ?(?:[-+:]?=|<-)/,
   /[ \t]*(?:[\w.]{2,}\(|[}<]|\/\/|#[a-z!]|\$ )/,
   /[ \t]*(?:- )?[a-z_][\w.-]*:(?: [a-z]*[^ a-z\n][^ \n]*)?$/,
   /[ \t]*(?:if|for|while|def|class) [^\ufffc\n]*:$/,
   /[ \t]*(?:import|return|echo|sudo|export|fi|done|cd|pip|npm|git|apt)\b/,
   /.*(?:\{$|[\w)\]'"];$|\$[a-zA-Z_({]|["'`]\ufffc["'`]|\/\*|\*\/| --?[a-z]|"{3})/,
-)})`, 'gm');
+);
+const CODE_SIGN = new RegExp(`${OUTSIDE_LISTS_AND_LATEX}(?:${CODE_PATTERNS})`, 'gm');
 
 /**
  * Whether the signs of markup in a text clearly outweigh those of a program.

@@ -5,7 +5,7 @@
 /** Stands for a character that could not be repaired. */
 export const MARK = '\ufffd';
 /** An accent that the viewer has moved away from its letter. */
-export const LOOSE_ACCENT = / [´ˆ˜](?![^ \n])/;
+export const LOOSE_ACCENT = /[ ][´ˆ˜](?![^ \n])/;
 
 const CODE_BLOCK = /(`{3,9})[^]*?(\1|$)/g;
 const CODE_OR_PROSE = new RegExp(`${CODE_BLOCK.source}|[^]+?(?=\`{3}|$)`, 'g');
@@ -47,7 +47,7 @@ function repairAccents(text) {
     .replace(/([cC])¸(?![cC])(?: (?=˜[aoAO]))?/g, '$1\u0327')
     .replace(ACCENT_FIRST, (_, accent, letter) => letter + COMBINING[accent])
     .replace(LATE_TILDE, '$1\u0303$2')
-    .replace(GRAVE, (all, code) => code ?? `${all.replace('`', '')}\u0300`)
+    .replace(GRAVE, (all, code) => code ?? all.replace('`', '') + '\u0300')
     .replace(DECOMPOSED, (pair) => pair.replace('ı', 'i').normalize());
 }
 

@@ -74,7 +74,7 @@ export async function loadEmoji() {
  */
 export function findEmoji(all, typed) {
   const text = asWords(typed);
-  const wanted = text.match(/ \S+/g) ?? [];
+  const wanted = text.match(/[ ]\S+/g) ?? [];
   const rank = (/** @type {Emoji} */ { names }) =>
     [`|${text} |`, `${text} `, text, ''].findIndex((each) => names.includes(each));
   return all

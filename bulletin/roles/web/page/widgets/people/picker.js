@@ -355,7 +355,7 @@ export class PeoplePicker {
   #correction(entry) {
     const onclick = () => {
       this.#problems.delete(entry);
-      this.input.value = entry.replace(/ \(status: .*/, '').replaceAll(',', ''); // with a comma, the next key would end the entry
+      this.input.value = entry.replace(/[ ]\(status: .*/, '').replaceAll(',', ''); // with a comma, the next key would end the entry
       this.input.focus();
       this.#show();
     };
