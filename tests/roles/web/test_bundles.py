@@ -44,7 +44,7 @@ class BundleTests(SynchronousTestCase):
             r"/[/'] , \/ /",
             "`d\n    // e\n ${f ? ` ; ${g} ` : ''} , `",
         )
-        script = f"/** It's `h`. */\nconst all = /** @type {j} */ [ {' , '.join(literals)} ]; // it's i\n"
+        script = f"/** It's `h`. */\nconst all = /** @type {{j}} */ [ {' , '.join(literals)} ]; // it's i\n"
         (bundle,) = loaded_by(
             with_bundles({"/index.html": PAGE, "/start.js": script.encode()}), "/index.html"
         )
