@@ -1,7 +1,7 @@
 // @ts-check
 
 import { SMALL_BOARD_PEOPLE } from './directory.js';
-import { unsavedPositions } from './unread/requests.js';
+import { unreadFields } from './unread/requests.js';
 
 /**
  * Predicts the requests of a load, field for field. The first post waits for the settings, so those come first.
@@ -14,6 +14,6 @@ export function openingReads(store) {
     { operation: 'settings', fields: { user, mine: true } },
     { operation: 'channels', fields: { user, mine: true } },
     { operation: 'find_people', fields: { user, near: true, limit: SMALL_BOARD_PEOPLE } },
-    { operation: 'unread', fields: { user, final: true, positions: unsavedPositions(store) }, after: 0 },
+    { operation: 'unread', fields: unreadFields(store), after: 0 },
   ];
 }

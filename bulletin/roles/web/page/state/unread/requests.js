@@ -19,10 +19,13 @@ export const unsavedPositions = ({ unread }) =>
     .map(({ root = '-', generation, seq, name }) => `${root} ${generation} ${seq} ${name.slice(1)}`)
     .join('\n');
 
+/** @param {Store} store */
+export const unreadFields = (store) => ({ user: store.user, final: true, named: true, positions: unsavedPositions(store) });
+
 /** @type {(store: Store) => Promise<UnreadReply>} */
 export const fetchUnread = async (store) => {
-  const { user, unread } = store;
-  const reply = await write('unread', { user, final: true, named: true, positions: unsavedPositions(store) });
+  const { unread } = store;
+  const reply = await write('unread', unreadFields(store));
   const { conversations } = reply;
   return conversations ? { ...reply, conversations } : estimateUnread(reply.channels, unread.positions);
 };
