@@ -44,6 +44,8 @@ class ConvergenceTests(FeedTestCase):
 
     def test_while_a_space_changes(self):
         self.done("create_space", **self.ana, space="turma", members=["bia"])
+        # Without threads, a list reloads instead of following the events.
+        self.done("set", **self.ana, channel="geral", setting="fios", value=True)
         self.has_space = True
         self.converge(seed=1)
 

@@ -28,7 +28,9 @@ async function openList(t, count, view = 'all') {
     const messages = Array.from({ length: Math.min(limit, before - 1) }, (_, index) => post(before - 1 - index));
     return { messages, threads: messages.map(() => ({ replies: 0, last: 0, answered: false })), more: messages.at(-1).seq > 1 };
   });
-  const list = new ThreadList(newStore(count), 'geral', view, () => {});
+  const store = newStore(count);
+  store.threaded.add('geral');
+  const list = new ThreadList(store, 'geral', view, () => {});
   const after = async (...changes) => {
     asked.length = 0;
     for (const change of changes) list.follow(change);
@@ -114,6 +116,41 @@ test('the queue follows the summaries in events, and reloads only if one is miss
   for (const change of [outdated, { event: 'edit', post: post(99) }]) {
     assert.ok((await after(change)).includes('unanswered'));
   }
+});
+
+test('a post whose event was sent while the channel had no threads gets its state from the board', async (t) => {
+  // Marta is staff, but such an event doesn't say so.
+  const threads = [];
+  const asked = mockBoard(t, () => ({
+    messages: threads.map(({ seq }) => post(seq, { user: 'marta' })), threads, more: false, moderators: ['marta'],
+  }));
+  const store = Object.assign(newStore(0), { hasLevel23: true });
+  store.threaded.add('geral');
+  const list = new ThreadList(store, 'geral', 'all', () => {});
+  store.onChange((change) => list.follow(change));
+  const announce = () => {
+    threads.unshift({ seq: threads.length + 1, replies: 0, last: 0, answered: false, waiting_since: 0 });
+    store.apply({ event: 'post', post: post(threads.length, { user: 'marta' }) });
+  };
+  const setThreaded = (fios) =>
+    store.apply({ event: 'channel', channel: 'geral', seq: threads.length, settings: { fios } });
+  const waiting = async () => {
+    await settled();
+    t.mock.timers.tick(60000);
+    await settled();
+    return list.threads.map((thread) => thread.waiting_since);
+  };
+  await settled();
+  announce(); // a batch has its posts before the change of the channel
+  setThreaded(false);
+  assert.deepEqual(await waiting(), [0]);
+  announce();
+  setThreaded(true);
+  assert.deepEqual(await waiting(), [0, 0]);
+  asked.length = 0;
+  setThreaded(true);
+  await waiting();
+  assert.deepEqual(asked, []);
 });
 
 test('a list of one old thread follows only that thread', async (t) => {

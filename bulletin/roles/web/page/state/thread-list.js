@@ -104,6 +104,7 @@ export class ThreadList {
   /** @param {Change} change */
   follow(change) {
     const { channel } = this;
+    if (this.#isWithoutThreads(change)) this.#inTurn(() => this.#expire());
     if (change.event === 'post' && change.post.channel === channel)
       this.#inTurn(() => (change.post.responde ? this.#count(change) : this.#add(change.post)));
     else if (change.event === 'edit' && change.post.channel === channel)
@@ -118,6 +119,18 @@ export class ThreadList {
         : change.event === 'loaded' && this.#isOlderThanLoad
     )
       this.#inTurn(() => this.#load());
+  }
+
+  /**
+   * Only a threaded channel's events mark the staff's posts and have summaries. A batch has its posts before
+   * its channels, so the posts just before the switch may lack them too.
+   * @param {Change} change
+   */
+  #isWithoutThreads(change) {
+    const isAboutChannel = change.event === 'post' || change.event === 'edit'
+      ? change.post.channel === this.channel
+      : change.event === 'channel' && change.channel === this.channel && Boolean(change.settings);
+    return isAboutChannel && !this.board.threaded.has(this.channel);
   }
 
   /**
