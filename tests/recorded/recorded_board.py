@@ -2,7 +2,6 @@
 
 import hashlib
 import json
-import tarfile
 import time
 
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
@@ -11,6 +10,7 @@ from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
+from tests.recorded.archives import unpack
 from tests.recorded.sample_data import (
     CHAT,
     GENERAL,
@@ -38,8 +38,7 @@ class RecordedBoard:
 
     def __init__(self, archive, folder, checkout=None):
         self.checkout = checkout
-        with tarfile.open(archive) as packed:
-            packed.extractall(folder, filter="data")
+        unpack(archive, folder)
         notes = json.loads((folder / NOTES).read_text())
         names = {path.name for path in folder.glob("server*")} or {"server1"}
         log = EtcdCluster(folder, members=1) if (folder / "etcd1").exists() else None

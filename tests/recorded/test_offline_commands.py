@@ -1,6 +1,5 @@
 """Commands that read a data directory work on every released format, before any server has upgraded it."""
 
-import tarfile
 import tempfile
 from pathlib import Path
 
@@ -11,6 +10,7 @@ from bulletin.storage.offline.offline_reader import find_server_directories, ran
 from bulletin.storage.recovery.backup import back_up
 from bulletin.storage.recovery.rescue import inspect_server, most_up_to_date, rescue
 from bulletin.storage.recovery.restore import restore
+from tests.recorded.archives import unpack
 from tests.recorded.sample_data import LATEST, LATEST_POSTS
 
 RECORDED = Path(__file__).parent
@@ -33,8 +33,7 @@ class OfflineCommandTests(SynchronousTestCase):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-offline-")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
-        with tarfile.open(archive) as packed:
-            packed.extractall(self.folder / "data", filter="data")
+        unpack(archive, self.folder / "data")
         return self.folder / "data"
 
     def test_backup_restore_and_rescue_yield_the_same_contents(self):

@@ -4,7 +4,6 @@ Each fixture was written by its own version and copied while the server ran, so 
 the log.
 """
 
-import tarfile
 from contextlib import closing
 from pathlib import Path
 
@@ -20,6 +19,7 @@ from bulletin.storage.disk.log_reader import read_entry
 from bulletin.storage.sql import migrations
 from bulletin.storage.sql.log_replay import apply_entry
 from bulletin.storage.sql.tables import verify_tables
+from tests.recorded.archives import unpack
 from tests.storage.harness import SqliteHarness
 
 WINDOW = 40
@@ -32,8 +32,7 @@ class UpgradeTests(SynchronousTestCase):
         """Return a harness on a data directory that this version wrote."""
         disk = SqliteHarness.unsynced(self)
         disk.window = disk.tuning["window"] = WINDOW
-        with tarfile.open(Path(__file__).with_name(f"version-{version}.tar.xz")) as packed:
-            packed.extractall(disk.directory, filter="data")
+        unpack(Path(__file__).with_name(f"version-{version}.tar.xz"), disk.directory)
         return disk
 
     def assert_intact(self, disk):

@@ -1,5 +1,7 @@
 """Tests CURVE encryption: who may connect to which port, and how a rejection is detected."""
 
+from contextlib import suppress
+
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -64,7 +66,8 @@ class InternalPortTests(CurveTestCase):
         plain.linger = 0
         monitor = plain.get_monitor_socket(FAILED)
         plain.connect(router.endpoint)
-        plain.send(b"plain")
+        with suppress(zmq.Again):  # the handshake has already failed, and a send would block for ever
+            plain.send(b"plain", zmq.NOBLOCK)
         client = self.dealer(PUBLIC, router.endpoint, b"client")
         stranger = self.dealer(OTHER_KEYS, router.endpoint, b"stranger")
         keyless = self.dealer(None, router.endpoint, b"keyless")

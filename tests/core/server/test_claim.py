@@ -5,7 +5,7 @@ from bulletin.core.server.blobs.claim import RENEWAL_SECONDS, RETRY_SECONDS, STA
 from bulletin.core.server.cluster.membership_messages import ListServers, VoterChangeOutcome
 from bulletin.core.store.blobs import BlobsUnavailable
 from bulletin.simulation.blobs import SimulatedBlobs
-from tests.core.server.blobs.test_blobs import HASHES, PIN_SECONDS, BlobTestCase
+from tests.core.server.blobs.test_blobs import HASHES, RESERVATION_SECONDS, BlobTestCase
 from tests.core.server.case import PHOTO
 from tests.support.memory_cluster import MemoryCluster
 from tests.support.memory_etcd_cluster import EtcdCluster
@@ -55,7 +55,7 @@ class ClaimCase(BlobTestCase):
             server.kill()
         self.boards.remove(board)
 
-    def assert_deletes(self, seconds=2 * PIN_SECONDS):
+    def assert_deletes(self, seconds=2 * RESERVATION_SECONDS):
         self.delete(self.seq)
         self.wait(seconds)
         self.assertEqual((self.store.contents, self.foreign_claim()), ({}, ""))
