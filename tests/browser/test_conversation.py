@@ -196,10 +196,11 @@ class ConversationTests(BrowserCase):
 
     def check_changes_wait_in_order(self, ana):
         """Unanswered changes are shown, survive a reload, and none overtakes an earlier one."""
-        poll = {"question": "Quando?", "options": ["hoje", "amanhã"]}
+        poll = {"question": "Quando?", "options": ["hoje", "amanhã: forms.gle/abc"]}
         self.page.write("poll", user="bia", channel="geral", token=self.bia_token, **poll)
         ana.send_posts("Engano", "Prova")
         ana.wait_for_posts(["Engano", "Prova"])
+        ana.find(".poll a[href='https://forms.gle/abc']")
         self.block(ana, "edit")
         for words in (" às 9", " em ponto"):
             ana.find("#text").send_keys(Keys.ARROW_UP, words, Keys.ENTER)

@@ -27,6 +27,7 @@ TOKENS = [
     *("### A", "\n# B\nC d", "\n---\n", "````", "**b**", "\\begin{align}", "\\end{align}", "\\item", "\\to", "th a"),
     *("\nx = 1", ";\n", "+\n", "\nk: 1", "  a) "),
     *("forms.gle/a", "t.ms/", ".pdf", "/", "°", "—", "@"),
+    *("www.", "http://", "256", "0x", ":80", "99999", "%41", "::", "٣", "年", "'", ".."),
     *("$ ", " $", "$ x $", "s", "=", " e ", "x_1", "<p>"),
 ]  # fmt: skip
 
@@ -152,7 +153,7 @@ class FormattingTests(SynchronousTestCase):
 
     def test_link_leads_where_its_text_says(self):
         paths = "1°_bimestre.pdf", "turma/3°", "§2/R€5×3", "第2次世界大戦", "2024年度/a", "iPhone用.pdf"
-        paths += "Aula—1.pdf", "📚_livros.pdf", "2024تقرير", "5ª-aula"
+        paths += "Aula—1.pdf", "📚_livros.pdf", "2024تقرير", "5ª-aula", "Aula—1.PDF", "1月1日", "¡Hola"
         whole = [f"https://example.org/{path}" for path in paths]
         whole += "forms.gle/abc", "meet.google.com/abc-defg-hij", "Youtu.be/x1", "wa.me/5511987654321"
         whole += "escola.edu.br/2027", "example.ac.uk/a", "youtube.com/@ana", "http.com/a"
@@ -162,12 +163,27 @@ class FormattingTests(SynchronousTestCase):
             for prose in ("を見て", "这个网站", "에서", "—and so.", "👍", "を10/3まで", "）见b.pdf")
         }
         cases["https://example.org/日本.pdfを見て"] = ["https://example.org/日本.pdf"]
+        for after in ",veja", ";veja", "'s", "’s", "...e", "(novo)", "–o", "=مريم", "|b":
+            cases[f"www.example.org{after}"] = ["www.example.org"]
+        cases["www.a.org,www.b.org"] = ["www.a.org", "www.b.org"]
+        cases |= {
+            url: [url]
+            for url in (
+                "http://10.0.0.255:65535/a",
+                "http://[::1]:80",
+                "www.ação.com.br",
+                "www.xn--bcher-kva.de",
+                "www.مثال.إختبار",
+            )
+        }
         cases["www.example.org® 👉bit.ly/a _t.co/b_"] = ["www.example.org", "bit.ly/a", "t.co/b"]
         cases["[forms.gle/abc](https://forms.gle/abc) [b](forms.gle/b)"] = ["forms.gle/abc", "b"]
         for text in (
             *("main.py", "km/h", "np.pi/2", "t.ms/1000", "Node.js/Express", "ASP.NET/C#", "sr./sra."),
             *("src/a.com/b", "git@github.com/a", "ftp://a.org/b", "my_site.com/a", "ação.com/a"),
-            "www.2",
+            *("www.2", "www.a.0x1f", "www.a.org:65536", "www.a%41.org", "http://192.168.0.256/a"),
+            *("www.مريمword.org", "www.٣", "www.a\u200db.org", "http://[42]/a", "www.xn--a.org", "www.a.²"),
+            "http://192.168.0.010/",  # A browser would read the last number as octal.
             *("`self.net/total`", "```\nimport a.com/b\n```"),
         ):
             cases[text] = []
@@ -215,6 +231,7 @@ class FormattingTests(SynchronousTestCase):
             "[a](HTTP://aあ",
             "http://@",
             *("a.com/ ", "[a](a.com/", "a./", "a/", "_/", "www.a/aあ", "www.a/—", " a.com/["),
+            *("www.a,", "www.1."),
             "- a\n",
             "- a\n\n  b\n",
             "_",

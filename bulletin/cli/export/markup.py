@@ -18,7 +18,7 @@ _BETWEEN_SPACING: Final = re.compile("[^\t\n\r\u2028\u2029]+")
 """Matches the text between tabs and line breaks, the only control characters that a page can show."""
 
 _MAIL_ADDRESS: Final = re.compile(
-    r"""((?:^|[\s(\[{<"“‘«,;:])'?)([a-z0-9_+-][a-z0-9_.+'’-]{0,63}@(?:[a-z0-9-]{1,63}\.){1,8}[a-z]{2,24})"""
+    r"""((?:^|[\s(\[{<"“«,;:])['‘]?)([a-z0-9_+-][a-z0-9_.+'’-]{0,63}@(?:[a-z0-9-]{1,63}\.){1,8}[a-z]{2,24})"""
     r"(?![\w@/-]|[.:](?:[^\W_]|[/~]))",
     re.IGNORECASE,
 )

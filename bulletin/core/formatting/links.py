@@ -2,6 +2,7 @@
 
 import re
 import unicodedata
+from ipaddress import IPv6Address
 from typing import Final
 
 from bulletin.core.board.text.mentions import UNSPACED
@@ -21,6 +22,9 @@ Only common domains count, since many others are also file types or attributes: 
 the more doubtful ones, a small number is a divisor: ``t.ms/1000``.
 """
 
+_DOMAIN_END: Final = re.compile(r"\.[a-z]{2,4}/")
+"""Rules out most texts much faster than the next pattern does."""
+
 _BARE_START: Final = re.compile(
     r"(?:^|[^a-zA-Z0-9_.@/\\\xc0-\u0dff\u1e00-\u1eff-])_*"
     rf"(?={_BARE_HOST})(?![^\[\]\n]{{0,512}}\]\()"
@@ -32,28 +36,39 @@ _LABEL_END: Final = re.compile(rf"\]\((?:{_URL_START.pattern}|{_BARE_HOST})", re
 _INSIDE: Final = re.compile("[!#-;=?-_a-~·’–\u200c\u200d]")
 """Matches the characters of a URL, other than the letters, accents and digits of all scripts."""
 
-_SIGNS: Final = "\xa2-\xa9\xac\xae-\xb1\xb4\xb6\xd7\xf7\u02c2-\u02df\u2010\u2011\u2032\u2033\u20a0-\u20bf\u2100-\u214f\u2200-\u22ff\u30fb"
+_AFTER_HOST: Final = re.compile(r"[!$&'()*,;=^{|}~’–]|\.\.")
+"""Matches the punctuation that ends a URL without a path, as in ``www.a.org,www.b.org``."""
+
+_SIGNS: Final = "\xa1-\xa9\xac\xae-\xb1\xb4\xb6\xbf\xd7\xf7\u02c2-\u02df\u2010\u2011\u2032\u2033\u20a0-\u20bf\u2100-\u214f\u2200-\u22ff\u30fb"
 _SIGN: Final = re.compile(f"[{_SIGNS}]")
 """Matches the signs that a path may have too, such as °, §, € and ×."""
 
 _REST_OF_NAME: Final = re.compile(
     rf"[\w{_SIGNS}\u0300-\u036f–—\u2600-\u27bf\ufe0f\U0001f300-\U0001faff-]{{1,100}}"
-    rf"(?=\.[a-z][a-z0-9]{{1,3}}(?![a-z0-9/]|\.[a-z0-9]))|{UNSPACED.pattern}{{1,100}}(?=/)"
+    rf"(?=\.(?:[a-z][a-z0-9]{{1,3}}|[A-Z][A-Z0-9]{{2,3}})(?![a-zA-Z0-9/]|\.[a-z0-9]))"
+    rf"|{UNSPACED.pattern}{{1,100}}(?=/)"
 )
 """Matches up to a file's extension or a folder's slash, which show that the URL has not ended."""
+
+_DATE_UNIT: Final = re.compile("[0-9][年月日년월일]")
+"""Matches the start of a date in Chinese, Japanese or Korean, such as ``2024年``."""
 
 _TRAILING: Final = ".,;:!?'’*~|"
 """The characters at the end of a URL that belong to the sentence, quotation or emphasis around it."""
 
 _OPENING_BRACKETS: Final = {")": "(", "]": "[", "}": "{"}
 
-_HOST: Final = re.compile(
-    r"https?://[/\\]*+(?>[^/\\?#]*@)?+(\[[0-9a-f:.]+\]|[^/\\?#:@%\[\]^|]+)(?::[0-9]{0,5})?(?=[/\\?#]|\Z)",
-    re.IGNORECASE,
-)
+_AUTHORITY: Final = re.compile(r"[/\\]+([^/\\?#]*)")
+_HOST_PART: Final = r"(?:[^.:%\[\]\u0590-\u08ff\u200c\u200d]+|[\u05d0-\u05f2\u0620-\u064a\u0671-\u06d3](?:-*[\u0590-\u08ff0-9])*)"
+"""Matches a name between a host's dots. It can't mix Arabic or Hebrew with other scripts."""
 
-_MALFORMED_IP: Final = re.compile(r"(?![0-9.]+\Z|\[).*\.[0-9]+\.?")
-"""A browser takes a host that ends in a number for an IP address, and so refuses ``www.2``."""
+_HOST: Final = re.compile(
+    r"(\[[0-9a-f:.]+\]|(?:(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])(?:\.|(?=:|\Z))){4}"
+    rf"|(?!(?:.*\.)?(?:[0-9]+|0x[0-9a-f]*)\.?(?::|\Z))(?:{_HOST_PART}(?:\.|(?=:|\Z)))+)(?::([0-9]{{0,5}}))?"
+)
+"""Matches a host and its port. A browser takes a host that ends in a number for an IP address."""
+
+_PORT_MAX: Final = 65535
 
 _HOST_CHARACTERS_MAX: Final = 512
 """Includes the port. DNS allows fewer, and a browser may take quadratic time to convert a host to ASCII."""
@@ -67,13 +82,18 @@ _LIKE_HOST: Final = re.compile(r"[^\W_]\.[^\W\d_][^\W_]|\d\.\d{1,3}\.\d{1,3}\.\d
 """Matches in ``example.org`` and ``10.0.0.1``, but not in ``v1.2.3`` or ``e.g.``."""
 
 
+def may_have_url(text: str) -> bool:
+    """Rule out most texts without a URL, much faster than :func:`url_starts`."""
+    return "://" in text or "w." in text or "W." in text or _DOMAIN_END.search(text) is not None
+
+
 def url_starts(text: str, *, bare: bool = True) -> list[int]:
     """Return the offsets at which a URL may begin.
 
     :param bare: whether to include those like ``forms.gle/abc``.
     """
     starts = {match.start() for match in _URL_START.finditer(text)}
-    if bare and "/" in text:
+    if bare and _DOMAIN_END.search(text):
         starts.update(match.end() for match in _BARE_START.finditer(text))
     return sorted(starts)
 
@@ -89,6 +109,8 @@ def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = Fals
     host_start = scheme.end() if (scheme := _SCHEME.match(text, start)) else start
     in_path = is_unspaced_word = False
     while end < len(text):
+        if not in_path and _AFTER_HOST.match(text, end):
+            break
         character = text[end]
         category = unicodedata.category(character)
         is_inside = _INSIDE.match(character) or category[0] in "LMN" or (in_path and _SIGN.match(character))
@@ -99,7 +121,7 @@ def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = Fals
         is_prose = (
             is_unspaced and not (enclosed or is_unspaced_word) and previous.isascii() and previous.isalnum()
         )
-        if is_prose or not is_inside:
+        if (is_prose and not (in_path and _DATE_UNIT.match(text, end - 1))) or not is_inside:
             if not (in_path and (rest := _REST_OF_NAME.match(text, end))):
                 break
             end = rest.end()
@@ -125,10 +147,23 @@ def with_scheme(url: str) -> str:
 
 def host_of(url: str) -> str | None:
     """Return a URL's host in lower case, or None if the URL is invalid."""
-    match = _HOST.match(url)
-    if not match or match.end() - match.start(1) > _HOST_CHARACTERS_MAX or _MALFORMED_IP.fullmatch(match[1]):
+    authority = _AUTHORITY.search(url)
+    host = authority[1].rpartition("@")[2] if authority else ""
+    if len(host) > _HOST_CHARACTERS_MAX:
         return None
-    return match[1].lower()
+    match = _HOST.fullmatch(unicodedata.normalize("NFKC", host).lower())
+    return match[1] if match and int(match[2] or 0) <= _PORT_MAX and _is_decodable(match[1]) else None
+
+
+def _is_decodable(host: str) -> bool:
+    """Check an IPv6 address, or the Punycode in a name, as the page's browser does."""
+    try:
+        if host.startswith("["):
+            IPv6Address(host[1:-1])
+        names = [part[4:].encode().decode("punycode") for part in host.split(".") if part.startswith("xn--")]
+    except ValueError:
+        return False
+    return all(name.isprintable() and not name.isascii() for name in names)
 
 
 def label_start(before: str) -> int | None:

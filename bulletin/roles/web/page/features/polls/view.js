@@ -44,7 +44,7 @@ const votesLabel = (count) => say(count === 1 ? 'oneVote' : 'votes', { count });
 /** @param {string} option Its addresses get a line below it, since a button can't contain links. */
 function linksIn(option) {
   /** @type {{href?: string}[]} */
-  const found = parts({ kind: 'code', text: option }, '');
+  const found = parts({ kind: 'typed', text: option }, '');
   return found.flatMap(({ href }) =>
     href
       ? element(

@@ -6,7 +6,7 @@
  * An apostrophe after a letter belongs to the address, as in `d'avila@`. Exports have the same rule.
  */
 const ADDRESS =
-  /((?:^|[\s([{<"“‘«,;:])'?)([\w+-][\w.+'’-]{0,63}@(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24})(?![\p{L}\d@/_-]|[.:][\p{L}\d/~])/giu;
+  /((?:^|[\s([{<"“«,;:])['‘]?)([\w+-][\w.+'’-]{0,63}@(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24})(?![\p{L}\p{N}@/_-]|[.:][\p{L}\p{N}/~])/giu;
 
 /** @type {(part: import('./channel-links.js').Part) => import('./channel-links.js').Part[]} */
 export const linkMailAddresses = (part) => {

@@ -42,16 +42,18 @@ function* code(text) {
 
 // Links
 
-const BEGINNING = /https?:\/\/|\bwww\.(?=[\p{L}\d])/giu;
+const BEGINNING = /https?:\/\/|\bwww\.(?=[\p{L}\p{N}])/giu;
 const SCHEME = /^https?:\/\//i;
 /** A host and its slash, without a scheme. core/formatting/links.py explains this pattern and the next ones. */
 const BARE_HOST = '(?:[a-zA-Z\\d][a-zA-Z\\d-]{0,62}\\.){1,8}(?:(?:com|edu|gle|gov|org)(?:\\.[a-z]{2})?/'
   + '|(?:ai|app|ar|au|be|br|ca|ch|cl|cn|co|de|dev|ee|es|eu|fr|gg|gl|info|io|it|jp|kr|ly|me|ms|mx|net|nl|nz|pt|tv|uk|us)/(?!\\d{1,4}(?![a-zA-Z\\d/-])))';
 const BARE_START = new RegExp(`(?:^|[^\\w.@/\\\\\\xc0-\\u0dff\\u1e00-\\u1eff-])_*(?=${BARE_HOST})(?![^[\\]\\n]{0,512}\\]\\()`, 'gu');
 const LABEL_END = new RegExp(`^\\]\\((?:${BEGINNING.source}|${BARE_HOST})`, 'iu');
-const SIGNS = '\xa2-\xa9\xac\xae-\xb1\xb4\xb6\xd7\xf7\u02c2-\u02df\u2010\u2011\u2032\u2033\u20a0-\u20bf\u2100-\u214f\u2200-\u22ff\u30fb';
+const AFTER_HOST = /^(?:[!$&'()*,;=^{|}~’–]|\.\.)/;
+const DATE_UNIT = /\d[年月日년월일]/;
+const SIGNS = '\xa1-\xa9\xac\xae-\xb1\xb4\xb6\xbf\xd7\xf7\u02c2-\u02df\u2010\u2011\u2032\u2033\u20a0-\u20bf\u2100-\u214f\u2200-\u22ff\u30fb';
 const SIGN = new RegExp(`[${SIGNS}]`);
-const REST_OF_NAME = `^(?:[\\u0300-\\u036f\\ufe0f\\p{L}\\p{N}_${SIGNS}–—\\u2600-\\u27bf\\u{1f300}-\\u{1faff}-]{1,100}(?=\\.[a-z][a-z\\d]{1,3}(?![a-z\\d/]|\\.[a-z\\d]))|${UNSPACED.source}{1,100}(?=/))`;
+const REST_OF_NAME = `^(?:[\\u0300-\\u036f\\ufe0f\\p{L}\\p{N}_${SIGNS}–—\\u2600-\\u27bf\\u{1f300}-\\u{1faff}-]{1,100}(?=\\.(?:[a-z][a-z\\d]{1,3}|[A-Z][A-Z\\d]{2,3})(?![a-zA-Z\\d/]|\\.[a-z\\d]))|${UNSPACED.source}{1,100}(?=/))`;
 let restOfName; // compiled when it is first needed, because of \p{L}
 /** ASCII but <>"` and a few others; letters of all scripts. Browsers copy addresses with % in place of other punctuation and emoji. */
 const INSIDE = /[!#-;=?-_a-~\p{L}\p{M}\p{N}·’–\u200c\u200d]/u;
@@ -70,11 +72,12 @@ function address(text, trailing) {
   let inPath = false;
   let isUnspacedWord = false;
   while (end < text.length) {
+    if (!inPath && AFTER_HOST.test(text.slice(end, end + 2))) break;
     const character = String.fromCodePoint(text.codePointAt(end));
     // Some languages have no blanks between words. Prose follows in '…/abcを見て', but not in '…/第2次'.
     const isUnspaced = character >= (inPath ? '\u0e00' : '\u0100') && /\p{Lo}/u.test(character);
     const beginsProse = isUnspaced && trailing && !isUnspacedWord && /[a-z\d]/i.test(text[end - 1]);
-    if (beginsProse || !(INSIDE.test(character) || (inPath && SIGN.test(character)))) {
+    if ((beginsProse && !(inPath && DATE_UNIT.test(text[end - 1] + character))) || !(INSIDE.test(character) || (inPath && SIGN.test(character)))) {
       const rest = inPath && character > '~' && text.slice(end).match((restOfName ??= new RegExp(REST_OF_NAME, 'u')));
       if (!rest) break;
       end += rest[0].length;
@@ -94,9 +97,12 @@ function address(text, trailing) {
 
 const HOST_CHARACTERS_MAX = 512; // with the port. DNS allows fewer, and converting a host to ASCII takes quadratic time
 
+const HOST = /^(?:\[[\da-f:.]+\]|(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.|(?=:|$))){4}|(?!(?:.*\.)?(?:\d+|0x[\da-f]*)\.?(?::|$))(?:(?:[^.:%[\]\u0590-\u08ff\u200c\u200d]+|[\u05d0-\u05f2\u0620-\u064a\u0671-\u06d3](?:-*[\u0590-\u08ff\d])*)(?:\.|(?=:|$)))+)(?::\d{0,5})?$/i;
+
+/** A browser accepts more hosts than exports and has:link do, so their rule comes first. */
 function isAddress(text) {
-  const [, authority = ''] = text.split(/[/\\?#]+/, 2);
-  if ([...authority.split('@').at(-1)].length > HOST_CHARACTERS_MAX) return false;
+  const host = text.match(/[/\\]+([^/\\?#]*)/)[1].split('@').at(-1);
+  if ([...host].length > HOST_CHARACTERS_MAX || !HOST.test(host.normalize('NFKC'))) return false;
   try {
     return Boolean(new URL(text));
   } catch {
