@@ -54,7 +54,14 @@ _BODY_ERROR_MESSAGES: Final = {
         "The request is not in UTF-8. Save the JSON in a file as UTF-8, and send that: curl -d @FILE"
     ),
 }
-_DOCUMENTED_FIELD_NAMES: Final = {"canal": "channel", "receptor": "dst", "ajuste": "setting", "texto": "text"}
+_DOCUMENTED_FIELD_NAMES: Final = {
+    "canal": "channel",
+    "receptor": "dst",
+    "ajuste": "setting",
+    "texto": "text",
+    "leitura": "consistency",
+    "conferir": "careful",
+}
 """Maps the field names used in refusals to the names that the HTTP API documents."""
 
 

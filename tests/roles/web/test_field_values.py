@@ -98,6 +98,12 @@ class EveryFieldTests(WebTestCase):
                 self.assertEqual(self.outcome(*case, value), "refused", (case, value))
             self.assertEqual(self.outcome(*case, ""), self.outcome(*case, None), case)
 
+    def test_refusal_names_a_field_as_it_was_sent(self):
+        post = {"user": "ana", "channel": "geral", "message": "oi"}
+        for operation, field in ("publish", "careful"), ("history", "consistency"):
+            response = self.request(f"/api/{operation}", body=post | {field: "maybe"})
+            self.assertIn(field, response.json["message"])
+
     def test_value_of_a_wrong_type_is_refused_or_listed(self):
         for *case, kind in every_field():
             for value in WRONG_VALUES:
