@@ -16,6 +16,7 @@ from bulletin.core.board.reading.search import (
     QUERY_WORDS_MAX,
     Phrase,
     parse_phrases,
+    spellings_in,
     split_query,
     split_words,
     text_matches,
@@ -92,7 +93,7 @@ class CloseSearch:
         return is_respelled or self._has_all_words(file_names)
 
     def _has_all_words(self, text: str) -> bool:
-        return text_matches(self._phrases, respell(split_words(_shortened(text)), self.other_spellings))
+        return text_matches(self._phrases, respell(split_words(self._shortened(text)), self.other_spellings))
 
     def rank(self, texts: Sequence[str], file_names: Sequence[str]) -> list[int]:
         """Return the indexes of the texts that resemble the query, the best first.
@@ -104,7 +105,7 @@ class CloseSearch:
         """
         parts = [_trigrams(words) for words in (self._words, self._question) if words]
         trigrams = [trigram for part in parts for trigram in part]
-        texts = [_shortened(text) for text in texts]
+        texts = [self._shortened(text) for text in texts]
         wholes = [self._padded(text) for text in texts]
         titles = [self._padded(next(filter(self._split, text.split("\n", 3)), "")) for text in texts]
         scores = [sum(pair) for pair in zip(_bm25(trigrams, wholes), _bm25(trigrams, titles), strict=True)]
@@ -115,6 +116,13 @@ class CloseSearch:
         }
         return sorted(close, key=close.__getitem__, reverse=True)
 
+    def _shortened(self, text: str) -> str:
+        """Drop the middle of a long text, except for the other spellings of the query."""
+        if len(text) <= _RANKED_CHARACTERS:
+            return text
+        half = _RANKED_CHARACTERS // 2
+        return " ".join([text[:half], *spellings_in(text, self.other_spellings), text[1 - half :]])
+
     def _padded(self, text: str) -> str:
         return f" {' '.join(tokens(respell(split_words(text), self.other_spellings)))} "
 
@@ -122,12 +130,6 @@ class CloseSearch:
 def _trigrams(words: list[str]) -> list[str]:
     padded = [f" {token} " for token in tokens(" ".join(words))[:QUERY_WORDS_MAX]]
     return sorted({word[start : start + 3] for word in padded for start in range(len(word) - 2)})
-
-
-def _shortened(text: str) -> str:
-    if len(text) <= _RANKED_CHARACTERS:
-        return text
-    return f"{text[: _RANKED_CHARACTERS // 2]} {text[1 - _RANKED_CHARACTERS // 2 :]}"
 
 
 def _bm25(trigrams: list[str], texts: list[str]) -> list[float]:

@@ -21,8 +21,10 @@ _LONG_NUMBER: Final = re.compile(r"(?<![^ ])(?:[0-9] ?){7,13}[0-9](?![^ ])")
 _GROUP_LENGTHS: Final = range(2, 6)
 _GROUPS_MAX: Final = 5
 
-_TIME: Final = re.compile(r"(?<![^ ])([01]?[0-9]|2[0-3])(?:(?: |h ?)([0-5][0-9])(?:min|h)?|h)(?![^ ])")
-"""Matches the words of ``14:30``, ``14h30`` and ``14h``."""
+_TIME: Final = re.compile(
+    r"(?<![^ ])([01]?[0-9]|2[0-3])(?:(?: |h ?)([0-5][0-9])(?:min|m|hs?)?|hr?s?)(?![^ ])"
+)
+"""Matches the words of ``14:30``, ``14h30``, ``14h`` and ``14hs``."""
 
 _CORRECTED_WORD: Final = re.compile("[a-z]{5,20}")
 """A shorter word is one typo away from many unrelated words. Each letter costs about 50 lookups."""
@@ -83,7 +85,8 @@ def other_spellings(words: Sequence[str]) -> dict[str, str]:
 
 
 def _times(hour: int, minutes: str) -> Iterator[str]:
-    endings = [f" {minutes}", f" {minutes}h", f"h{minutes}", f"h{minutes}min", *["h"] * (minutes == "00")]
+    endings = [f"{mark}{minutes}{unit}" for mark in " h" for unit in ("", "min", "m", "h", "hs")]
+    endings += ("h", "hs", "hr", "hrs") if minutes == "00" else ()
     return (start + ending for start in (f"{hour}", f"{hour:02}") for ending in endings)
 
 

@@ -31,12 +31,12 @@ from bulletin.core.board.reading.search import (
     Phrase,
     SearchQuery,
     fts_queries,
-    has_any,
     index_terms,
     is_in_search_scope,
     normalise_words,
     parse_phrases,
     searchable_text,
+    spellings_in,
     text_matches,
 )
 from bulletin.core.board.reading.selections import (
@@ -292,7 +292,7 @@ def _matching_posts(
                 is_in_search_scope(query, post)
                 and not post.deleted
                 and (not phrases or text_matches(phrases, read_searchable_text(tables, post)))
-                and (not any_of or has_any(any_of, read_searchable_text(tables, post)))
+                and (not any_of or spellings_in(read_searchable_text(tables, post), any_of))
                 and (not filters.file_kinds or filters.file_kinds <= _file_kinds(tables, post))
             ):
                 yield post

@@ -156,4 +156,6 @@ test('a number is marked however it is grouped', () => {
   assert.deepEqual(hits('ligue (11) 98765-4321 às 14h30', '11987654321 14:30'), ['11) 98765-4321', '14h30']);
   assert.deepEqual(hits('ligue 11987654321', '(11) 98765-4321'), ['11987654321']);
   assert.deepEqual(hits('nota 3.4', '34'), []);
+  const times = ['09:00', '9:00', '9h', '09h00', '9hs', '9:00h'];
+  for (const time of times) for (const query of times) assert.deepEqual(hits(`às ${time} em ponto`, query), [time], query);
 });

@@ -238,7 +238,8 @@ def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
         message = " ".join([*(word for word in message.split() if path not in word), name])
     if "%" not in message:
         return message
-    return " ".join([message, *(unquote(word) for word in message.split() if _ESCAPE.search(word))])
+    escaped = " ".join(dict.fromkeys(filter(_ESCAPE.search, message.split())))
+    return f"{message} {unquote(escaped)}"
 
 
 def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
@@ -249,11 +250,11 @@ def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
     )
 
 
-def has_any(spellings: Collection[str], text: str) -> bool:
-    """Return whether a text has any of these normalised words, or sequences of words."""
+def spellings_in(text: str, spellings: Iterable[str]) -> list[str]:
+    """Return those of these normalised words, or sequences of words, that a text has."""
     words = split_words(text)
     unique, joined = set(words), f" {' '.join(words)} "
-    return any(f" {each} " in joined if " " in each else each in unique for each in spellings)
+    return [each for each in spellings if unique.issuperset(each.split()) and f" {each} " in joined]
 
 
 def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
@@ -345,7 +346,7 @@ def fts_queries(
 ) -> list[FtsQuery]:
     """Return the index queries that together find the candidates of a search. No post matches two.
 
-    :param any_of: unless empty, a post must also have one of these, as for :func:`has_any`.
+    :param any_of: unless empty, a post must also have one of these, as for :func:`spellings_in`.
     """
     required = " AND ".join(_phrase_expression(phrase, complete) for phrase in phrases)
     alternatives = " OR ".join(f'"{spelling}"' for spelling in sorted(any_of))

@@ -226,8 +226,8 @@ class CloseMatchTests(QuestionsTestCase):
         for forms in (
             ("(11) 98765-4321", "11987654321", "11 9 8765-4321"),
             ("123.456.789-00", "12345678900"),
-            ("14:30", "14h30"),
-            ("09:00", "9h", "9h00"),
+            ("14:30", "14h30", "14:30hs"),
+            ("09:00", "9h", "9h00", "9hs"),
         ):
             texts = [f"Anote {form}, por favor" for form in forms]
             for text in texts:
@@ -238,6 +238,12 @@ class CloseMatchTests(QuestionsTestCase):
         self.write(self.bia, phone := "+55 21 3456-7890")
         self.assertEqual(self.listed("close_matches", self.eva, text="2134567890"), [phone])
         self.assertEqual(self.listed("search", self.eva, text="2134567890"), [])
+
+    def test_number_is_found_in_the_middle_of_a_long_post(self):
+        self.write(
+            self.bia, notice := f"{'Aviso aos pais. ' * 50}Ligue (19) 97777-6666.{' Tragam lanche.' * 50}"
+        )
+        self.assertEqual(self.listed("close_matches", self.eva, text="19977776666"), [notice])
 
     def test_words_of_a_url_are_found_with_or_without_their_escapes(self):
         self.write(self.bia, url := "https://example.org/Plano%20Anual%20de%20A%C3%A7%C3%A3o.pdf")

@@ -35,8 +35,8 @@ export function searchTerms(query, filters = []) {
   });
 }
 
-/** @type {(word: string) => string} Returns the digits of a number or a time, such as 14h30. */
-const digitsOf = (word) => word.replace(/^(\d\d?)h(\d\d)(?:min)?$/, '$1$2');
+/** @type {(word: string) => string} Returns the digits of a number or a time: 9h and 09h00 are 900. */
+const digitsOf = (word) => word.replace(/^0?(\d\d??)(?:h?(\d\d)(?:min|m|hs?)?|hr?s?)$/, (_, hour, minutes = '00') => hour + minutes);
 
 /**
  * Returns the end of the words from `at` on that spell a sought number in other groups, or 0.
@@ -45,11 +45,11 @@ const digitsOf = (word) => word.replace(/^(\d\d?)h(\d\d)(?:min)?$/, '$1$2');
  * @param {string[]} numbers
  */
 function numberEnd(all, at, numbers) {
-  let digits = '';
+  let joined = '';
   for (const { word, to } of all.slice(at, at + 5)) {
-    digits += digitsOf(word);
-    if (/\D/.test(digits)) break;
-    if (digits.length > 2 && numbers.includes(digits)) return to;
+    joined += word;
+    if (!/^\d/.test(word)) break;
+    if (numbers.includes(digitsOf(joined))) return to;
   }
   return 0;
 }
@@ -61,13 +61,14 @@ function numberEnd(all, at, numbers) {
  */
 export function highlighted(text, terms) {
   const all = [...(terms.length ? text.matchAll(WORD) : [])].map(({ 0: word, index }) => ({ word: plain(word), from: index, to: index + word.length }));
-  const numbers = [...terms, { words: terms.flatMap(({ words }) => words) }].map(({ words }) => digitsOf(words.join('')));
+  const numbers = [...terms, { words: terms.flatMap(({ words }) => words) }].map(({ words }) => digitsOf(words.join('')))
+    .filter((each) => /^\d{3,}$/.test(each));
   const pieces = [];
   let end = 0;
   for (const [at, { from }] of all.entries()) {
     const hits = terms.filter(({ words, isPrefix }) =>
       words.every((word, step) => (isPrefix && step === words.length - 1 ? all[at + step]?.word.startsWith(word) : all[at + step]?.word === word)));
-    const to = Math.max(...hits.map(({ words }) => all[at + words.length - 1].to), numberEnd(all, at, numbers));
+    const to = Math.max(...hits.map(({ words }) => all[at + words.length - 1].to), numbers.length && numberEnd(all, at, numbers));
     if (to <= end) continue;
     pieces.push({ text: text.slice(end, from), hit: false }, { text: text.slice(Math.max(end, from), to), hit: true });
     end = to;
@@ -85,9 +86,13 @@ const unescaped = (text) => text.replace(/(?:%[\da-f]{2})+/gi, (escapes) =>
  * @param {Phrase[]} terms
  */
 export function fromFirstHit(typed, terms) {
-  const hasHit = (/** @type {string} */ each) => highlighted(each, terms).some(({ hit }) => hit);
-  const text = typed.includes('%') && !hasHit(typed) && hasHit(unescaped(typed)) ? unescaped(typed) : typed;
-  const [first, second] = highlighted(text, terms);
+  let text = typed;
+  let [first, second] = highlighted(typed, terms);
+  if (!second && !first?.hit && typed.includes('%')) {
+    text = unescaped(typed);
+    [first, second] = highlighted(text, terms);
+    if (!second && !first?.hit) return typed;
+  }
   if (!second || first.hit) return text;
   const line = first.text.slice(first.text.lastIndexOf('\n') + 1);
   const lead = line.length > LEAD ? [...line].slice(-LEAD).join('').replace(/^\S{0,10} /, '') : line;
