@@ -32,7 +32,7 @@ _PLACEHOLDER: Final = "\0"
 _LINE_PADDING: Final = re.compile(r" *\n[\n ]*")
 _NEEDLESS_BREAK: Final = re.compile(r"\n(?:(?<=[;{,(\[]\n)|(?=[})\]]))")
 """Any other line break might end a statement."""
-_NEEDLESS_BLANK: Final = re.compile(r" (?:(?<=[^\w$+\-/\0] )|(?=[^\w$+\-/]))")
+_NEEDLESS_BLANK: Final = re.compile(r" (?:(?<=[^\w$+\-/\0] )|(?=[^\w$+\-/])(?!(?<=/ )\0))")
 """Blanks stay between words, and where signs or slashes could merge into another token."""
 
 

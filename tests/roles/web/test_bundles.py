@@ -51,7 +51,15 @@ class BundleTests(SynchronousTestCase):
         self.assertIn(f"const all=[{','.join(literals)}];\nreturn", bundle.decode())
 
     def test_scripts_keep_the_blanks_and_line_breaks_that_separate_tokens(self):
-        for code in ("a + +b", "a - -b", "a / b / c", "/a/ instanceof b", "return\na", "a\n++b"):
+        for code in (
+            "a + +b",
+            "a - -b",
+            "a / b / c",
+            "a / /b/.lastIndex",
+            "/a/ instanceof b",
+            "return\na",
+            "a\n++b",
+        ):
             files = with_bundles({"/index.html": PAGE, "/start.js": code.encode()})
             self.assertIn(code, loaded_by(files, "/index.html")[0].decode())
 
