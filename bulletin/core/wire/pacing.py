@@ -70,9 +70,8 @@ class Pacer:
         elapsed = total if board_seconds is None else board_seconds
         self._fastest = min(self._fastest, elapsed)
         delay = 0.0 if self._is_local else elapsed - self._fastest
-        if (
-            self._is_local and elapsed > self._seconds_max
-        ):  # a slow source, which halving would follow too late
+        if self._is_local and elapsed > self._seconds_max:
+            # The source is slow, and halving would follow it too late.
             self._pieces = max(1, int(pieces * self._seconds_max / elapsed))
         elif delay > 2 * DELAY_TARGET_SECONDS or elapsed > self._seconds_max:
             self._pieces = max(1, self._pieces // 2)

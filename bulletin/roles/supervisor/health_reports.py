@@ -11,7 +11,7 @@ from bulletin.monitoring.health import Health
 from bulletin.runtime.escape import escape_controls
 
 REPORT_VALID_SECONDS: Final = 2.5
-"""A role reports every second call of `HealthReports.send`. One that is silent for this long is asked."""
+"""A role repeats its report every two seconds. One that is silent for this long is asked."""
 
 REASON_LENGTH_MAX: Final = 2000
 DATAGRAM_BYTES_MAX: Final = 32_768
