@@ -125,7 +125,11 @@ def prepare_files(twistd: Any, name: str, log: LogFile | None = None) -> tuple[D
     if daemon is None and _has_default_pid_file(twistd):
         twistd["pidfile"] = ""  # two roles in one directory would overwrite each other's file
     _remove_if_stale(Path(twistd["pidfile"]))
-    return daemon, log if daemon is None else daemon.log
+    log = log if daemon is None else daemon.log
+    if log is not None and twistd["uid"] is not None:
+        with suppress(OSError):  # the role must also start on a full disk
+            log.give_to(twistd["uid"])
+    return daemon, log
 
 
 def _claim(file: Path) -> socket.socket | None:

@@ -80,7 +80,7 @@ def _parse_public_key(text: str) -> CurveKeys:
 
 KEYS: Final = Option(
     "keys",
-    OptionType(lambda text: read_key_file(FILE.parse(text))),
+    OptionType(lambda text: read_key_file(FILE.parse(text)), path=True),
     "the board's key file, created by the 'keys' command; encrypts connections and admits only services "
     "with the same keys",
 )

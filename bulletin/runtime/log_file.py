@@ -1,6 +1,7 @@
 """The log file of a role. Unlike twistd's own, it follows an external ``logrotate``."""
 
 import os
+import stat
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
@@ -10,6 +11,9 @@ from twisted.logger import ILogObserver, LogEvent, formatEventAsClassicLogText
 from zope.interface import implementer
 
 FILE_BYTES_MAX: Final = 4 * 1024 * 1024
+
+UNBOUNDED_FILE_BYTES_MAX: Final = 128 * 1024 * 1024
+"""The size at which a log that keeps all old files rotates. It is large, so that ``logrotate`` comes first."""
 
 OLD_FILES_MAX: Final = 4
 """The number of rotated files that a bounded log keeps. ``NAME.log.1`` is the newest."""
@@ -21,7 +25,7 @@ class LogFile:
 
     The file stays open, because a role may lack the permission to open it again after ``--uid``.
 
-    :param is_bounded: whether to rotate a full file, and to delete the oldest ones.
+    :param is_bounded: whether to keep the files small, and to delete the oldest ones.
     """
 
     def __init__(self, path: Path, *, is_bounded: bool) -> None:
@@ -34,7 +38,8 @@ class LogFile:
         if text := formatEventAsClassicLogText(event):
             descriptor = self.open()
             os.write(descriptor, text.encode(errors="backslashreplace"))
-            if self._is_bounded and os.fstat(descriptor).st_size >= FILE_BYTES_MAX:
+            limit = FILE_BYTES_MAX if self._is_bounded else UNBOUNDED_FILE_BYTES_MAX
+            if os.fstat(descriptor).st_size >= limit:
                 with suppress(PermissionError):  # after --uid, the directory may be read-only
                     self._rotate(descriptor)
 
@@ -54,14 +59,26 @@ class LogFile:
             self._reopen(self._descriptor)
         return self._descriptor
 
+    def give_to(self, uid: int) -> None:
+        """Change the file's owner. ``logrotate`` gives the next file the same one, who must be able to open it.
+
+        :raises OSError: the file cannot be opened, or its owner cannot be changed.
+        """
+        descriptor = self.open()
+        status = self.path.lstat()  # that user may have put a link to a file of root's there
+        is_plain = stat.S_ISREG(status.st_mode) and status.st_nlink == 1
+        if is_plain and os.path.samestat(status, os.fstat(descriptor)):
+            os.fchown(descriptor, uid, -1)
+
     def rotate(self) -> None:
-        """Begin a new file, unless ``logrotate`` does that: its script may send the signal afterwards.
+        """Begin a new file, unless ``logrotate`` has just done that: its script may send the signal afterwards.
 
         :raises OSError: the file cannot be renamed.
         """
         descriptor = self.open()
         if self._is_bounded or not self._was_moved:
             self._rotate(descriptor)
+        self._was_moved = False
 
     def close(self) -> None:
         descriptor, self._descriptor = self._descriptor, None
@@ -70,7 +87,7 @@ class LogFile:
 
     def _rotate(self, descriptor: int) -> None:
         status = os.fstat(descriptor)
-        if not status.st_size or self.path.is_symlink():  # such as /dev/null or /dev/stdout
+        if not status.st_size or (self.path.is_symlink() and not self._is_bounded):  # /dev/null, /dev/stdout
             return
         free = next(number for number in count(1) if not self._numbered(number).exists())
         for number in reversed(range(min(free, OLD_FILES_MAX) if self._is_bounded else free)):

@@ -43,12 +43,14 @@ class OptionType:
     :param flag: whether the option takes no value on the command line.
     :param endpoints: whether the value consists of endpoints, to which a missing scheme or port is added.
     :param repeatable: whether the option may be repeated. Its values reach ``parse`` joined by NUL characters.
+    :param path: whether the text names a file or a directory.
     """
 
     parse: Callable[[str], Any]
     flag: bool = False
     endpoints: bool = False
     repeatable: bool = False
+    path: bool = False
 
 
 @attrs.frozen
@@ -184,9 +186,9 @@ def _parse_bool(text: str) -> bool:
 
 
 NAME: Final = OptionType(_parse_name)
-DIRECTORY: Final = OptionType(_parse_directory)
+DIRECTORY: Final = OptionType(_parse_directory, path=True)
 """Parses a directory, which need not exist yet, into an absolute ``Path``."""
-FILE: Final = OptionType(_parse_file)
+FILE: Final = OptionType(_parse_file, path=True)
 """Parses a file name into an absolute ``Path``. The file need not exist yet, but its directory must."""
 HOST_PORT: Final = OptionType(lambda text: HostPort(*parse_host_port(text, listen=True)))
 FLAG: Final = OptionType(_parse_bool, flag=True)

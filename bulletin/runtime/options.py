@@ -27,11 +27,10 @@ from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence
 from bulletin.runtime.help_text import format_option_groups, format_options, print_and_exit, wrap_paragraph
 from bulletin.runtime.log_file import LogFile
 from bulletin.runtime.option_groups import group_options
-from bulletin.runtime.option_types import DIRECTORY, HOST_PORT, Option, endpoints
+from bulletin.runtime.option_types import HOST_PORT, Option, endpoints
 from bulletin.runtime.twistd_options import check_twistd_options
 from bulletin.runtime.version import describe_versions
 from bulletin.system import SYSTEM
-from bulletin.system.paths import exists
 from bulletin.transport.endpoints import TCP, quote_input
 
 _TYPOGRAPHIC_DASH_OPTION: Final = re.compile(
@@ -59,6 +58,14 @@ PROXY: Final = Option(
 )
 
 
+def _has_content(path: Path) -> bool:
+    """Return whether a path is a file, or a directory that is not empty, as far as this user can see."""
+    try:
+        return path.is_file() or any(path.iterdir())
+    except (OSError, ValueError):
+        return False
+
+
 class ProgramOptions(dict[str, Any]):
     """Parses one program's options, with the interface that twistd expects of ``usage.Options``.
 
@@ -84,7 +91,7 @@ class ProgramOptions(dict[str, Any]):
     log_file: LogFile | None = None
     """Set if the role logs to a file."""
     _start_directory: Path | None = None
-    """The directory in which a role was started, if ``--rundir`` names another."""
+    """The directory in which the program was started, if ``--rundir`` names another."""
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__()
@@ -128,7 +135,7 @@ class ProgramOptions(dict[str, Any]):
             raise UsageError("--rundir: {why}", why=why)
         if has_files:
             check_twistd_options(twistd)
-            self._start_directory = None if rundir == Path() else Path.cwd()
+        self._start_directory = None if rundir == Path() else Path.cwd()
         if twistd.get("umask") is not None:
             os.umask(twistd["umask"])
         with nullcontext() if rundir == Path() else chdir(rundir):
@@ -238,17 +245,26 @@ class ProgramOptions(dict[str, Any]):
             self[option.name] = self._parse_value(option, values.get(option.name))
         self.check()
 
-    def parse_directory(self, text: str) -> Path:
-        """Return the absolute path of a directory. A role must not start empty next to its earlier data."""
-        path: Path = DIRECTORY.parse(text)
-        if self._start_directory and (other := self._start_directory / text).is_dir() and not exists(path):
+    def locate(self, text: str) -> str:
+        """Return the path that an option means. With ``--rundir``, a role must not start empty next to its data.
+
+        Up to version 1.3, relative paths began in the start directory, so what exists there is still used.
+
+        :raises UsageError: the path exists in both directories.
+        """
+        if self._start_directory is None or not text:
+            return text
+        path, earlier = Path(text).absolute(), self._start_directory / text
+        if not _has_content(earlier) or earlier.resolve() == path.resolve():
+            return text
+        if _has_content(path):
             raise UsageError(
-                "with --rundir, the data would be in {path}, but there is data in {other}. Move it there, "
-                "or leave out --rundir",
+                "with --rundir, this could be {path} or {earlier}. Give an absolute path",
                 path=path,
-                other=other,
+                earlier=earlier,
             )
-        return path
+        sys.stderr.write(f"Using {earlier}, because --rundir has no {text}.\n")
+        return str(earlier)
 
     def _error_message(self, error: UserError) -> str:
         return as_sentence(self.language.translate_error(error))
@@ -261,7 +277,7 @@ class ProgramOptions(dict[str, Any]):
         if text is None:
             return False if option.kind.flag else None
         try:
-            return self.parse_directory(text) if option.kind is DIRECTORY else option.parse(text)
+            return option.parse(self.locate(text) if option.kind.path else text)
         except UserError as error:
             raise UsageError(
                 "{source}: {why}", source=source, why=self.language.translate_error(error)

@@ -41,9 +41,9 @@ def check_twistd_options(twistd: Any) -> None:
     _check_log(twistd)
     _check_pid_file(twistd)
     with as_service_user(twistd):
-        for path in (Path(__file__), Path(os.__file__), Path(twistd["rundir"]).absolute()):
-            if not os.access(path, os.X_OK if path.is_dir() else os.R_OK, effective_ids=True):
-                raise UsageError("the role's user cannot read {path}. Check --uid and --rundir", path=path)
+        for path in (__file__, os.__file__):
+            if not os.access(path, os.R_OK, effective_ids=True):
+                raise UsageError("the role's user cannot read {path}. Check --uid", path=path)
         if twistd["profile"]:
             _require_writable("--profile", Path(twistd["rundir"], twistd["profile"]))
 

@@ -152,7 +152,7 @@ class OperatorTests(SynchronousTestCase):
         path = self.folder / log
         until(lambda: path.exists() and text in path.read_text(), f"{log} has {text!r}", TIMEOUT_SECONDS)
 
-    def test_board_of_another_user_keeps_roots_pid_file_and_log_out_of_its_data(self):
+    def test_board_of_another_user_has_none_of_roots_files_in_its_data(self):
         require(OTHER_USER)
         home, user = self.folder / "home", pwd.getpwnam("nobody")
         home.mkdir()
@@ -166,6 +166,18 @@ class OperatorTests(SynchronousTestCase):
         self.wait_for("home/bulletin-data/logs/board.log", "All roles are ready")
         self.stop(signal.SIGTERM)
         self.assertEqual({path.lstat().st_uid for path in home.rglob("*")}, {user.pw_uid})
+
+    def test_another_users_role_starts_from_a_private_directory_and_owns_its_log(self):
+        require(OTHER_USER)
+        self.folder.chmod(0o700)
+        self.start("--uid=nobody", *self.broker)
+        self.stop(signal.SIGTERM)
+        self.assertEqual((self.folder / "twistd.log").owner(), "nobody")  # logrotate copies the owner
+        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        os.chown(home, pwd.getpwnam("nobody").pw_uid, -1)
+        self.start("--uid=nobody", f"--rundir={home}", *self.board)
+        self.wait_for(home / "bulletin-data/logs/board.log", "All roles are ready")
+        self.stop(signal.SIGTERM)
 
     def test_sigusr1_rotates_the_log_of_a_board_and_of_each_of_its_roles(self):
         logs = "bulletin-data/logs"

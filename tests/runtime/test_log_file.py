@@ -19,13 +19,48 @@ class ExplicitLogTests(SynchronousTestCase):
         files = sorted(self.path.parent.iterdir())
         return [[line.split()[-1] for line in file.read_text().splitlines()] for file in files]
 
-    def test_file_is_rotated_only_on_request_and_nothing_is_deleted(self):
+    def test_small_file_is_rotated_only_on_request_and_nothing_is_deleted(self):
         self.patch(log_file, "FILE_BYTES_MAX", 1)
         for word in "abcdef":
             self.log(word)
             self.log(word)
             self.file.rotate()
         self.assertEqual(self.last_words(), [[], *([word, word] for word in "fedcba")])
+
+    def test_file_that_nobody_rotates_has_a_limit(self):
+        self.log("a")
+        os.truncate(self.path, log_file.UNBOUNDED_FILE_BYTES_MAX)
+        self.log("b")
+        self.assertEqual(self.path.stat().st_size, 0)
+        Path(f"{self.path}.1").unlink()
+
+    def test_requests_work_again_after_the_file_was_deleted(self):
+        self.log("a")
+        self.path.unlink()
+        self.log("b")
+        self.file.rotate()
+        self.file.rotate()
+        self.assertEqual(self.last_words(), [[], ["b"]])
+
+    def test_bounded_log_is_rotated_even_if_it_is_a_link(self):
+        self.patch(log_file, "FILE_BYTES_MAX", 1)
+        self.path.parent.mkdir()
+        self.path.symlink_to("target")
+        bounded = log_file.LogFile(self.path, is_bounded=True)
+        self.addCleanup(bounded.close)
+        for word in "ab":
+            Logger(observer=bounded).info(word)
+        self.assertEqual(self.path.with_name("target").read_text().split()[-1], "a")
+
+    def test_linked_file_keeps_its_owner(self):
+        self.path.parent.mkdir()
+        target = self.path.with_name("target")
+        target.touch()
+        for link in (os.symlink, os.link):
+            link(target.absolute(), self.path)
+            self.file.give_to(os.getuid() + 1)
+            self.assertEqual(target.stat().st_uid, os.getuid())
+            self.path.unlink()
 
     def test_rotation_keeps_the_permissions(self):
         self.log("a")

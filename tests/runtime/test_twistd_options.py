@@ -116,16 +116,26 @@ class TwistdOptionsTests(SynchronousTestCase):
         self.assertIn("--reactor", self.refusal("", "board", reactor="asyncio"))
         self.assertEqual(list(self.folder.iterdir()), [])
 
-    def test_data_is_in_the_rundir_unless_that_would_abandon_earlier_data(self):
+    def test_new_data_is_in_the_rundir_and_earlier_data_is_used_where_it_is(self):
         Path("first").mkdir()
-        Path("second").mkdir()
         for role in ("board", "server", "reference"):
             _, options = self.parse("-n --rundir=first", role)
-            self.assertTrue(options["data"].is_relative_to(self.folder / "first"), role)
-            earlier = self.folder / options["data"].relative_to(self.folder / "first").parts[0]
-            earlier.mkdir()
-            self.assertIn(str(earlier), self.refusal("-n --rundir=second", role))
-        self.assertEqual(list(Path("second").iterdir()), [])
+            name = options["data"].relative_to(self.folder / "first").parts[0]
+            Path("first", name).mkdir(exist_ok=True)
+            Path("first", name, "notes").touch()
+            Path("first", name).rename(name)
+            Path("first", name).mkdir()  # an empty directory is no data
+            _, options = self.parse("-n --rundir=first", role)
+            self.assertTrue(options["data"].is_relative_to(self.folder / name), role)
+            Path("first", name, "notes").touch()
+            self.assertIn(str(self.folder / name), self.refusal("-n --rundir=first", role))
+            self.parse(f"-n --rundir={self.folder}", role)
+
+    def test_rundir_keeps_the_files_of_the_start_directory_within_reach(self):
+        Path("run").mkdir()
+        Path("earlier").touch()
+        _, options = self.parse("-n --rundir=run", "bot", "--journal=earlier")
+        self.assertEqual(options["journal"], self.folder / "earlier")
 
     def test_umask_applies_to_the_first_files(self):
         self.addCleanup(os.umask, os.umask(0o022))

@@ -289,7 +289,7 @@ class Options(ProgramOptions):
         if self["data-pool"] is not None and (self["name"] is not None or self["data"] is not None):
             raise UsageError("use either --data-pool, or --name and --data")
         if self["name"] is not None:
-            self["data"] = self["data"] or self.parse_directory(DEFAULT_DATA_DIRECTORY)
+            self["data"] = self["data"] or DIRECTORY.parse(self.locate(DEFAULT_DATA_DIRECTORY))
         elif self["data"] is not None:
             raise UsageError("--data needs --name (or BULLETIN_NAME)")
         elif self["data-pool"] is not None:
@@ -338,7 +338,7 @@ class Options(ProgramOptions):
                 "or use another "
                 "directory for a new board"
             )
-        place = self._acquire_slot(self.parse_directory(DEFAULT_POOL))
+        place = self._acquire_slot(DIRECTORY.parse(self.locate(DEFAULT_POOL)))
         if self.parent is not None and not exists(place.directory / DATABASE_FILE):
             print_error(f"{place.name} is a new server. Its data is in {place.directory}.")
         if self.explicit.isdisjoint({"listen", "advertise"}):
