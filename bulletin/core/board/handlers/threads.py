@@ -80,15 +80,12 @@ def is_read_in_thread(settings: BoardSettings, user: str, post: Post, *, is_for_
 
 def _store(
     settings: BoardSettings, setting: Setting[ThreadMark], user: str, key: str, stored: ThreadMark
-) -> tuple[str, int] | None:
-    """Store a user's value for a thread, and return the key and the ``seq`` of the one that it evicts, if any."""
-    values, evicted = settings.get_all(setting, user), None
+) -> None:
+    """Store a user's value for a thread. At the limit, that evicts the oldest."""
+    values = settings.get_all(setting, user)
     if key not in values and len(values) >= THREADS_PER_USER_MAX:
-        oldest = as_thread_marks(values).oldest()
-        evicted = oldest, values[oldest].seq
-        settings.set(setting, user, oldest, None)
+        settings.set(setting, user, as_thread_marks(values).oldest(), None)
     settings.set(setting, user, key, stored)
-    return evicted
 
 
 def follow_on_reply(board: BoardState, actor: Actor, channel: StreamHead) -> None:
@@ -281,14 +278,34 @@ def _mark_read(board: BoardState, actor: Actor, command: Command, position: Thre
 
 
 def _store_position(board: BoardState, actor: Actor, key: str, mark: ThreadMark) -> None:
-    settings, user = board.settings, actor.user
-    if evicted := _store(settings, THREAD_READ, user, key, mark):
-        # The channel's position takes over, or replies that were read would become unread again.
-        channel, read = split_post_key(evicted[0])[0], evicted[1]
+    if board.settings.get(THREAD_READ, actor.user, key) is None:
+        _evict_position(board, actor)
         if actor.revision >= Gate.EVICTION_SPARES_MENTIONS:
-            read = min(read, dict(actor.findings.posts).get(channel, 0))
-        if board.has_channel(channel) and read > (settings.get(READ_POSITION, user, channel) or 0):
-            settings.set(READ_POSITION, user, channel, read)
+            _evict_position(board, actor)  # This one catches up on postponed evictions.
+    board.settings.set(THREAD_READ, actor.user, key, mark)
+
+
+def _evict_position(board: BoardState, actor: Actor) -> None:
+    """At the limit, let a channel's read position take over from the user's oldest one in a thread.
+
+    It can't pass an unread mention, so the thread's replies would become unread again. Reading those would
+    evict further ones, without end. So such an eviction waits until the user has twice as many positions.
+    """
+    settings, user = board.settings, actor.user
+    marks = settings.get_all(THREAD_READ, user)
+    if len(marks) < THREADS_PER_USER_MAX:
+        return
+    oldest = as_thread_marks(marks).oldest()
+    channel, read = split_post_key(oldest)[0], marks[oldest].seq
+    position = settings.get(READ_POSITION, user, channel) or 0
+    if actor.revision >= Gate.EVICTION_SPARES_MENTIONS:
+        highest = max(position, dict(actor.findings.posts).get(channel, 0))
+        if read > highest and len(marks) < 2 * THREADS_PER_USER_MAX:
+            return
+        read = min(read, highest)
+    settings.set(THREAD_READ, user, oldest, None)
+    if board.has_channel(channel) and read > position:
+        settings.set(READ_POSITION, user, channel, read)
 
 
 def channels_near_eviction(settings: BoardSettings, user: str, key: str) -> set[str]:

@@ -321,17 +321,30 @@ class PositionTests(ThreadCase):
         )
         self.assertEqual((shown["lido"], self.unread(self.bia)), ({"geral": 4}, [(6, [])]))
 
-    def test_eviction_stops_before_an_unread_mention(self):
+    def read_new_mentions(self, count):
+        for _ in range(count):
+            root = self.say(self.dora, "@bia pergunta")
+            self.read(self.bia, root, root)
+
+    def test_unopened_mention_postpones_evictions_until_it_is_read(self):
+        self.patch(threads, "THREADS_PER_USER_MAX", 3)
+        unopened = self.say(self.dora, "@bia obrigada")
+        self.read_new_mentions(5)
+        self.assertEqual(self.unread(self.bia)[0][1], [unopened])
+        self.read(self.bia, unopened, unopened)
+        for _ in range(4):
+            self.assertEqual(self.unread(self.bia)[0][1], [])
+            self.read_new_mentions(1)
+        self.assertEqual(len(self.settings(self.bia)["lido_fios"]), 3)
+
+    def test_eviction_that_cannot_wait_stops_before_an_unread_mention(self):
         self.patch(threads, "THREADS_PER_USER_MAX", 2)
-        roots = [self.say(self.dora, "@bia pergunta") for _ in range(6)]
-        unopened = roots.pop(1)
-        for root in roots[:4]:
-            self.read(self.bia, root, root)
-        self.assertEqual(self.settings(self.bia)["lido"], {"geral": unopened - 1})
-        self.assertIn(unopened, self.unread(self.bia)[0][1])
-        for root in (unopened, *roots[1:]):  # The evicted ones are unread again.
-            self.read(self.bia, root, root)
-        self.assertEqual(self.unread(self.bia)[0][1], [])
+        self.read_new_mentions(1)
+        unopened = self.say(self.dora, "@bia obrigada")
+        self.read_new_mentions(5)
+        shown = self.settings(self.bia)
+        self.assertEqual((shown["lido"], len(shown["lido_fios"])), ({"geral": unopened - 1}, 4))
+        self.assertEqual(self.unread(self.bia)[0][1], [unopened, unopened + 1])
 
 
 class TeamTests(ThreadCase):
