@@ -218,6 +218,18 @@ test('reading a thread past posts of unknown threads causes one request, even du
   assert.deepEqual([await requestsAfter('post', []), counts(store)], [2, [1, 0]]);
 });
 
+test('a reply in the open thread causes no request, although the channel has unread posts', async (t) => {
+  const conversations = [{ name: 'geral', read: 2, ranges: [3, 9] }];
+  const { store, loader, requestsAfter } = watch(t, {}, { conversations });
+  await loader.recount();
+  store.channels.set('geral', 9);
+  const before = await requestsAfter('post', [reply(10, 1)]);
+  store.unread.see(NAME, 10, 1, [post(1), reply(2, 1), reply(10, 1)]);
+  assert.deepEqual([await requestsAfter('post', []), counts(store)], [before, [7, 0]]);
+  store.unread.see(NAME, 8, 3, [reply(8, 3)]); // its earlier replies are not loaded
+  assert.equal(await requestsAfter('post', []), before + 1);
+});
+
 test('a crowd spreads the recount after a shared gap, but a page that was away recounts soon', async (t) => {
   const { store } = watch(t, {}, { conversations: [] });
   t.mock.method(Math, 'random', () => 0.5);

@@ -11,7 +11,6 @@ import { fromBounds, overlaps, sizeOf, withNumber, without } from '../../model/r
 import { isForUser, notifies } from './attention.js';
 import { Positions } from './positions.js';
 
-/** How many unsaved positions in threads a browser keeps: as many as the board keeps saved ones. */
 const LIVE_ROOTS_MAX = 2000;
 
 /**
@@ -38,6 +37,8 @@ export class Unread {
   #undecided = new Map();
   /** @type {Map<string, number | undefined>} The thread roots of the latest live posts, by `placeKey`. */
   #liveRoots = new Map();
+  /** The thread whose position is moving past loaded posts only, so that the board need not count. */
+  #readInFull = '';
 
   /**
    * @param {import('../store.js').Store} store
@@ -226,7 +227,10 @@ export class Unread {
     const notifying = () => (this.isProminent(name) ? this.count(name) : this.calls(name));
     const before = notifying();
     for (const post of posts) if (post.seq <= seq) this.#remove(name, post.seq, post.seq);
-    this.positions.advance(placeKey(name, root), seq);
+    const key = placeKey(name, root);
+    if (root && posts[0]?.seq <= Math.max(root, this.readTo(name, root))) this.#readInFull = key;
+    this.positions.advance(key, seq);
+    this.#readInFull = '';
     this.hasReadNotification ||= notifying() < before;
     const inThreads =
       root === undefined ? [] : this.positions.unsaved().filter((each) => each.root !== undefined);
@@ -234,7 +238,7 @@ export class Unread {
       // As on the board, the channel's position takes over, but passes no unread mention.
       const firstMention = Math.min(...this.#of(oldest.name).mentions.keys());
       this.positions.advance(oldest.name, Math.min(oldest.seq, firstMention - 1));
-      this.positions.remove((key) => key === oldest.key);
+      this.positions.remove((each) => each === oldest.key);
     }
   }
 
@@ -298,7 +302,8 @@ export class Unread {
     const seq = this.positions.seq(key);
     const hasFallen = seq < before;
     this.#prune(name);
-    if (root && !this.#pruneRange(name, Math.max(root, before + 1), seq)) return this.#recount();
+    const mayCoverOthers = root && key !== this.#readInFull;
+    if (mayCoverOthers && !this.#pruneRange(name, Math.max(root, before + 1), seq)) return this.#recount();
     if (!this.store.ready || !this.store.mayExist(name)) return;
     const isWhole = root === undefined || (root === LIST && this.positions.all.has(key));
     if (hasFallen && isWhole) this.store.signal({ event: 'unread', name });
