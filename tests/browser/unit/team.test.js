@@ -3,9 +3,9 @@ import test from 'node:test';
 
 import { load, newStore, post, reply } from './page.js';
 
-const { Posts, THREAD_POSITIONS_MAX, findTeachersIn, hue, nextUnread, rows, shareHues } = await load(
+const { Posts, THREADS_PER_USER_MAX, findTeachersIn, hue, nextUnread, rows, shareHues } = await load(
   'basics/text', 'features/sidebar/next-unread', 'model/names/hues', 'model/names/teachers', 'model/posts',
-  'state/unread/unread',
+  'basics/limits',
 );
 
 const NAME = '#geral';
@@ -54,8 +54,8 @@ test('only on a team\'s board does a muted channel count mentions, and only thos
 
 test('a browser that drops its oldest thread positions keeps an unopened mention unread', () => {
   const { unread } = newStore(2000, { state: { mentions: [2], roots: [2] } });
-  for (let root = 3; root < THREAD_POSITIONS_MAX + 10; root += 1) unread.see(NAME, root, root);
-  assert.equal(unread.calls(NAME), 1);
+  for (let root = 3; root < THREADS_PER_USER_MAX + 10; root += 1) unread.see(NAME, root, root);
+  assert.deepEqual([unread.readTo(NAME), unread.calls(NAME)], [1, 1]);
 });
 
 test('the next unread conversation wraps around, and Home follows the last', () => {
