@@ -6,6 +6,7 @@ import { hasUnknownUsers, isRemovedUser, knownUsers, onNamesChanged } from './di
 import { isTeam } from './teachers.js';
 
 const HUES = Array.from({ length: 12 }, (_, index) => 30 * index);
+const SHARING_USERS_MAX = 120; // among more, a hash is as even, and sharing takes quadratic time
 
 /**
  * Uses every hue once before any twice. Most users keep that of their hash, so a newcomer changes few.
@@ -14,7 +15,7 @@ const HUES = Array.from({ length: 12 }, (_, index) => 30 * index);
  */
 export function shareHues(users) {
   const hues = new Map();
-  let waiting = [...users].sort();
+  let waiting = users.length > SHARING_USERS_MAX ? [] : [...users].sort();
   while (waiting.length) {
     const free = new Set(HUES);
     for (const user of waiting) if (free.delete(hue(user))) hues.set(user, hue(user));
