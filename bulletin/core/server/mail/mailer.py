@@ -127,9 +127,8 @@ class Mailer:
             waiting=self.waiting,
             deferred=len(round_.deferred or settings.by_subject(MAIL_OWED)) if round_ else 0,
             failure=cause,
-            failure_detail=failure.detail
-            if failure
-            else cause,  # The detail may name an address, so it isn't stored.
+            # The detail may name an address, so it isn't stored.
+            failure_detail=failure.detail if failure else cause,
             test=self._test[0],
             test_detail=self._test[1],
             has_delivered=self.outbox is not None and self.outbox.has_delivered,
