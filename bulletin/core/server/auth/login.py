@@ -157,7 +157,8 @@ class PasswordLogins:
             lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
             key, new_password = await self._check_password(request, login, verifier, device, lane)
             if login.new is None and verifier.startswith(SCRYPT) and function != SCRYPT:
-                rehashed_password = login.password
+                # The password is right. In a crowd's lane, its first key could expire before the second is ready.
+                rehashed_password, lane = login.password, LoginLane.KNOWN_DEVICE
         new_verifier = b""
         if (password := new_password or rehashed_password) is not None:
             # A retried login gets the same salt, and therefore the key that is already cached.

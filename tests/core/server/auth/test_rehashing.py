@@ -72,6 +72,21 @@ class RehashingTests(AccountsTestCase):
         for reply in self.race({"device": "a"}, {"device": "b"}):
             self.done("login", user="ana", token=reply["token"])
 
+    def test_right_password_does_not_queue_behind_the_crowd_a_second_time(self):
+        crowd = [f"u{number}" for number in range(8)]
+        for user in crowd:
+            self.token(user)
+        self.raise_level()
+        running = []
+        self.cluster.derive = lambda *arguments: running.append(arguments)
+        first, *_ = (self.cluster.send("login", user=user, password="segredo") for user in crowd)
+        self.cluster.run(0.1)
+        for _ in range(len(crowd) - 2):
+            derive_at_once(*running.pop(0))
+            self.cluster.run(0.1)
+        self.assertIsNotNone(first.answered_at)
+        self.done("login", user="u0", token=first.data["token"])
+
     def test_rehash_does_not_undo_a_password_change_that_overtook_it(self):
         self.raise_level()
         change, login = self.race({"new_password": "nova"}, {})
