@@ -82,6 +82,8 @@ def refusal_page(request: StreamingRequest, refusal: HttpResponse) -> HttpRespon
     board = "../" * len(request.path.split(b"/")[2:])  # relative, because a proxy may add a prefix
     label = escape(language.translate(_OPEN_BOARD))
     link = f'<p><a href="{board}">{label}</a></p>'
-    content = f'<div role="status">{texts}</div>{link}<script>{_SCRIPT}</script>'
+    # Cookies don't end an outage. If only the contents are unavailable, the script would reload forever.
+    script = "" if shown == "outage" else f"<script>{_SCRIPT}</script>"
+    content = f'<div role="status">{texts}</div>{link}{script}'
     headers = {**refusal.headers, "Content-Security-Policy": _POLICY}
     return error_page(refusal.status, language.code, content, headers)

@@ -203,3 +203,14 @@ class AddressTests(WebTestCase):
         page, program = self.request(self.path, **self.TAB), self.request(self.path, Accept="text/html, */*")
         self.assertEqual((page.status, program.status, program.json["erro"]), (401, 401, "nao_autorizado"))
         self.assertIn(b'<p id="login">', page.body)
+
+    def test_page_does_not_reload_a_file_whose_contents_are_unavailable(self):
+        """Its script would find the file with HEAD, and navigate to the same refusal."""
+        self.assertIn(b"<script>", self.request(self.path, **self.TAB).body)
+        outage = Refusal(Code.TIMED_OUT)
+        self.board.refuses = lambda read: outage if getattr(read, "since", None) == 0 else None
+        self.assertEqual(self.get("bulletin-user5559=z%C3%A9", method="HEAD").status, 200)
+        page = self.get("bulletin-user5559=z%C3%A9", **self.TAB)
+        self.pass_time(25)
+        self.assertIn(b'<p id="outage">', page.body)
+        self.assertNotIn(b"<script>", page.body)

@@ -5,7 +5,7 @@ import { database } from '../basics/database.js';
 import { element, find, ignoreDoubleClicks } from '../basics/dom.js';
 import { say, translate } from '../basics/sentences.js';
 import { applySharedChoice, expireSharedLogin, isShared } from '../basics/shared-computer.js';
-import { forget, local, onChange, session } from '../basics/storage.js';
+import { announceUser, forget, local, onChange, session } from '../basics/storage.js';
 import { endLogins } from '../features/account/account.js';
 import { startProfile } from '../features/account/profile.js';
 import { keepLoginRenewed } from '../features/account/renewal.js';
@@ -109,6 +109,7 @@ async function start() {
   session.remove(AGAIN);
   session.set(NAME, user);
   local.set(NAME, user);
+  announceUser();
   markKnown(user);
   if (isChecked) {
     dropLink();
