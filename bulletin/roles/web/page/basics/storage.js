@@ -161,11 +161,16 @@ export function announceUser() {
 
 // Safari deletes the storage after seven days without a visit, but not a cookie that the server has set.
 
+const REMEMBERED_AT = 'remembered-at';
+const RENEWAL_MS = 86_400_000;
+
 let remembered = '';
+
+const cookieOf = (user, read) => `${COOKIE}=${new URLSearchParams([['user', user], ...Object.entries(read)])}`;
 
 /** Has the server keep the person's name, and what was read, in a cookie. */
 export async function remember(user, read) {
-  const cookie = `${COOKIE}=${new URLSearchParams([['user', user], ...Object.entries(read)])}`;
+  const cookie = cookieOf(user, read);
   if (over || isHeld(COOKIE) || cookie === remembered || cookie.length > COOKIE_MAX) return;
   const answer = await fetch('remember', { method: 'POST', body: cookie, keepalive: true }).catch(() => null);
   if (answer?.ok) remembered = cookie; // else it is tried again soon
@@ -173,8 +178,17 @@ export async function remember(user, read) {
 
 const keptCookie = () => document.cookie.split('; ').find((cookie) => cookie.startsWith(`${COOKIE}=`));
 
-/** For a user with a password, whose read positions the board keeps. Without the name, their login would be lost. */
-export const rememberName = (user) => keptCookie() || remember(user, {});
+/**
+ * For a user with a password, whose read positions the board keeps. Without the name, their login would be lost.
+ * The cookie is renewed daily, or it would expire before a login that is renewed too.
+ */
+export async function rememberName(user) {
+  const isRecent = Math.abs(Date.now() - Number(local.get(REMEMBERED_AT))) < RENEWAL_MS;
+  if (isRecent && keptCookie() === cookieOf(user, {})) return;
+  remembered = '';
+  await remember(user, {});
+  if (remembered) local.set(REMEMBERED_AT, `${Date.now()}`);
+}
 
 function restore() {
   const kept = keptCookie();

@@ -31,10 +31,12 @@ export const viewerLink = ({ tipo }, address) =>
   (tipo === 'application/pdf' && navigator.pdfViewerEnabled
     ? { href: withField(address, 'view=1'), target: '_blank' } : null);
 
-const NAMED_ADDRESS = /(\/api\/file\/[^\s?]+)\?user=(?:[^\s&#()]|\([^\s&#()]*\))*(&?)/g;
+// The name has only what `encodeURIComponent` leaves, or the letters and symbols that a browser has decoded.
+const NAMED_ADDRESS = /(\/api\/file\/[^\s?]+)\?user=((?:[\w%+.!~*'-]|[^\p{ASCII}\p{P}\s]|\([^\s&#()]*\))*)(&?)/gu;
 
 /** Removes the user from each file's address in a text. Earlier releases put it there. */
-export const withoutUsers = (text) => text.replace(NAMED_ADDRESS, (_, file, more) => (more ? `${file}?` : file));
+export const withoutUsers = (text) => text.replace(NAMED_ADDRESS, (_, file, name, more) =>
+  file + (more ? '?' : name.match(/[_.!~*']*$/)[0])); // final punctuation belongs to the sentence
 
 /** For clients that know no files: a line with the name and the address of each. */
 export const withLines = (text, files) => [text, ...files.map((file) => `${file.nome} ${new URL(path(file), location.href)}`)].filter(Boolean).join('\n');

@@ -299,9 +299,9 @@ export class Composer {
         this.edits.delete(draft);
         this.#showDraft();
         this.save({ ...editing, text: cleaned });
+        speak(sayOfChanges('editEnded'));
       };
       if (!(editing.isAnonymous && warnOfNamedLinks([text], save))) save(text);
-      speak(sayOfChanges('editEnded'));
       return;
     }
     if (this.drafts.isLeft(draft)) return;
