@@ -14,10 +14,12 @@ SOURCES = {
     "core.board.settings": "EVIDENCE_DAYS_MAX",
     "core.board.text.validation": "NORMALIZED_CHARACTERS_MAX",
     "core.formatting.tables": "COLUMNS_MAX",
-    "core.limits": "FILES_PER_POST NAME_BYTES_MAX PAGE_POSTS_MAX PIECE_BYTES REQUEST_BYTES_MAX",
+    "core.limits": "FILE_NAME_BYTES_MAX FILES_PER_POST NAME_BYTES_MAX PAGE_POSTS_MAX PIECE_BYTES "
+    "REQUEST_BYTES_MAX",
     "core.operations.reports": "REASON_BYTES_MAX",
     "core.operations.spaces": "ROLES_PER_REQUEST_MAX SPACES_PER_PAGE",
     "core.wire.pacing": "CHUNK_PIECES_MAX CLIENT_CHUNK_SECONDS_MAX DELAY_TARGET_SECONDS",
+    "roles.web.batch": "READS_MAX",
     "roles.web.renderings": "SOURCES_MAX",
 }
 """The constants that the page needs, by their module in ``bulletin``."""

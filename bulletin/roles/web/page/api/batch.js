@@ -1,7 +1,8 @@
 // @ts-check
 // Sends the opening reads of a visit in one request. Whatever that doesn't answer is asked separately.
 
-const READS_MAX = 8;
+import { READS_MAX } from '../basics/limits.js';
+
 const CURSOR_TIMEOUT_MS = 6000; // even an overloaded board answers sooner
 const TIMEOUT_MS = 15_000;
 

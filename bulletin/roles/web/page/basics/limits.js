@@ -30,6 +30,7 @@ export const NORMALIZED_CHARACTERS_MAX = 512;
 export const COLUMNS_MAX = 100;
 
 // core/limits.py
+export const FILE_NAME_BYTES_MAX = 1024;
 export const FILES_PER_POST = 20;
 export const NAME_BYTES_MAX = 64;
 export const PAGE_POSTS_MAX = 500;
@@ -47,6 +48,9 @@ export const SPACES_PER_PAGE = 200;
 export const CHUNK_PIECES_MAX = 10;
 export const CLIENT_CHUNK_SECONDS_MAX = 0.5;
 export const DELAY_TARGET_SECONDS = 0.06;
+
+// roles/web/batch.py
+export const READS_MAX = 8;
 
 // roles/web/renderings.py
 export const SOURCES_MAX = 100;

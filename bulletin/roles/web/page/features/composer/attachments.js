@@ -1,6 +1,7 @@
 // Files that people choose, drop or paste. They go to the board while their owner still writes.
 
 import { CLOSE, FILE, arrange, element, find, icon } from '../../basics/dom.js';
+import { FILES_PER_POST as MOST } from '../../basics/limits.js';
 import { say } from '../../basics/sentences.js';
 import { size } from '../../model/files.js';
 import { speak } from '../../widgets/attention.js';
@@ -9,8 +10,6 @@ import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { explainDelay } from '../conversation/upload-state.js';
 import { say as sayOfChanges } from './sentences.js';
-
-const MOST = 20; // files of a post
 
 export class Attachments {
   /** here() is the open conversation. Each has its own files. changed() is called after the person did something with them. */

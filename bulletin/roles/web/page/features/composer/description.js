@@ -3,6 +3,7 @@
 
 import { Refused } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
+import { FILE_NAME_BYTES_MAX } from '../../basics/limits.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { question } from '../../widgets/question.js';
 
@@ -20,7 +21,6 @@ const say = sentenceTable({
   tooLong: 'A descrição é longa demais. Reduza-a a {count} caracteres e ponha o resto na mensagem.',
 });
 
-const BYTES_MAX = 1024; // of a file's name and description together
 const RENAMING_BYTES = 8; // a photo may get another extension when it is sent
 
 /**
@@ -34,7 +34,7 @@ export function askDescription(file, saved) {
     // Text that is pasted from a PDF may have control characters, which the board refuses.
     const text = field.value.replace(/[^\P{Cc}\n]/gu, ' ').trim();
     const encoder = new TextEncoder();
-    const room = new Uint8Array(Math.max(0, BYTES_MAX - RENAMING_BYTES - encoder.encode(name).length));
+    const room = new Uint8Array(Math.max(0, FILE_NAME_BYTES_MAX - RENAMING_BYTES - encoder.encode(name).length));
     const count = encoder.encodeInto(text, room).read;
     if (count < text.length) throw new Refused({ description: say('tooLong', { count }) });
     file.description = text;
