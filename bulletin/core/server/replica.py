@@ -462,13 +462,11 @@ class Replica:
     # Compaction and snapshots
 
     def trim_if_due(self, now: Instant) -> None:
-        """Sync the database's changes to disk and then compact the log, once every :data:`TRIM_SECONDS`."""
+        """Sync the database to disk and then compact the log, once every :data:`TRIM_SECONDS`."""
         if now.monotonic - self._trimmed_at >= TRIM_SECONDS:
             self._trimmed_at = now.monotonic
-            if self.written == self._synced_index:
-                self._trim(self.written)
-            else:
-                self._context.store.sync(partial(self._context.dispatch, self._trim))
+            # Even unchanged tables are synced: that is how an idle leader on etcd notices a hung disk.
+            self._context.store.sync(partial(self._context.dispatch, self._trim))
 
     def _trim(self, synced_index: int) -> None:
         """Remove old log entries whose effects are already synced to the database.
