@@ -56,7 +56,8 @@ class WebRole:
 def is_stale(error: WebDriverException) -> bool:
     """Return whether an element has left the page. During a reload, ChromeDriver reports that as a generic error."""
     is_reloading = "Node with given id does not belong to the document" in str(error)
-    return is_reloading or isinstance(error, StaleElementReferenceException)
+    is_navigating = "nsIXPCComponents_Utils.evalInSandbox" in str(error)  # Firefox has dropped the window
+    return is_reloading or is_navigating or isinstance(error, StaleElementReferenceException)
 
 
 class LocatedElement(WebElement):

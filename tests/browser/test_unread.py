@@ -7,8 +7,9 @@ from tests.browser.base import BrowserCase
 IN_VIEW = """
     const { top, bottom } = document.getElementById('scroller').getBoundingClientRect();
     const isInView = (post) => post.getBoundingClientRect().bottom > top && post.getBoundingClientRect().top < bottom;
-    return [...document.querySelectorAll('.post')].filter(isInView).map((post) => post.querySelector('.text').textContent);
+    return [...document.querySelectorAll('.post')].filter(isInView).map((post) => post.querySelector('.text')?.textContent);
 """
+"""A blocked person's post has no text."""
 
 
 class UnreadTests(BrowserCase):
