@@ -95,7 +95,8 @@ class SmtpServer:
     async def _abort(self):
         self._listener.close()
         for session in self.sessions:
-            if session.transport is not None:
+            # Python 3.11.2 fails to abort a TLS transport that was closed twice.
+            if session.transport is not None and not session.transport.is_closing():
                 session.transport.abort()
         tasks = asyncio.all_tasks() - {asyncio.current_task()}
         for task in tasks:

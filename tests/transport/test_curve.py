@@ -1,6 +1,6 @@
 """Tests CURVE encryption: who may connect to which port, and how a rejection is detected."""
 
-from contextlib import suppress
+import contextlib
 
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
@@ -66,7 +66,9 @@ class InternalPortTests(CurveTestCase):
         plain.linger = 0
         monitor = plain.get_monitor_socket(FAILED)
         plain.connect(router.endpoint)
-        with suppress(zmq.Again):  # the handshake has already failed, and a send would block for ever
+        with contextlib.suppress(
+            zmq.Again
+        ):  # the handshake has already failed, and a send would block for ever
             plain.send(b"plain", zmq.NOBLOCK)
         client = self.dealer(PUBLIC, router.endpoint, b"client")
         stranger = self.dealer(OTHER_KEYS, router.endpoint, b"stranger")
