@@ -37,17 +37,14 @@ class RetentionTests(CatchUpCase):
         cluster.run(45.0)
         self.assertEqual(cluster.leader.replica.log.status().first, first)
 
-    def test_tables_are_synced_only_after_a_change(self):
+    def test_idle_leader_keeps_syncing_so_that_it_notices_a_hung_disk(self):
         cluster = self.cluster()
         cluster.run(25.0)
         disk, syncs = cluster.leader.disk, []
         sync = disk.sync
         self.patch(disk, "sync", lambda: syncs.append(sync()))
         cluster.run(25.0)
-        self.assertEqual(len(syncs), 0)
-        self.publish(cluster, 1, "new")
-        cluster.run(25.0)
-        self.assertEqual(len(syncs), 1)
+        self.assertGreaterEqual(len(syncs), 2)
 
     def test_removed_learner_rejoins_without_a_snapshot(self):
         cluster = self.cluster()
