@@ -4,6 +4,7 @@ import os
 import stat
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -11,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage.disk import directory_lock
 from bulletin.storage.disk.directory_lock import DirectoryLock, make_directory
-from tests.storage.system_calls import record_syncs
+from tests.storage.system_calls import failing, open_files, record_syncs
 
 HOLDER = """
 import sys
@@ -29,7 +30,16 @@ class BriefLockTests(SynchronousTestCase):
         self.patch(directory_lock, "BRIEF_LOCK_TIMEOUT_SECONDS", 0.02)
         path = Path(self.mktemp())
         self.addCleanup(os.close, directory_lock.lock_file(path, is_brief=True))
-        self.assertRaises(StoreBusy, directory_lock.lock_file, path, is_brief=True)
+        error = self.assertRaises(StoreBusy, directory_lock.lock_file, path, is_brief=True)
+        self.assertIn(str(path), str(error))
+        self.assertEqual(open_files(path), [path.resolve()])
+
+    def test_lock_is_taken_as_soon_as_it_is_free(self):
+        path = Path(self.mktemp())
+        other = directory_lock.lock_file(path)
+        self.patch(time, "sleep", lambda _: os.close(other))
+        self.addCleanup(os.close, directory_lock.lock_file(path, is_brief=True))
+        self.assertRaises(StoreBusy, directory_lock.lock_file, path)
 
 
 class DirectoryLockTests(SynchronousTestCase):
@@ -149,10 +159,20 @@ class DirectoryLockTests(SynchronousTestCase):
         self.assertFalse(self.directory.parent.exists())
 
     def fail_syncs(self, error):
-        def refuse(_):
-            raise OSError(error, os.strerror(error))
+        self.patch(os, "fsync", failing(error))
 
-        self.patch(os, "fsync", refuse)
+    def test_file_system_without_locks_is_not_taken_for_another_process(self):
+        self.patch(fcntl, "flock", failing(errno.ENOLCK))
+        error = self.assertRaises(StoreError, self.acquire)
+        self.assertEqual((type(error), open_files(self.directory)), (StoreError, []))
+        self.assertIn(f"{self.directory}: {os.strerror(errno.ENOLCK)}", str(error))
+
+    def test_new_directory_is_removed_if_its_lock_file_cannot_be_created(self):
+        self.patch(directory_lock, "sync_parent", lambda _: None)
+        self.patch(os, "open", failing(errno.EROFS))
+        error = self.assertRaises(StoreError, self.acquire)
+        self.assertIn(f"{self.directory}: {os.strerror(errno.EROFS)}", str(error))
+        self.assertFalse(self.directory.parent.exists())
 
     def test_error_names_the_directory_that_cannot_be_created(self):
         self.directory.parent.write_text("a file is in the way")
