@@ -173,6 +173,12 @@ class AlertTests(SynchronousTestCase):
             ]
         )
 
+    def test_worker_that_keeps_failing_fires(self):
+        self.set_series("bulletin_web_worker_failing", FIRST, 9104, 0, 1, worker="previews")
+        self.set_series("bulletin_web_worker_failing", SECOND, 9104, 0, worker="previews")
+        failing = {"job": "bulletin", "instance": f"{FIRST}:9104", "worker": "previews"}
+        self.assert_firing(BulletinWebWorkerFails=[failing])
+
     def test_only_the_failing_and_slow_web_role_fires(self):
         for host, good, bad in ((FIRST, 90, 10), (SECOND, 99, 1), (THIRD, 0, 0)):
             for name, labels, rate in (

@@ -99,6 +99,8 @@ class Recorder:
             if people.supports("warnings"):
                 add_handover_data(people, ADMINISTRATOR)
                 self.interrupt_mail(board, people, smtp)
+            if people.call("ana", "unread", final=True).get("level", 0) >= 24:
+                people.set(ADMINISTRATOR, "fixar_e_chamar", True)
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()

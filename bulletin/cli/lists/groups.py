@@ -1,7 +1,7 @@
 """Chooses among the groups of a table's rows, and prints the choice.
 
-A command never follows the board's suggestion by itself. So a preview, the real run and a script all choose
-the same people.
+A command doesn't apply the web UI's default choice. So a preview, the real run and a script all choose the
+same people.
 """
 
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
@@ -21,7 +21,7 @@ _NO_GROUPS: Final = N_(
 
 
 class GroupChoice(NamedTuple):
-    """What the user said about a table's groups.
+    """The options with which the user chose among a table's groups.
 
     :param only: the value of ``--only``: the keywords of the chosen groups, by that of their heading.
     :param yes: whether ``--yes`` was given.

@@ -1,4 +1,4 @@
-"""What clients can request: each operation's names, fields and result, with one module per subject.
+"""Declares each operation's names, fields and result, with one module per subject.
 
 A write's class says which command it becomes; :mod:`bulletin.core.board.handlers` applies that command. A query
 is answered in :mod:`bulletin.core.server.reading`. ::

@@ -1,4 +1,4 @@
-"""What an operator sees of a command that fails, and what a recovery may drop.
+"""Describes a failing command to the operator, and decides what a recovery may drop.
 
 ::
 

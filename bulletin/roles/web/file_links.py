@@ -1,4 +1,4 @@
-"""What a browser gets when somebody opens a file's address in a tab.
+"""Authenticates a file's address that is opened in a tab, and builds the page for a refusal.
 
 The address names nobody, so the request needs the cookies that name the page's current user and prove that
 name. A link on another site arrives without them, because they are ``SameSite=Strict``. The first one also ends
