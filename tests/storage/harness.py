@@ -239,6 +239,8 @@ class SimulatedHarness(Harness):
         self.disk = disk or SimulatedMachineDisk(Random(1))
         self.loop = SteppedLoop()
         self.crash = None
+        self.now = 0.0
+        self.notices = []
         self.tuning = {"window": window, "reserve": 4096, "search": False, **tuning}
 
     def path(self, name):
@@ -246,7 +248,7 @@ class SimulatedHarness(Harness):
         return str(self.directory / name)
 
     def make(self):
-        self.loop.host = Host(self.disk, lambda: 0.0)
+        self.loop.host = Host(self.disk, lambda: self.now)
         if self.crash is not None:
             self.disk.stop_after(*self.crash)
             self.crash = None
@@ -257,12 +259,19 @@ class SimulatedHarness(Harness):
             "server-1",
             call_from_thread=self.loop.call_from_thread,
             failed=self.failures.append,
+            notify=self.notices.append,
             tuning=StoreTuning(**self.tuning),
             environment=attrs.evolve(
                 environment,
                 log_files=lambda directory, *_: MountedLogFiles(environment.files, directory.path),
             ),
         )
+
+    def advance(self, seconds):
+        """Let time pass, and the workers do what is then due."""
+        self.now += seconds
+        while self.loop.host.step() or not self.loop.calls.empty():
+            self.loop.run(self.loop.calls.empty)
 
     def stop_in_start(self, operations, crash):
         """Make the next process crash after this many modifying disk operations."""

@@ -91,6 +91,29 @@ class AddressFamilyTests(SynchronousTestCase):
         self.emit(zmq.EVENT_CONNECT_RETRIED, IP_ENDPOINT)
         self.assertEqual(self.attempts, [(IP_ENDPOINT, False)])
 
+    def test_delay_doubles_up_to_a_second_and_starts_over_after_a_connection(self):
+        def delay_after(event):
+            for _ in range(2):  # A repeated event schedules no second attempt.
+                self.dealer._link_changed(int(event), 0, IP_ENDPOINT.encode())
+            self.reactor.advance(0)
+            (call,) = self.reactor.getDelayedCalls()
+            delay = call.getTime() - self.reactor.seconds()
+            self.reactor.advance(10)
+            return round(delay, 3)
+
+        delays = [delay_after(zmq.EVENT_CONNECT_RETRIED) for _ in range(6)]
+        self.assertEqual(delays, [0.1, 0.2, 0.4, 0.8, 1, 1])
+        self.emit(zmq.EVENT_HANDSHAKE_SUCCEEDED, IP_ENDPOINT)
+        self.assertEqual(delay_after(zmq.EVENT_DISCONNECTED), 0.1)
+
+    def test_socket_is_connected_from_its_first_peer_until_it_loses_its_last(self):
+        states = []
+        for event in zmq.EVENT_HANDSHAKE_SUCCEEDED, zmq.EVENT_DISCONNECTED:
+            for endpoint in "tcp://10.0.0.2:5555", IP_ENDPOINT, NAMED_ENDPOINT:
+                self.emit(event, endpoint)
+                states.append(self.dealer.connected + self.dealer.is_fully_connected)
+        self.assertEqual((states, self.links), ([0, 1, 2, 2, 1, 0], [True, False]))
+
     def test_close_cancels_a_scheduled_retry(self):
         self.dealer._link_changed(int(zmq.EVENT_CONNECT_RETRIED), 0, NAMED_ENDPOINT.encode())
         self.dealer.close()

@@ -7,6 +7,7 @@ from bulletin.core.etcd.requests import (
     TIMEOUT_SECONDS_MAX,
     TIMEOUT_SECONDS_MIN,
     RequestFailed,
+    RequestRejected,
     RequestScheduler,
 )
 
@@ -72,13 +73,13 @@ class RequestSchedulerTests(SynchronousTestCase):
         self.assertEqual(len(self.results), 2)
 
     def test_unavailable_error_causes_a_failover_but_other_errors_do_not(self) -> None:
-        for code, member_number in ((14, 1), (8, 1), (5, 1)):
+        for code, member_number in ((14, 1), (8, 1), (5, 1), (1, 2), (4, 3)):
             self.start_request()
             (request,) = self.scheduler.drain_outbox()
             self.scheduler.handle_response(
                 request, {"error": "x", "message": f"code {code}", "code": code}, 11
             )
-            self.assertTrue(issubclass(self.results.pop(), RequestFailed))
+            self.assertIs(self.results.pop(), RequestRejected if code in {5, 8} else RequestFailed)
             self.assertEqual(self.scheduler.last_error, f"code {code}")
             self.scheduler.tick(30)
             self.start_request()
@@ -86,6 +87,35 @@ class RequestSchedulerTests(SynchronousTestCase):
             self.assertEqual(request.member_number, member_number)
             self.scheduler.handle_response(request, {}, 30)
             self.results.pop()
+
+    def test_each_kind_of_failure_ends_the_request_and_is_blamed_on_its_member(self) -> None:
+        for member, (path, response, reason) in enumerate(
+            (
+                (TXN_PATH, "connection refused", "connection refused"),
+                (TXN_PATH, {"error": {"message": "no leader", "grpc_code": 14}}, "no leader"),
+                (WATCH_PATH, {"error": {"message": "denied", "grpc_code": 7}}, "denied"),
+                (WATCH_PATH, {"result": {"canceled": True, "cancel_reason": "no leader"}}, "no leader"),
+                (WATCH_PATH, {"result": {"canceled": True}}, "compacted"),
+            )
+        ):
+            self.scheduler.run(self.wait(path))
+            (request,) = self.scheduler.drain_outbox()
+            self.scheduler.handle_response(request, response, 11)
+            self.assertEqual((self.results.pop(), self.scheduler.last_error_member), (RequestFailed, member))
+            self.assertIn(reason, self.scheduler.last_error)
+        self.assertEqual(self.scheduler.heard_at, 10)
+
+    def test_sleep_lasts_its_time_and_at_least_the_backoff_after_a_failover(self) -> None:
+        async def sleep(seconds: float) -> None:
+            await self.scheduler.sleep(seconds)
+            self.results.append((seconds, self.scheduler.now))
+
+        self.scheduler.fail_over("no answer")
+        for seconds in (0, 0.5):
+            self.scheduler.run(sleep(seconds))
+        for now in (10.09, 10.1, 10.49, 10.5, 11):
+            self.scheduler.tick(now)
+        self.assertEqual(self.results, [(0, 10.1), (0.5, 10.5)])
 
     def test_error_response_does_not_lengthen_the_timeout(self) -> None:
         """The next member may be dead, and must be abandoned as quickly as the first."""
