@@ -22,3 +22,18 @@ test('a deleted post, and one with the same number elsewhere, stay as they are',
   const changes = [change('edit', { message: 'b' }), change('edit', { message: 'b' }, { dst: 'bia', seq: 3 })];
   for (const post of [{ ...POST, deleted: true }, { ...POST, channel: 'outro' }, { dst: 'ana', seq: 3 }]) assert.equal(withChanges(post, changes, 'ana'), post);
 });
+
+test("a question's state follows the last change of it, and an edit or a deletion is marked as pending", () => {
+  const [resolved, open] = [{ resolved: true, accepted: 4, accepted_by: 'asker' }, { resolved: false, accepted: 0, accepted_by: undefined }];
+  const [edit, deletion] = [change('edit', { message: 'b' }), change('delete', {})];
+  for (const [each, expected] of [
+    [{ ...change('accept', { seq: 5 }), role: 'staff' }, { accepted: 5, accepted_by: 'staff' }],
+    [change('accept', { remove: true }), open],
+    [change('resolve', { remove: true }), open],
+    [change('keep_waiting', {}), open],
+    [change('follow', { remove: true }), {}],
+    [edit, { message: 'b', pending: edit }],
+    [deletion, { pending: deletion }],
+  ]) assert.deepEqual(withChanges({ ...POST, ...resolved }, [each], 'ana'), { ...POST, ...resolved, ...expected });
+  assert.equal(withChanges(POST, [change('accept', { seq: 5 })], 'ana').resolved, true);
+});

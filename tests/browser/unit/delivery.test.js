@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
-import test from 'node:test';
+import test, { mock } from 'node:test';
 
 import { load, newStore, post } from './page.js';
 
 const { Delivery } = await load('features/conversation/delivery');
 
+mock.timers.enable({ apis: ['setTimeout'] }); // a request's timeout would keep the process alive
+
 const DAY = 86400;
 const announcement = (more) =>
-  post(1, { user: 'ana', message: 'No class today', recebido: 2 * DAY, ...more });
+  post(1, { user: 'Zé Sá', message: 'No class today', recebido: 2 * DAY, ...more });
 
 test('an announcement goes only to the channels that have no copy and await none', async (context) => {
   const histories = {
@@ -15,7 +17,7 @@ test('an announcement goes only to the channels that have no copy and await none
     original: [announcement({ recebido: 2 * DAY - 60 })],
     waiting: [],
     yesterday: [announcement({ recebido: DAY })],
-    colleague: [announcement({ user: 'bia' })],
+    colleague: [announcement({ user: 'Zé Sá Jr' })],
     withFile: [announcement({ arquivos: [{ id: 'f', nome: 'a.pdf', tamanho: 1 }] })],
   };
   context.mock.method(globalThis, 'fetch', async (url) => Response.json({

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
 
+import { REFUSED, UNAVAILABLE } from './board.js';
 import { load, newStore, post } from './page.js';
 
 const { NameLookup, PeopleSearch, displayName, loadNames, lookUpNamesWith, readClassList, withMention } =
@@ -16,10 +17,10 @@ mock.method(globalThis, 'setTimeout', (resume, duration = 0) => duration < 500 &
 const OLD_SERVER = { erro: 'operacao_desconhecida' };
 const person = (name, shown = name.toUpperCase()) => ({ name, display_name: shown });
 
-/** Returns a store that has only ana of a large board, and the fields of its requests. */
+/** Returns a store that has only Zé Sá of a large board, and the fields of its requests. */
 function largeBoard(answer) {
   const [store, requests] = [newStore(0), []];
-  store.setPeople([person('ana')], false);
+  store.setPeople([person('Zé Sá')], false);
   lookUpNamesWith(new NameLookup(store));
   globalThis.fetch = async (url, { body }) => {
     requests.push(body ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(url.split('?')[1])));
@@ -30,109 +31,156 @@ function largeBoard(answer) {
 }
 
 test('unknown names share one lookup, and only its reply makes a name absent', async () => {
-  const { store, requests } = largeBoard(() => ({ people: [person('bia')] }));
-  assert.deepEqual(['ana', 'bia', 'hook'].map(displayName), ['ANA', 'bia', 'hook']);
+  const { store, requests } = largeBoard(() => ({ people: [person('Zé Sá Jr')] }));
+  assert.deepEqual(['Zé Sá', 'Zé Sá Jr', 'hook'].map(displayName), ['ZÉ SÁ', 'Zé Sá Jr', 'hook']);
   assert.ok(store.mayExist('@hook'));
-  await loadNames(['bia']);
-  await loadNames(['bia', 'hook']);
-  assert.deepEqual([displayName('bia'), store.mayExist('@hook')], ['BIA', false]);
-  assert.deepEqual(requests.map(({ names }) => names), [['bia', 'hook']]);
+  await loadNames(['Zé Sá Jr']);
+  await loadNames(['Zé Sá Jr', 'hook']);
+  assert.deepEqual([displayName('Zé Sá Jr'), store.mayExist('@hook')], ['ZÉ SÁ JR', false]);
+  assert.deepEqual(requests.map(({ names }) => names), [['Zé Sá Jr', 'hook']]);
 });
 
 test('misses and profiles expire, and drawing them makes no request', async (t) => {
   t.mock.timers.enable({ apis: ['Date'] });
   let people = [];
   const { store, requests } = largeBoard(() => ({ people }));
-  await loadNames(['bia']);
-  people = [person('ana', 'Ana Reis'), person('bia')];
+  await loadNames(['Zé Sá Jr']);
+  people = [person('Zé Sá', 'Ana Reis'), person('Zé Sá Jr')];
   t.mock.timers.tick(3_600_000);
-  assert.deepEqual(['ana', 'bia'].map(displayName), ['ANA', 'bia']);
+  assert.deepEqual(['Zé Sá', 'Zé Sá Jr'].map(displayName), ['ZÉ SÁ', 'Zé Sá Jr']);
   await new Promise((resolve) => setTimeout(resolve));
   assert.equal(requests.length, 1);
-  loadNames(['ana', 'bia']);
+  loadNames(['Zé Sá', 'Zé Sá Jr']);
   await new Promise((resolve) => store.onChange(resolve));
-  assert.deepEqual(['ana', 'bia'].map(displayName), ['Ana Reis', 'BIA']);
+  assert.deepEqual(['Zé Sá', 'Zé Sá Jr'].map(displayName), ['Ana Reis', 'ZÉ SÁ JR']);
 });
 
 test("an excerpt hides a reply's mention of somebody who is not cached", () => {
   largeBoard(() => ({ people: [] }));
-  const reply = post(2, { responde: 1, message: '@caio @ana viu?', mencao_resposta: '@caio ' });
-  assert.equal(excerpt(reply, 100), '@ana viu?');
+  const reply = post(2, { responde: 1, message: '@Caíque @Zé Sá viu?', mencao_resposta: '@Caíque ' });
+  assert.equal(excerpt(reply, 100), '@Zé Sá viu?');
 });
 
 test("a large channel's event keeps the user's own role, and the other members while they are listed", () => {
-  const before = { papel: { ana: 'membro', bia: 'membro', caio: 'dono' } };
+  const before = { papel: { 'Zé Sá': 'membro', 'Zé Sá Jr': 'membro', 'Caíque': 'dono' } };
   const event = { papel: { dora: 'dono' }, total_membros: 400 };
-  const after = (listsAll) => withChannelEvent(before, event, { user: 'ana', listsAll });
-  assert.deepEqual(after(false).papel, { ana: 'membro', dora: 'dono' });
-  assert.deepEqual(after(true).papel, { ana: 'membro', bia: 'membro', dora: 'dono' });
-  assert.equal(withChannelEvent(after(false), before, { user: 'ana' }).total_membros, undefined);
+  const after = (listsAll) => withChannelEvent(before, event, { user: 'Zé Sá', listsAll });
+  assert.deepEqual(after(false).papel, { 'Zé Sá': 'membro', dora: 'dono' });
+  assert.deepEqual(after(true).papel, { 'Zé Sá': 'membro', 'Zé Sá Jr': 'membro', dora: 'dono' });
+  assert.equal(withChannelEvent(after(false), before, { user: 'Zé Sá' }).total_membros, undefined);
 });
 
 test('a reply does not undo a rename or an erasure that overtook it', async () => {
   const { store } = largeBoard((_, during) => {
-    during.apply({ event: 'people', people: [person('bia', 'Beatriz')] });
+    during.apply({ event: 'people', people: [person('Zé Sá Jr', 'Beatriz')] });
     during.apply({ event: 'erased', fingerprints: [0xe40c292c] }); // FNV-1a of 'a'
-    return { people: [person('bia'), person('a')] };
+    return { people: [person('Zé Sá Jr'), person('a')] };
   });
-  await loadNames(['bia', 'a']);
-  assert.deepEqual([displayName('bia'), store.mayExist('@a')], ['Beatriz', false]);
+  await loadNames(['Zé Sá Jr', 'a']);
+  assert.deepEqual([displayName('Zé Sá Jr'), store.mayExist('@a')], ['Beatriz', false]);
 });
 
 test("a stranger's change is dropped, and a live post needs no lookup", async () => {
   const { store, requests } = largeBoard(() => ({ people: [] }));
   const signals = [];
   store.onChange(({ event }) => signals.push(event));
-  store.apply({ event: 'people', people: [person('caio')] });
-  assert.deepEqual([signals, store.people.has('caio')], [[], false]);
-  store.apply({ event: 'post', post: post(1), people: [person('bia')] });
+  store.apply({ event: 'people', people: [person('Caíque')] });
+  assert.deepEqual([signals, store.people.has('Caíque')], [[], false]);
+  store.apply({ event: 'post', post: post(1), people: [person('Zé Sá Jr')] });
   store.apply({ event: 'post', post: post(2, { user: 'hook', bot: true }), people: [] });
-  await loadNames(['bia', 'hook']);
-  assert.deepEqual([displayName('bia'), requests], ['BIA', []]);
+  await loadNames(['Zé Sá Jr', 'hook']);
+  assert.deepEqual([displayName('Zé Sá Jr'), requests], ['ZÉ SÁ JR', []]);
 });
 
 test('the directory becomes partial when the board outgrows it', () => {
   const store = newStore(0);
   store.setPeople(Array.from({ length: 300 }, (_, n) => person(`u${n}`)), true);
-  assert.equal(store.mayExist('@caio'), false);
-  store.apply({ event: 'people', people: [person('bia')] });
-  assert.equal(store.mayExist('@caio'), true);
+  assert.equal(store.mayExist('@Caíque'), false);
+  store.apply({ event: 'people', people: [person('Zé Sá Jr')] });
+  assert.equal(store.mayExist('@Caíque'), true);
 });
 
 test("a reply's mention can't merge into an unknown person's name", () => {
   largeBoard(() => ({ people: [] }));
-  assert.equal(withMention('Souza disse', post(1), 'ana'), '@bia\nSouza disse');
+  assert.equal(withMention('Souza disse', post(1), 'Zé Sá'), '@Zé Sá Jr\nSouza disse');
 });
 
 test('a search stops asking once it has all matches', async () => {
-  const { store, requests } = largeBoard(({ matching }) => ({ people: [person('bia')], more: !matching[1] }));
+  const { store, requests } = largeBoard(({ matching }) => ({ people: [person('Zé Sá Jr')], more: !matching[1] }));
   const search = new PeopleSearch(store, 1, () => {});
-  for (const typed of ['b', 'bi', 'bia', 'bia oi', 'c']) {
+  for (const typed of ['Z', 'Zé', 'Zé Sá Jr', 'Zé Sá Jr oi', 'c']) {
     search.update(typed);
     await search.pending;
   }
-  assert.deepEqual(requests.map(({ matching }) => matching), ['b', 'bi', 'c']);
+  assert.deepEqual(requests.map(({ matching }) => matching), ['Z', 'Zé', 'c']);
 });
 
 test('a search asks again if the directory is reloaded during or after its request', async () => {
-  const reload = () => store.setPeople([person('ana')], false);
+  const reload = () => store.setPeople([person('Zé Sá')], false);
   const { store, requests } = largeBoard(() => {
     if (requests.length === 1) reload();
-    return { people: [person('bia')] };
+    return { people: [person('Zé Sá Jr')] };
   });
   const search = new PeopleSearch(store, 1, () => {});
-  for (const typed of ['bi', 'bi', 'bia']) {
+  for (const typed of ['Zé', 'Zé', 'Zé Sá Jr']) {
     search.update(typed);
     await search.pending;
-    assert.ok(store.people.has('bia'), typed);
+    assert.ok(store.people.has('Zé Sá Jr'), typed);
     reload();
+  }
+});
+
+test('a search tells why matches may be missing', async () => {
+  const found = { people: [person('Caíque')] };
+  for (const [typed, answer, gap] of [
+    ['ca', found, null],
+    ['ca', { ...found, more: true }, 'typeMore'],
+    ['.', found, 'typeMore'], // a longer text may match others
+    ['ca', REFUSED, 'noSearch'],
+    ['ca', UNAVAILABLE, 'noSearch'],
+    ['Caíque', OLD_SERVER, 'noSearch'],
+  ]) {
+    const { store } = largeBoard(({ which }) => (which ? found : answer));
+    const answered = mock.fn();
+    const search = new PeopleSearch(store, 5, answered);
+    search.update(typed);
+    assert.equal(search.gap, 'searching');
+    await search.pending;
+    const names = [REFUSED, UNAVAILABLE].includes(answer) ? [] : ['Caíque'];
+    assert.deepEqual([search.gap, search.found, search.pending, answered.mock.callCount()], [gap, names, null, 1]);
+    search.update(null);
+    assert.deepEqual([search.gap, search.found], [null, []]);
+  }
+});
+
+test('a search asks once for quick typing, and on a small board only under the contact rule', async () => {
+  for (const [isSmall, settings, expected] of [
+    [false, {}, [{}]],
+    [true, {}, []],
+    [true, { contato: 'turmas', convida: true }, []],
+    [true, { contato: 'turmas', administrador: true }, []],
+    [true, { contato: 'turmas' }, [{ reachable: true }]],
+  ]) {
+    const { store, requests } = largeBoard(() => ({ people: [], more: true }));
+    store.setPeople([], isSmall);
+    store.setSettings(settings);
+    const search = new PeopleSearch(store, 5, () => {}, true);
+    for (const typed of ['c', 'ca']) search.update(typed, 'Área 1');
+    await search.pending;
+    search.update('ca', 'Área 1');
+    await search.pending;
+    const fields = { user: 'Zé Sá', matching: 'ca', channel: 'Área 1', limit: 5 };
+    assert.deepEqual(requests, expected.map((more) => ({ ...fields, ...more })));
   }
 });
 
 test('servers of the previous release look up exact names, and refuse a list', async () => {
   const { store } = largeBoard(({ which }) => (which ? { people: [person(which)] } : OLD_SERVER));
-  await loadNames(['bia']);
-  assert.equal(displayName('bia'), 'BIA');
-  assert.deepEqual((await readClassList(store, 'bia')).entries, [{ entry: 'bia', users: ['bia'] }]);
-  await assert.rejects(readClassList(store, 'ana\nbia'), { code: OLD_SERVER.erro });
+  await loadNames(['Zé Sá Jr', 'Caíque', 'Eva']);
+  assert.equal(displayName('Zé Sá Jr'), 'ZÉ SÁ JR');
+  assert.deepEqual((await readClassList(store, ' Caíque\n')).entries, [{ entry: 'Caíque', users: ['Caíque'] }]);
+  store.directory.put([{ name: 'Eva', removed: true }]);
+  for (const text of ['Zé Sá\nCaíque', 'Eva', 'Unknown']) {
+    await assert.rejects(readClassList(store, text), { code: OLD_SERVER.erro }, text);
+  }
 });

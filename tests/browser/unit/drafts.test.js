@@ -2,12 +2,14 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 
-import { load } from './page.js';
+import { load, message, post } from './page.js';
 import { Random, SEED } from './random.js';
 
 const { Drafts, local } = await load('state/writing/drafts', 'basics/storage');
 
-const PLACE = '#duvidas';
+const PLACE = '#Dúvidas 1';
+const THREAD = `10${PLACE}`;
+const [USER, IN_KEYS] = ['Zé Sá', 'Z%C3%A9%20S%C3%A1'];
 const BY_WIDTH = ['named', 'anonymous', 'staff'];
 const wordsOf = (...texts) => texts.join(' ').match(/word\d+/g) ?? [];
 const audienceOf = (entry) => (entry.to !== PLACE ? 'staff' : entry.isAnonymous ? 'anonymous' : 'named');
@@ -39,22 +41,26 @@ class Browser {
   pending = [];
   contents = new Map();
   sent = [];
+  staff = { conversation: '@marta', course: 'Calculo' };
+  bytesMax = 100;
+  /** If set, uploads fail with it. */
+  error;
 
   /** Returns a tab, whose `shown` is what its screen showed last, and `pressed` what it showed at Send. */
   openTab(session = newStorage()) {
     const tab = { session };
     const later = (result) =>
       new Promise((resolve) => this.pending.push(() => tab.isClosed || resolve())).then(result);
-    tab.drafts = new Drafts('bia', {
+    tab.drafts = new Drafts(USER, {
       uploads: {
-        start: (key, content) => this.contents.set(key, content) && { done: later(() => `id-${key}`) },
+        start: (key, content) => this.contents.set(key, content) && { done: later(() => this.#uploaded(key)) },
         content: (key) => later(() => this.contents.get(key)),
         cancel: (key) => this.contents.delete(key),
       },
       prepare: (file) => later(() => versionsOf(file)),
-      bytesMax: () => 100,
+      bytesMax: () => this.bytesMax,
       isThreaded: (place) => place === PLACE,
-      findStaff: () => later(() => ({ conversation: '@marta', course: 'Calculo' })),
+      findStaff: () => later(() => this.staff),
       send: (entry) => this.sent.push({ entry, tab, shown: tab.shownBeforeBlank }),
       changed: (place) => {
         if (place === PLACE) [tab.shownBeforeBlank, tab.shown] = [tab.shown, { ...tab.drafts.get(PLACE) }];
@@ -63,6 +69,12 @@ class Browser {
     tab.shown = tab.drafts.get(PLACE);
     tab.drafts.open(PLACE);
     return tab;
+  }
+
+  #uploaded = (key) => (this.error ? Promise.reject(this.error) : `id-${key}`);
+
+  async finishAll() {
+    for (await settle(); this.pending.length; await settle()) this.pending.shift()();
   }
 }
 
@@ -170,22 +182,23 @@ test('a change cancels a send that waits, but consent does not', async () => {
 
 test('the drafts of version 1.1 survive, and its tabs find none of the new ones', () => {
   const legacy = {
-    'draft/bia/#duvidas': 'details',
-    'draft/bia/0#duvidas': 'first\nsecond',
-    'draft/bia/audience#duvidas': 'staff\nanonymous',
-    'draft/bia/10#duvidas': 'reply',
+    [`draft/${IN_KEYS}/${PLACE}`]: 'details',
+    [`draft/${IN_KEYS}/0${PLACE}`]: 'first\nsecond',
+    [`draft/${IN_KEYS}/audience${PLACE}`]: 'staff\nanonymous',
+    [`draft/${IN_KEYS}/${THREAD}`]: 'reply',
   };
   for (const isLeft of [true, false]) {
     const browser = Object.assign(new Browser(), { local: newStorage(isLeft ? legacy : {}) });
-    const session = newStorage({ 'answers/bia/10#duvidas': '{"seq":11,"clock":30}', ...(!isLeft && legacy) });
+    const answers = { [`answers/${IN_KEYS}/${THREAD}`]: '{"seq":11,"clock":30}' };
+    const session = newStorage({ ...answers, ...(!isLeft && legacy) });
     const { drafts, shown } = browser.openTab(session);
-    drafts.open('10#duvidas');
-    const { text, answered } = drafts.get('10#duvidas');
+    drafts.open(THREAD);
+    const { text, answered } = drafts.get(THREAD);
     assert.deepEqual([shown.title, shown.text, shown.audience], ['second', 'first\ndetails', 'staff']);
     assert.deepEqual([text, answered.seq], ['reply', 11]);
     drafts.leave({ keepsWaiting: false });
     for (const key of Object.keys(legacy)) assert.equal(browser.local.get(key) ?? session.get(key), null);
-    assert.equal(browser.local.keys('draft/bia/').length, 2, 'a logout deletes these keys');
+    assert.equal(browser.local.keys(`draft/${IN_KEYS}/`).length, 2, 'a logout deletes these keys');
   }
 });
 
@@ -195,6 +208,11 @@ test('a draft stays in its tab if the shared storage is blocked', () => {
   drafts.update(PLACE, { text: 'kept' });
   drafts.leave({ keepsWaiting: false });
   assert.equal(browser.openTab(session).shown.text, 'kept');
+  const blocked = new Browser().openTab(local).drafts;
+  blocked.update(PLACE, { audience: 'staff' });
+  assert.equal(blocked.own.isVolatile, false);
+  blocked.update(PLACE, { title: 'would be lost' });
+  assert.equal(blocked.own.isVolatile, true);
 });
 
 test('a draft that waits for consent outlasts a hidden tab, and any other is still sent', async () => {
@@ -212,4 +230,116 @@ test('a draft that waits for consent outlasts a hidden tab, and any other is sti
     assert.deepEqual([browser.openTab().shown.title, browser.sent.length], expected);
     assert.equal(drafts.wasCancelled(PLACE), false, 'the user changed nothing');
   }
+});
+
+test('a draft becomes a question, a reply with a mention, or a message to the staff', async () => {
+  const entry = { to: PLACE, text: 'b', isAnonymous: false };
+  for (const [place, draft, expected] of [
+    [PLACE, { title: ' a ', text: 'b' }, { ...entry, text: 'a\n\nb' }],
+    [PLACE, { title: 'a', text: ' ', audience: 'anonymous' }, { ...entry, text: 'a', isAnonymous: true }],
+    [PLACE, { title: 'a', audience: 'staff' }, { ...entry, to: '@marta', text: 'Calculo: a' }],
+    [THREAD, { text: 'b', outcome: 'solved' }, { ...entry, reply: 10, chain: 10, outcome: 'solved' }],
+    [THREAD, { text: 'b', answered: post(11) }, { ...entry, text: '@Zé Sá Jr b', reply: 11, chain: 10 }],
+    ['@Eva', { text: 'b', answered: { ...message(1), clock: 7 } }, { ...entry, to: '@Eva', reply: 7, chain: undefined }],
+    [PLACE, { title: ' ', text: '\n' }, undefined],
+  ]) {
+    const browser = new Browser();
+    const { drafts } = browser.openTab();
+    drafts.update(place, draft);
+    drafts.send(place);
+    await browser.finishAll();
+    assert.deepEqual([browser.sent[0]?.entry, drafts.isWaiting(place)], [expected, false]);
+  }
+});
+
+test('a question stays a draft if the staff cannot be reached', async () => {
+  const browser = Object.assign(new Browser(), { staff: undefined });
+  const { drafts } = browser.openTab();
+  drafts.update(PLACE, { title: 'a', audience: 'staff' });
+  drafts.send(PLACE);
+  await browser.finishAll();
+  assert.deepEqual([browser.sent, drafts.isWaiting(PLACE), drafts.get(PLACE).title], [[], false, 'a']);
+});
+
+test('a file that is too large, unreadable or not uploaded holds up its draft until a retry succeeds', async () => {
+  for (const [name, fault, fails, failsAgain] of [
+    ['a.png', { bytesMax: 'author'.length }, false, false],
+    ['a.png', { bytesMax: undefined }, false, false],
+    ['a.png', { bytesMax: 'author'.length - 1 }, true, false],
+    ['a.png', { error: new RangeError() }, true, false],
+    ['a.bad', {}, true, true],
+  ]) {
+    const browser = Object.assign(new Browser(), fault);
+    const { drafts } = browser.openTab();
+    drafts.attach(PLACE, [{ name }]);
+    const [file] = drafts.files();
+    file.description = 'A plot';
+    await browser.finishAll();
+    drafts.send(PLACE);
+    assert.deepEqual([file.error instanceof Error, browser.sent.length], [fails, Number(!fails)]);
+    Object.assign(browser, { bytesMax: 100, error: undefined });
+    if (fails) drafts.retry(file);
+    await browser.finishAll();
+    assert.deepEqual(browser.sent.map(({ entry }) => [entry.uploads, entry.files]), failsAgain ? []
+      : [[[file.upload.key], [{ nome: name, tamanho: 6, id: fails ? '' : `id-${file.upload.key}`, descricao: 'A plot' }]]]);
+  }
+});
+
+test('a post that is taken back keeps its title and outcome, and needs its file only if that has expired', async () => {
+  const files = [{ id: 'f', nome: 'a.png', tamanho: 6, descricao: 'A plot' }];
+  for (const [entry, haveFilesExpired, place, expected] of [
+    [{ to: PLACE }, false, PLACE, ['a', 'b', '', false]],
+    [{ to: '#Other', isAnonymous: true }, false, '#Other', ['a', 'b', '', false]],
+    [{ to: '#Other' }, true, '#Other', ['', 'a\n\nb', '', true]],
+    [{ to: PLACE, reply: 10, chain: 10, outcome: 'waiting' }, false, THREAD, ['', 'a\n\nb', 'waiting', false]],
+    [{ to: PLACE, reply: 10, chain: 10, outcome: 'solved' }, false, THREAD, ['', 'a\n\nb', '', false]],
+  ]) {
+    const browser = new Browser();
+    const { drafts } = browser.openTab();
+    drafts.takeBack({ ...entry, text: 'a\n\nb', files }, { haveFilesExpired });
+    await browser.finishAll();
+    const { title, text, outcome, files: [file] } = drafts.get(place);
+    assert.deepEqual([title, text, outcome, Boolean(file.error), file.description], [...expected, 'A plot']);
+  }
+});
+
+test('an empty question begins with the last audience of any tab, but only this tab keeps the staff', () => {
+  const browser = new Browser();
+  const [{ drafts }, other] = [browser.openTab(), browser.openTab().drafts];
+  const audiences = () => [drafts, other].map((each) => each.open(PLACE) ?? each.get(PLACE).audience);
+  drafts.chooseAudience(PLACE, 'anonymous');
+  assert.deepEqual(audiences(), ['anonymous', 'anonymous']);
+  drafts.chooseAudience(PLACE, 'staff');
+  assert.deepEqual(audiences(), ['staff', 'anonymous']);
+  other.update(PLACE, { text: 'begun' });
+  drafts.chooseAudience(PLACE, 'named');
+  assert.deepEqual(audiences(), ['named', 'anonymous']);
+});
+
+test('a draft keeps the form for questions while only that shows its title or audience', () => {
+  const { drafts } = new Browser().openTab();
+  for (const [place, changes, expected] of [
+    [PLACE, {}, true],
+    [THREAD, { audience: 'anonymous' }, false],
+    ['#A', {}, false],
+    ['#B', { title: 'a' }, true],
+    ['#C', { audience: 'staff' }, true],
+    ['#D', { audience: 'anonymous' }, true],
+    ['#E', { audience: 'anonymous', answered: post(1) }, false],
+  ]) {
+    drafts.update(place, changes);
+    assert.equal(drafts.isQuestion(place), expected, place);
+  }
+});
+
+test('a draft keeps its text and audience when it moves, or stops being a reply', () => {
+  const { drafts } = new Browser().openTab();
+  drafts.update(THREAD, { text: 'first', audience: 'anonymous' });
+  drafts.replyTo(THREAD, post(11));
+  drafts.update('#A', { text: 'second' });
+  drafts.move(THREAD, '#A');
+  assert.deepEqual([drafts.own.placesWithText(), drafts.get('#A').answered.seq], [['#A'], 11]);
+  drafts.forgetPosts();
+  const { text, audience, answered } = drafts.get('#A');
+  assert.deepEqual([text, audience, answered], ['first\nsecond', 'anonymous', undefined]);
 });

@@ -4,11 +4,13 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
+import { range } from './board.js';
 import { CROWD, load, message, newStorage, newStore, post, reply } from './page.js';
 
 const { HomeState } = await load('state/home/home');
-const { Follower, OfflineCopy, Store, database } = await load(
-  'basics/database', 'state/follower', 'state/offline/copy', 'state/store',
+const { AGE_MAX_MS, Follower, OfflineCopy, Store, Uploads, cachePage, database, keepOnlyPictures } = await load(
+  'basics/database', 'state/follower', 'state/offline/caches', 'state/offline/copy', 'state/offline/recent-posts',
+  'state/store', 'state/writing/uploads',
 );
 
 /** Stands in for IndexedDB. It has only what `database` uses. */
@@ -25,6 +27,7 @@ const browser = {
       put: (value, key) => (value instanceof Blob // as in a private tab of Safari
         ? { error: new DOMException('Error preparing Blob', 'UnknownError') }
         : values.set(key, structuredClone(value))),
+      getAllKeys: () => ({ result: [...values.keys()] }),
       delete: (key) => ({ result: values.delete(key) }),
       clear: () => ({ result: values.clear() }),
     };
@@ -66,7 +69,7 @@ function openTab(t, { hidden = false, cursor = 'a:1' } = {}) {
   const { mock } = t.mock.method(document, 'addEventListener');
   document.hidden = hidden;
   const follower = Object.assign(new Follower(store, assert.fail), { cursor });
-  new OfflineCopy(store, follower, new HomeState(store));
+  const copy = new OfflineCopy(store, follower, new HomeState(store));
   document.hidden = false;
   const comeToFront = mock.calls[0].arguments[1];
   mock.restore();
@@ -75,7 +78,7 @@ function openTab(t, { hidden = false, cursor = 'a:1' } = {}) {
     store.recent.keep(key, { items: [post(seq)], atEnd: true });
     store.signal({ event: 'counts' });
   };
-  return { store, follower, read, comeToFront };
+  return { store, follower, copy, read, comeToFront };
 }
 
 /** Returns the texts or deletions of the saved posts, by their numbers. */
@@ -88,7 +91,7 @@ test('a tab in the background does not replace what was read in front', async (t
   const wait = setUp(t);
   const [front, back] = [openTab(t), openTab(t, { hidden: true })];
   await wait();
-  front.read('#geral', 1);
+  front.read('#Área 1', 1);
   await wait();
   back.store.signal({ event: 'counts' });
   await wait();
@@ -98,9 +101,9 @@ test('a tab in the background does not replace what was read in front', async (t
 test('a tab that comes to the front keeps what another has read, less deletions', async (t) => {
   const wait = setUp(t, [{ event: 'edit', post: post(2, { deleted: true }) }]);
   const [first, second] = [openTab(t), openTab(t)];
-  first.read('1#geral', 1);
-  second.read('2#geral', 2);
-  second.read('3#geral', 3);
+  first.read('1#Área 1', 1);
+  second.read('2#Área 1', 2);
+  second.read('3#Área 1', 3);
   await wait();
   first.comeToFront();
   await wait();
@@ -110,9 +113,9 @@ test('a tab that comes to the front keeps what another has read, less deletions'
 test('a page that wakes up behind too many posts fills its copy again', async (t) => {
   const wait = setUp(t);
   const { store, read } = openTab(t);
-  read('#geral', 1);
+  read('#Área 1', 1);
   await wait();
-  store.apply({ event: 'stale', channel: 'geral', seq: 9 }, true);
+  store.apply({ event: 'stale', channel: 'Área 1', seq: 9 }, true);
   await wait();
   await wait();
   assert.deepEqual(saved(), { 9: 'text' });
@@ -120,7 +123,7 @@ test('a page that wakes up behind too many posts fills its copy again', async (t
 
 test('a copy that is far behind is refilled in a crowd, and otherwise kept', async (t) => {
   const wait = setUp(t);
-  openTab(t).read('#geral', 1);
+  openTab(t).read('#Área 1', 1);
   await wait();
   openTab(t, { cursor: 'a:15000' });
   await wait();
@@ -135,14 +138,14 @@ test('a copy that is far behind is refilled in a crowd, and otherwise kept', asy
 
 test('while the request for its changes fails, the copy stays and live posts arrive', async (t) => {
   const wait = setUp(t);
-  openTab(t).read('#geral', 1);
+  openTab(t).read('#Área 1', 1);
   await wait();
   fetch.mock.mockImplementation(async () => new Response('', { status: 503 }));
   const { store, follower } = openTab(t);
   await wait();
   follower.receive({ since: 'a:1', cursor: 'a:2', events: [{ event: 'post', post: post(10) }] });
   await wait();
-  assert.deepEqual([store.channels.get('geral'), saved()], [10, { 1: 'text' }]);
+  assert.deepEqual([store.channels.get('Área 1'), saved()], [10, { 1: 'text' }]);
 });
 
 const receive = (store, ...posts) => store.applyAll(posts.map((each) => ({ event: 'post', post: each })));
@@ -150,18 +153,18 @@ const readable = (store, ...where) => store.recent.find(...where)?.items.map(({ 
 
 test('the copy replaces no answer, wherever it interrupts the load', async () => {
   const old = newStore(9);
-  old.setChannels({ channels: ['geral', 'lost'], seqs: [9, 1] });
+  old.setChannels({ channels: ['Área 1', 'lost'], seqs: [9, 1] });
   receive(old, message(1));
   const answers = [
-    (store) => store.setSettings({ privados: ['geral', 'lost'], canais: { geral: 9 }, fios: ['geral'] }),
+    (store) => store.setSettings({ privados: ['Área 1', 'lost'], canais: { 'Área 1': 9 }, fios: ['Área 1'] }),
     (store) => store.count(async () => ({ conversations: [], latest: [message(2)] })),
   ];
   for (const position of [0, 1, 2]) {
-    const store = new Store('ana', newStorage());
+    const store = new Store('Zé Sá', newStorage());
     const restore = () => store.restore(structuredClone(old.snapshot([])));
     for (const step of [...answers.slice(0, position), restore, ...answers.slice(position)]) await step(store);
     assert.deepEqual(
-      [store.secret.has('geral'), store.isThreaded('#geral'), store.exists('#lost'), store.latest.get('@bia').seq],
+      [store.secret.has('Área 1'), store.isThreaded('#Área 1'), store.exists('#lost'), store.latest.get('@Zé Sá Jr').seq],
       [true, true, false, 2],
     );
   }
@@ -174,36 +177,180 @@ test('the messages of an unopened conversation are saved, and follow deletions',
   receive(store, message(2), message(3), message(4));
   store.apply({ event: 'edit', post: { ...message(3), deleted: true } });
   await wait();
-  openTab(t).store.apply({ event: 'people', people: [{ name: 'bia' }] });
+  openTab(t).store.apply({ event: 'people', people: [{ name: 'Zé Sá Jr' }] });
   await wait();
   assert.deepEqual(saved(), { 1: 'text', 2: 'text', 3: 'deleted', 4: 'text' });
 });
 
 test('busy channels evict neither opened conversations nor private messages', () => {
   const store = newStore(9);
-  store.recent.keep('#geral', { items: [post(9)], atEnd: true });
+  store.recent.keep('#Área 1', { items: [post(9)], atEnd: true });
   receive(store, message(1));
   for (let n = 10; n < 500; n += 1) receive(store, post(n), post(1, { channel: `c${n}` }));
-  assert.deepEqual([store.recent.places.size, readable(store, '@bia')], [31, [1]]);
-  assert.deepEqual([readable(store, '#geral').length, readable(store, '#geral').at(-1)], [320, 499]);
+  assert.deepEqual([store.recent.places.size, readable(store, '@Zé Sá Jr')], [31, [1]]);
+  assert.deepEqual([readable(store, '#Área 1').length, readable(store, '#Área 1').at(-1)], [320, 499]);
 });
 
 test('after lost events, only the posts received since are readable', () => {
   const store = newStore(9);
-  store.recent.keep('#geral', { items: [post(9)], atEnd: true });
+  store.recent.keep('#Área 1', { items: [post(9)], atEnd: true });
   receive(store, message(1));
-  store.applyAll([{ event: 'stale' }, { event: 'stale', channel: 'geral', seq: 20 }]);
+  store.applyAll([{ event: 'stale' }, { event: 'stale', channel: 'Área 1', seq: 20 }]);
   receive(store, message(7), post(21), post(22));
-  assert.deepEqual([readable(store, '@bia'), readable(store, '#geral')], [[7], [21, 22]]);
+  assert.deepEqual([readable(store, '@Zé Sá Jr'), readable(store, '#Área 1')], [[7], [21, 22]]);
 });
 
 test('received threads and replies are listed and readable, without a hidden gap', () => {
   const store = newStore(9);
   const listed = [post(8, { summary: { replies: 1, last: 9 } }), post(7, { summary: { replies: 0, last: 0 } })];
-  store.recent.keep('0#geral', { items: listed });
+  store.recent.keep('0#Área 1', { items: listed });
   receive(store, post(10), reply(11, 10), reply(12, 8), reply(13, 7));
-  const threads = store.recent.threads('#geral').map((root) => readable(store, '#geral', root.seq, root));
+  const threads = store.recent.threads('#Área 1').map((root) => readable(store, '#Área 1', root.seq, root));
   assert.deepEqual(threads, [[10, 11], [12], [7, 13]]);
+});
+
+test('places that were received, and those that were opened, grow only without a gap', () => {
+  const [opened, thread] = ['#Área 1', '1#Área 1'];
+  for (const [key, items, received, expected] of [
+    [opened, [post(1)], [post(1), post(2), post(4), post(3)], [[1, 2], true, false]],
+    [opened, [], [post(7)], [[7], false, true]],
+    [thread, [post(1)], [post(2), reply(3, 2), reply(5, 1), reply(9, 1)], [[1, 5, 9], true, true]],
+    ['0#Área 1', [post(1)], [post(2)], [[1], true, true]],
+    ['@Zé Sá Jr', [message(1)], [message(2, 'Caíque'), message(5)], [[1, 5], true, true]],
+    [opened, range(1, 319).map((seq) => post(seq)), [post(320)], [range(1, 320), true, true]],
+    [opened, range(1, 320).map((seq) => post(seq)), [post(321)], [range(2, 321), false, true]],
+    [opened, range(1, 321).map((seq) => post(seq)), [], [range(2, 321), false, true]],
+    [opened, null, [post(1), post(3), post(4)], [[3, 4], false, true]],
+    [opened, null, range(1, 81).map((seq) => post(seq)), [range(2, 81), false, true]],
+  ]) {
+    const { recent } = newStore(0);
+    if (items) recent.keep(key, { items, atStart: true, atEnd: true });
+    for (const each of received) recent.apply({ event: 'post', post: each });
+    const excerpt = recent.places.get(key);
+    assert.deepEqual([excerpt.items.map(({ seq }) => seq), excerpt.atStart, excerpt.atEnd], expected);
+  }
+});
+
+test('a thread is found by any of its saved posts, or else shows the post that its list has', () => {
+  const store = newStore(9);
+  store.recent.keep('-1#Área 1', { items: [post(3)] }); // the pins
+  store.recent.keep('1#Área 1', { items: [post(1), reply(2, 1)] });
+  const found = [[2], [3], [3, post(3)], [undefined]].map((where) => readable(store, '#Área 1', ...where));
+  assert.deepEqual([...found, readable(store, '#Área 1 B', 2)], [[1, 2], undefined, [3], undefined, undefined]);
+});
+
+test('saved posts follow reactions, votes and edits, and a listed one keeps its summary', () => {
+  const { recent } = newStore(0);
+  const [about, summary] = [{ channel: 'Área 1', seq: 1 }, { replies: 1, last: 2 }];
+  const enquete = { contagens: [0], votantes: 0, votos: {} };
+  recent.keep('0#Área 1', { items: [post(1, { summary })] });
+  recent.apply({ event: 'edit', post: post(1, { message: 'edited', enquete }) });
+  recent.apply({ event: 'reactions', ...about, added: { '👍': ['Eva'] }, removed: {} });
+  recent.apply({ event: 'votes', ...about, votes: { Eva: [1] } });
+  assert.deepEqual(recent.threads('#Área 1'), [post(1, {
+    message: 'edited', summary, reacoes: { '👍': ['Eva'] }, enquete: { contagens: [1], votantes: 1, votos: { Eva: [1] } },
+  })]);
+});
+
+test('an erasure empties the saved conversations that name the person anywhere', () => {
+  for (const fields of [
+    { user: 'a' }, { dst: 'a' }, { mencoes: ['a'] }, { reacoes: { '👍': ['a'] } }, { enquete: { votos: { a: [1] } } },
+  ]) {
+    const store = newStore(0);
+    store.recent.keep('#Área 1', { items: [post(1), post(2, fields)] });
+    store.recent.keep('#Área 1 B', { items: [post(1)] });
+    store.apply({ event: 'erased', fingerprints: [0xe40c292c] }); // FNV-1a of 'a'
+    assert.deepEqual([readable(store, '#Área 1'), readable(store, '#Área 1 B')], [undefined, [1]]);
+  }
+});
+
+test("a visit opens from the copy, but another user's, an outdated or an expired one is deleted", async (t) => {
+  const wait = setUp(t);
+  openTab(t).read('#Área 1', 1);
+  await wait();
+  const copy = browser.values.get('copy');
+  for (const [changes, isUsed] of [
+    [{ savedAt: Date.now() - AGE_MAX_MS + 1 }, true],
+    [{ savedAt: Date.now() - AGE_MAX_MS }, false],
+    [{ user: 'Zé Sá Jr' }, false],
+    [{ format: 1 }, false],
+  ]) {
+    browser.values.set('copy', { ...copy, ...changes });
+    const store = new Store('Zé Sá', newStorage());
+    await new OfflineCopy(store, {}, new HomeState(store)).restore();
+    assert.deepEqual([store.ready, store.exists('#Área 1'), browser.values.has('copy'), readable(store, '#Área 1')],
+      [isUsed, isUsed, isUsed, isUsed ? [1] : undefined]);
+  }
+});
+
+test('no copy remains after a logout, or after the browser has refused a newer one', async (t) => {
+  const wait = setUp(t);
+  for (const isLogout of [true, false]) {
+    const { copy, read } = openTab(t);
+    await wait();
+    assert.deepEqual([browser.values.has('copy'), copy.hasFailed], [true, false]);
+    if (isLogout) await copy.wipe();
+    else t.mock.method(database, 'set', async () => false);
+    read('#Área 1', 1);
+    await wait();
+    assert.deepEqual([browser.values.has('copy'), copy.hasFailed], [false, !isLogout]);
+  }
+});
+
+test('a copy that would be too large omits the places that were opened first', async (t) => {
+  const wait = setUp(t);
+  const { store } = openTab(t);
+  for (const seq of [1, 2, 3]) store.recent.keep(`${seq}#Área 1`, { items: [post(seq, { message: 'x'.repeat(1.5e6) })] });
+  await wait();
+  assert.deepEqual(saved(), { 2: 'text', 3: 'text' });
+});
+
+/** Gives the page a cache, and returns the paths in it. */
+function mockCache(t, ...paths) {
+  const stored = new Set(paths);
+  const pathOf = (url) => url.replace('http://board/', '');
+  const cache = {
+    keys: async () => [...stored].map((path) => ({ url: `http://board/${path}` })),
+    addAll: async (urls) => urls.forEach((url) => stored.add(pathOf(url))),
+    put: async (url) => stored.add(pathOf(url)),
+    delete: async (url) => stored.delete(pathOf(url)),
+  };
+  globalThis.caches = globalThis.window.caches = { open: async () => cache };
+  globalThis.navigator.serviceWorker = { register() {} };
+  t.after(() => delete globalThis.window.caches);
+  return stored;
+}
+
+test("the cache gets the page's new build in place of the old, but no error or login page", async (t) => {
+  setUp(t);
+  const [html, old] = ['<script src="assets/24-new/index.js">', ['assets/23-old/index.js', 'icon.svg']];
+  const current = ['icon.svg', 'assets/24-new/index.js', 'assets/24-new/index.features.voice.drafts.bundle.js', ''];
+  for (const [text, response, expected] of [
+    [html, { ok: true }, current],
+    [html, { ok: false }, old],
+    [html, { ok: true, redirected: true }, old],
+    ['Log in', { ok: true }, old],
+    [html, null, old],
+  ]) {
+    const stored = mockCache(t, ...old);
+    fetch.mock.mockImplementation(async () =>
+      (response ? { ...response, clone: () => ({ text: async () => text }) } : Promise.reject(new TypeError('offline'))));
+    await cachePage();
+    assert.deepEqual([...stored], expected);
+  }
+});
+
+test('only the pictures and uploads that are still needed stay', async (t) => {
+  setUp(t);
+  const pictures = mockCache(t, 'api/file/kept/a.png', 'api/file/deleted/kept');
+  await keepOnlyPictures(new Set(['kept']));
+  for (const key of ['upload/kept', 'upload/sent', 'copy']) await database.set(key, key);
+  const uploads = new Uploads('Zé Sá');
+  await uploads.sweep(() => ['kept']);
+  assert.deepEqual([[...pictures], [...browser.values.keys()]], [['api/file/kept/a.png'], ['upload/kept', 'copy']]);
+  assert.equal(await uploads.content('kept'), 'upload/kept');
+  uploads.forget('kept');
+  assert.equal(await uploads.content('kept'), undefined);
 });
 
 test('a file is stored and found although the browser has dropped the connection', async (t) => {

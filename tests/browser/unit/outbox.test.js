@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
+import { LOGGED_OUT, REFUSED, UNAVAILABLE, fakeBoard } from './board.js';
 import './navigator.js';
 
 Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '' } });
 const page = '../../../bulletin/roles/web/page/';
-const [{ Outbox }, { write }, { local }, { Store }, { Loader }] = await Promise.all(
-  ['state/writing/outbox.js', 'api/ask.js', 'basics/storage.js', 'state/store.js', 'state/loader.js'].map(
+const [{ Outbox }, { write }, { local }, { Store }, { Loader }, { database }] = await Promise.all(
+  ['state/writing/outbox.js', 'api/ask.js', 'basics/storage.js', 'state/store.js', 'state/loader.js', 'basics/database.js'].map(
     (name) => import(page + name),
   ),
 );
@@ -98,4 +99,108 @@ test("a question's state waits for an uploading reply, and goes if its reply is 
   await new Promise(setImmediate);
   await outbox.flush();
   assert.deepEqual([refused, outbox.entries()], [['elsewhere', 'reply', 'later'], []]);
+});
+
+/** Like `open`, on a board with a clock, in a browser that has no room for files. */
+function openOn(t, answers) {
+  const board = fakeBoard(t, { publish: {}, upload: {}, cancel_upload: {}, login: {}, ...answers });
+  for (const method of ['get', 'set', 'remove']) t.mock.method(database, method, async () => undefined);
+  const [sent, refused] = [[], []];
+  const outbox = new Outbox(t.name, {
+    send: ({ text }) => write('publish', { text }),
+    sent: (entry) => sent.push(entry),
+    refused: ({ text }, error) => refused.push([text, error.name === 'Error' ? error.code : error.name]),
+  });
+  const addWithFiles = (text, ...uploads) =>
+    outbox.add({ to: '#Área 1', text, uploads, files: uploads.map(() => ({ id: '' })) });
+  return { board, outbox, sent, refused, addWithFiles };
+}
+
+/** Reading a file takes real time, so this waits for turns of the event loop, while the board's clock stands still. */
+async function until(condition) {
+  for (const start = performance.now(); !condition(); await new Promise(setImmediate)) {
+    assert.ok(performance.now() - start < 10_000, `still not ${condition}`);
+  }
+}
+
+test('an outage is retried with growing pauses, which begin again after a success', async (t) => {
+  const times = [];
+  const { board, outbox, sent } = openOn(t, {
+    publish: ({ text }) => ([4, 6].includes(times.push([text, Date.now() / 1000])) ? {} : UNAVAILABLE),
+  });
+  for (const text of ['one', 'two']) outbox.add({ to: '#Área 1', text });
+  await board.pass(2, 2);
+  assert.deepEqual(outbox.entries().map(({ mayHaveArrived }) => mayHaveArrived), [true, undefined]);
+  await board.pass(6, 6);
+  assert.deepEqual(times, [['one', 0], ['one', 1], ['one', 3], ['one', 7], ['two', 7], ['two', 8]]);
+  assert.deepEqual([sent.length, outbox.entries()], [2, []]);
+});
+
+test('a post that the board has never received can be withdrawn without doubt, but only from its board', async (t) => {
+  const { outbox } = openOn(t, { publish: LOGGED_OUT, login: LOGGED_OUT });
+  for (const board of ['a', 'b', undefined]) outbox.add({ to: '#Área 1', text: `${board}`, board });
+  await outbox.flush();
+  assert.equal(outbox.isVolatile, true); // Node has no localStorage
+  const withdrawn = outbox.withdraw('a');
+  assert.deepEqual(withdrawn.map(({ text, mayHaveArrived }) => [text, Boolean(mayHaveArrived)]), [['a', false], ['undefined', false]]);
+  assert.deepEqual([outbox.discard(withdrawn[0]), outbox.withdraw('b').length, outbox.isVolatile], [false, 1, false]);
+  assert.deepEqual([withdrawn[0], { id: 'elsewhere:1' }, {}].map(outbox.isMine), [true, false, false]);
+});
+
+test('files are uploaded in turn, and hold up only the later posts of their conversation', async (t) => {
+  const { board, outbox, sent, addWithFiles } = openOn(t, { upload: { quota: 7 } });
+  const { uploads } = outbox;
+  uploads.onStored = t.mock.fn();
+  const jobs = ['first', 'second'].map((key) => uploads.start(key, new Blob([key])));
+  addWithFiles('files', 'first', 'second');
+  for (const to of ['#Área 1', '#Área 1 B']) outbox.add({ to, text: to });
+  await until(() => sent.length === 3);
+  const pieces = board.take().filter(({ operation }) => operation === 'upload');
+  assert.deepEqual(sent.map(({ text }) => text), ['#Área 1 B', 'files', '#Área 1']);
+  assert.deepEqual([sent[1].files, pieces.map(({ size }) => size)], [pieces.map(({ file }) => ({ id: file })), ['5', '6']]);
+  assert.deepEqual(jobs.map(({ share, isComplete, isVolatile }) => [share, isComplete, isVolatile]), Array(2).fill([1, true, true]));
+  assert.deepEqual(uploads.onStored.mock.calls.map((call) => call.arguments[0].quota), [7, 7]);
+});
+
+test('a post is given back if its file is refused or lost, but waits for the next login', async (t) => {
+  const { board, outbox, sent, refused, addWithFiles } = openOn(t, { upload: REFUSED });
+  addWithFiles('lost', 'unknown');
+  const job = outbox.uploads.start('refused', new Blob(['x']));
+  addWithFiles('refused', 'refused');
+  outbox.add({ to: '#Área 1', text: 'later' });
+  await until(() => sent.length);
+  assert.deepEqual(refused, [['lost', 'NotFoundError'], ['refused', REFUSED.erro]]);
+  assert.deepEqual(board.take().filter(({ operation }) => operation === 'cancel_upload').map(({ file }) => file), [job.id]);
+
+  Object.assign(board.answers, { upload: LOGGED_OUT, login: t.mock.fn(() => LOGGED_OUT) });
+  outbox.uploads.start('waits', new Blob(['x']));
+  addWithFiles('waits', 'waits');
+  await until(() => board.answers.login.mock.callCount());
+  await board.pass();
+  assert.deepEqual([refused.length, outbox.posts().map(({ text }) => text)], [2, ['waits']]);
+});
+
+test('a cancelled upload frees its space, and the next one waits five seconds at most for that', async (t) => {
+  const { board, outbox: { uploads } } = openOn(t, { cancel_upload: () => new Promise(() => {}) });
+  const id = await uploads.start('done', new Blob(['x'])).done;
+  board.take();
+  uploads.cancel('done');
+  const [dropped, next] = ['dropped', 'next'].map((key) => uploads.start(key, new Blob(['x'])));
+  uploads.cancel('dropped');
+  await board.pass(4.999);
+  assert.deepEqual([board.take().map(({ operation, file }) => [operation, file]), next.id], [[['cancel_upload', id]], undefined]);
+  await board.pass(0.001);
+  assert.deepEqual([await dropped.done, await next.done, [...uploads.all.keys()]], [null, next.id, ['next']]);
+  assert.deepEqual(board.takeOperations(), ['upload']);
+});
+
+test('an upload tells its listeners why it waits, until it goes on', async (t) => {
+  const { board, outbox: { uploads } } = openOn(t, { upload: UNAVAILABLE });
+  const [job, states] = [uploads.start('key', new Blob(['x'])), []];
+  uploads.listeners.push(() => states.push([job.share, job.delay?.code]));
+  await until(() => job.delay);
+  board.answers.upload = {};
+  await board.pass(1);
+  await job.done;
+  assert.deepEqual(states, [[0, undefined], [0, UNAVAILABLE.erro], [1, undefined]]);
 });

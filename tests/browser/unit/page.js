@@ -1,4 +1,7 @@
 // Loads the page's modules in Node, with a stand-in for the browser.
+//
+// The names are awkward on purpose. The user is 'Zé Sá', and posts are by 'Zé Sá Jr', whose name begins alike.
+// The channel 'Área 1' ends like the board's name for a thread.
 
 import './navigator.js';
 
@@ -27,24 +30,24 @@ export function newStorage(values = {}) {
   return { get: (key) => items.get(key) ?? null, set: (key, value) => items.set(key, value) };
 }
 
-/** Returns ana's loaded store with the channel #geral. `state` is the board's count for it. */
+/** Returns Zé Sá's loaded store with the channel 'Área 1'. `state` is the board's count for it. */
 export function newStore(last, { settings, state, storage = newStorage() } = {}) {
-  const store = new Store('ana', storage);
+  const store = new Store('Zé Sá', storage);
   const { read = 0 } = state ?? {};
-  const conversations = [{ name: 'geral', read, ranges: last > read ? [read + 1, last] : [], ...state }];
+  const conversations = [{ name: 'Área 1', read, ranges: last > read ? [read + 1, last] : [], ...state }];
   store.unread.load({ conversations, generations: true }, new Map(store.unread.positions.all));
   store.setSettings({ canais: {}, ...settings });
-  store.setChannels({ channels: ['geral'], seqs: [last] });
+  store.setChannels({ channels: ['Área 1'], seqs: [last] });
   store.isLoaded = true;
   return store;
 }
 
 export const post = (seq, more = {}) => ({
-  type: 'channel', channel: 'geral', user: 'bia', seq, clock: seq, message: 'text', recebido: 1, ...more,
+  type: 'channel', channel: 'Área 1', user: 'Zé Sá Jr', seq, clock: seq, message: 'text', recebido: 1, ...more,
 });
 export const reply = (seq, thread, more = {}) => post(seq, { responde: thread, thread, ...more });
-export const message = (seq, src = 'bia') =>
-  post(seq, { type: 'user', channel: undefined, user: src, src, dst: 'ana' });
+export const message = (seq, src = 'Zé Sá Jr') =>
+  post(seq, { type: 'user', channel: undefined, user: src, src, dst: 'Zé Sá' });
 
 /** The event that brings 1,000 people online. */
 export const CROWD = { event: 'present', here: Array.from({ length: 1000 }, (_, n) => `u${n}`), gone: [] };

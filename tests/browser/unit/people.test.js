@@ -34,3 +34,10 @@ test('suggestions ignore punctuation and decoration', () => {
     assert.deepEqual(complete([name, 'Pedro Alves'], typed), [name], typed);
   }
 });
+
+test("a whole name precedes the servers' order, which precedes the alphabet, and symbols alone match literally", () => {
+  const among = new PeopleFinder(['Zé Sá Jr', 'Zé Sá', 'Zé Alves', 'Maria Zé', '***'].map((name) => ({ name })));
+  assert.deepEqual(among.complete('ze'), ['Zé Alves', 'Zé Sá', 'Zé Sá Jr', 'Maria Zé']);
+  assert.deepEqual(among.complete('ze', ['Maria Zé', 'Eva', 'Zé Sá Jr']), ['Maria Zé', 'Zé Sá Jr', 'Zé Alves', 'Zé Sá']);
+  assert.deepEqual([among.complete(' @ze sa', ['Zé Sá Jr']), among.complete('*')], [['Zé Sá', 'Zé Sá Jr'], ['***']]);
+});

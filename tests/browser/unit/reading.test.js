@@ -40,7 +40,7 @@ class Screen {
 
 function setUp(t, count, mentions = [], create = post) {
   const [posts, store, network] = [[], newStore(0), { isUp: true }];
-  const name = create === post ? '#geral' : '@bia';
+  const name = create === post ? '#Área 1' : '@Zé Sá Jr';
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   t.mock.method(globalThis, 'fetch', async (url) => {
     if (!network.isUp) throw new TypeError('offline');
@@ -114,7 +114,7 @@ test('a mention that is opened behind unread posts is read, and they are not', a
 
 test('announcements get positions of their own only behind unread ones', async (t) => {
   const { store, open, counts } = setUp(t, 60);
-  store.announcements.add('geral');
+  store.announcements.add('Área 1');
   await open();
   assert.deepEqual([counts()[0], store.unread.positions.unsaved().length], [50, 1]);
   const copy = structuredClone(store.unread.posts);
@@ -127,8 +127,8 @@ test('announcements get positions of their own only behind unread ones', async (
 
 test("offline, Home's announcements are read, except for cut and missing ones", async (t) => {
   const { store, network, open } = setUp(t, 4);
-  store.announcements.add('geral');
-  store.recent.keep('#geral', { items: [post(1)] });
+  store.announcements.add('Área 1');
+  store.recent.keep('#Área 1', { items: [post(1)] });
   [network.isUp, store.isOffline] = [false, true];
   await open(4, () => [post(1), post(3, { isCut: true }), post(4)]);
   assert.deepEqual([1, 2, 3, 4].filter((seq) => store.unread.has(post(seq))), [2, 3]);
@@ -184,14 +184,14 @@ test('what was read stays readable without a connection, and is corrected when i
   network.isUp = true;
   await wait();
   await wait();
-  assert.deepEqual([conversation.posts, store.recent.places.get('#geral')].map(texts), [
+  assert.deepEqual([conversation.posts, store.recent.places.get('#Área 1')].map(texts), [
     'text,edited,text',
     'text,edited,text',
   ]);
 });
 
 test('the offline copy loses deleted and expired posts, and channels that may have lost any', () => {
-  const channel = { event: 'channel', channel: 'geral' };
+  const channel = { event: 'channel', channel: 'Área 1' };
   for (const [event, expected] of [
     [{ event: 'post', post: post(4) }, [1, 2, 3, 4]],
     [{ event: 'edit', post: post(2, { deleted: true }) }, [1, 3]],
@@ -201,11 +201,11 @@ test('the offline copy loses deleted and expired posts, and channels that may ha
     [{ ...channel, event: 'stale' }, undefined],
   ]) {
     const store = newStore(3);
-    store.recent.keep('#geral', { items: [post(1), post(2), post(3)], atEnd: true });
+    store.recent.keep('#Área 1', { items: [post(1), post(2), post(3)], atEnd: true });
     store.apply(event);
     assert.deepEqual(
       store.recent
-        .find('#geral')
+        .find('#Área 1')
         ?.items.filter(({ deleted }) => !deleted)
         .map(({ seq }) => seq),
       expected,
@@ -216,7 +216,7 @@ test('the offline copy loses deleted and expired posts, and channels that may ha
 test('the offline copy is bounded in size and age', (t) => {
   t.mock.timers.enable({ apis: ['Date'] });
   const { recent } = newStore(0);
-  for (let root = 1; root <= 2 * PLACES_MAX; root += 1) recent.keep(`${root}#geral`, { items: [post(root)] });
+  for (let root = 1; root <= 2 * PLACES_MAX; root += 1) recent.keep(`${root}#Área 1`, { items: [post(root)] });
   assert.equal(recent.places.size, PLACES_MAX);
   t.mock.timers.tick(AGE_MAX_MS + 1);
   recent.trim();
@@ -232,7 +232,7 @@ test('the offline copy is read again after lost events, and an old post does not
   await wait();
   await done;
   await open(5);
-  assert.equal(recent.find('#geral').items.at(-1).seq, 200);
+  assert.equal(recent.find('#Área 1').items.at(-1).seq, 200);
 });
 
 test('a conversation that was never opened shows the received messages offline, and stays unread', async (t) => {
@@ -255,7 +255,7 @@ test('an unopened private conversation is read again after a reload', async (t) 
 
 test('a channel that turns out to be threaded is not read as a discussion', async (t) => {
   const { store, open, counts } = setUp(t, 6, [2, 5]);
-  store.threaded.add('geral');
+  store.threaded.add('Área 1');
   await open();
   assert.deepEqual(counts(), [6, 2]);
 });

@@ -14,7 +14,7 @@ const [{ Store }, { Loader }, { Conversation }, { beforeReply }] = await Promise
   ),
 );
 
-const post = (seq, thread) => ({ type: 'channel', channel: 'geral', user: 'bia', seq, message: 'text', recebido: 1, responde: thread, thread });
+const post = (seq, thread) => ({ type: 'channel', channel: 'Área 1', user: 'Zé Sá Jr', seq, message: 'text', recebido: 1, responde: thread, thread });
 
 /** Mocks a board, and returns the names of the operations that it was asked. */
 function mockBoard(t, answers) {
@@ -34,9 +34,9 @@ function mockBoard(t, answers) {
 
 function open(t, last, more = {}) {
   const board = new Store(t.name);
-  if (last) board.setChannels({ channels: ['geral'], seqs: [last] });
+  if (last) board.setChannels({ channels: ['Área 1'], seqs: [last] });
   const log = { following: true, inView: () => [], height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toPost() {} };
-  const conversation = new Conversation('#geral', {
+  const conversation = new Conversation('#Área 1', {
     board,
     log,
     sender: { outbox: { entries: () => [] } },
@@ -58,7 +58,7 @@ test('one request brings the counts of all unread channels', async (t) => {
       conversations: channels.map((name, index) => ({ name, read: 0, ranges: [1, 3], ...found[index] })),
     }),
   });
-  const store = new Store('ana');
+  const store = new Store('Zé Sá');
   await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
   await settled();
   assert.equal(asked.length, 4);
@@ -73,16 +73,16 @@ for (const [size, delay, earlyPosts, reads] of [
   test(`history reads on a ${size} board whose cursor takes ${delay} ms: ${reads}`, async (t) => {
     const asked = mockBoard(t, {
       settings: () => ({ settings: { canais: {} } }),
-      channels: () => ({ channels: ['geral'], seqs: [1] }),
+      channels: () => ({ channels: ['Área 1'], seqs: [1] }),
       find_people: () => ({ people: [], more: size === 'large' }),
-      unread: () => ({ conversations: [{ name: 'geral', read: 1, ranges: [] }] }),
+      unread: () => ({ conversations: [{ name: 'Área 1', read: 1, ranges: [] }] }),
       history: ({ since }) => ({ messages: since > 0 ? [] : [post(1)] }),
       reply_counts: () => ({ replies: {} }),
     });
     const { board, conversation } = open(t);
     const previousVisit = new Loader(new Store(board.user), assert.fail);
     await previousVisit.follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
-    board.unread.positions.merge([['#geral', [0, 1, true]]]); // from the previous visit
+    board.unread.positions.merge([['#Área 1', [0, 1, true]]]); // from the previous visit
     const loader = new Loader(board, assert.fail);
     loader.start();
     conversation.start();
@@ -107,7 +107,7 @@ for (const [fault, operation, answer, isLarge, isLoaded] of [
   test(`a repeated visit shows posts although ${fault}`, async (t) => {
     const answers = {
       settings: () => ({ settings: { canais: {} } }),
-      channels: () => ({ channels: ['geral'], seqs: [1] }),
+      channels: () => ({ channels: ['Área 1'], seqs: [1] }),
       find_people: () => ({ people: [], more: isLarge }),
       unread: () => ({ conversations: [] }),
       history: ({ since }) => ({ messages: since > 0 ? [] : [post(1)] }),
@@ -173,7 +173,7 @@ test('a quoted post is read once while the page loads', async (t) => {
   const steps = [
     () => conversation.start(),
     () => board.signal({ event: 'loading' }),
-    () => board.setChannels({ channels: ['geral'], seqs: [9] }),
+    () => board.setChannels({ channels: ['Área 1'], seqs: [9] }),
     () => board.signal({ event: 'loaded' }),
   ];
   for (const step of steps) {
@@ -194,14 +194,14 @@ test('quotes come with their page, also when it is read again', async (t) => {
   await conversation.start();
   assert.deepEqual(shown(), [true, 'before', 1]);
   message = 'edited';
-  board.signal({ event: 'reloaded', streams: ['geral'] });
+  board.signal({ event: 'reloaded', streams: ['Área 1'] });
   shown();
   await settled();
   assert.deepEqual(shown(), [true, 'edited', 3]);
 });
 
 test('without a password, a new browser starts at the end of each channel except announcements', async (t) => {
-  const channels = ['geral', 'avisos'];
+  const channels = ['Área 1', 'avisos'];
   mockBoard(t, {
     settings: () => ({ settings: { anuncios: ['avisos'] } }),
     channels: () => ({ channels, seqs: [3, 3] }),
@@ -242,7 +242,7 @@ test('while etcd is full, a page loads from local reads, and later loads again',
   // In the second round, the page has a cursor, and no event brings the channel.
   for (const channel of ['new', 'newer']) {
     isFull = true;
-    assert.deepEqual((await read('history', { channel: 'geral' })).messages, [post(1)]);
+    assert.deepEqual((await read('history', { channel: 'Área 1' })).messages, [post(1)]);
     [isFull, channels] = [false, [channel]];
     await follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
     t.mock.timers.tick(3000);

@@ -11,17 +11,17 @@ const GROUP = 'grupo-0123456789ab';
 
 test('the first post of a new group counts for the user, and only then is the group listed', () => {
   const store = newStore(10);
-  const described = (channel, seq) => ({ event: 'channel', channel, seq, settings: { grupo: true, privado: true, papel: { ana: 'membro', bia: 'membro', caio: 'membro' } } });
+  const described = (channel, seq) => ({ event: 'channel', channel, seq, settings: { grupo: true, privado: true, papel: { 'Zé Sá': 'membro', 'Zé Sá Jr': 'membro', 'Caíque': 'membro' } } });
   const levels = [];
   store.onChange(({ event, post }) => event === 'post' && levels.push(store.level(post.channel)));
   store.applyAll([
-    { event: 'post', post: { channel: GROUP, seq: 1, user: 'bia', recebido: 1 } },
+    { event: 'post', post: { channel: GROUP, seq: 1, user: 'Zé Sá Jr', recebido: 1 } },
     described(GROUP, 1),
     described('grupo-ffffffffffff', 0),
   ]);
   assert.deepEqual(
     [levels, store.unread.calls(`#${GROUP}`), store.namedChannels()],
-    [['tudo'], 1, ['geral']],
+    [['tudo'], 1, ['Área 1']],
   );
   assert.deepEqual([recentConversations(store), findConversations(store, 'CAI', 10).names], [[`#${GROUP}`], [`#${GROUP}`]]);
 });
@@ -38,20 +38,20 @@ test('the sidebar lists the latest conversations, and older ones only while they
 
 test('deleted posts in a row share a line, unless they have replies, and push no other posts out', () => {
   const posts = new Posts();
-  const messages = Array.from({ length: 1000 }, (_, index) => ({ type: 'channel', seq: index + 1, user: 'ana', recebido: 0, deleted: index > 0 && index < 999 }));
+  const messages = Array.from({ length: 1000 }, (_, index) => ({ type: 'channel', seq: index + 1, user: 'Zé Sá', recebido: 0, deleted: index > 0 && index < 999 }));
   posts.newest({ messages: messages.slice(900), more: true });
   posts.older({ messages: messages.slice(0, 900), more: false });
-  const shown = rows(posts, { me: 'bia', readTo: null, waiting: [], hasReplies: ({ seq }) => seq === 2 }).filter(({ post }) => post);
+  const shown = rows(posts, { me: 'Zé Sá Jr', readTo: null, waiting: [], hasReplies: ({ seq }) => seq === 2 }).filter(({ post }) => post);
   assert.deepEqual(shown.map(({ post, collapsed }) => [post.seq, collapsed?.length]), [[1, undefined], [2, undefined], [999, 997], [1000, undefined]]);
   assert.deepEqual([posts.atEnd, shown.at(-1).first], [true, true]);
 });
 
 test('a group that is left with two people differs from their private conversation, and suggests only its members', () => {
-  const store = new Store('bia');
-  store.setPeople(['bia', 'caio', 'davi'].map((name) => ({ name })), true);
-  store.setSettings({ canais: { [GROUP]: 1 }, grupos: { [GROUP]: ['bia', 'caio'] } });
-  assert.notEqual(store.shown(`#${GROUP}`), store.shown('@caio'));
-  assert.deepEqual([`#${GROUP}`, '#geral'].map((name) => store.othersIn(name)), [['caio'], ['caio', 'davi']]);
+  const store = new Store('Zé Sá Jr');
+  store.setPeople(['Zé Sá Jr', 'Caíque', 'davi'].map((name) => ({ name })), true);
+  store.setSettings({ canais: { [GROUP]: 1 }, grupos: { [GROUP]: ['Zé Sá Jr', 'Caíque'] } });
+  assert.notEqual(store.shown(`#${GROUP}`), store.shown('@Caíque'));
+  assert.deepEqual([`#${GROUP}`, '#Área 1'].map((name) => store.othersIn(name)), [['Caíque'], ['Caíque', 'davi']]);
 });
 
 test('groups are sorted by their last post, and named as briefly as tells their members apart', () => {

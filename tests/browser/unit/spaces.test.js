@@ -30,29 +30,29 @@ const linkIn = (store, here, text) => linkChannels({ text }, store.labels(here))
 
 test('a title means the channel of the same space, even beside a public namesake', () => {
   const store = school();
-  assert.equal(linkIn(store, '#geral', '#dúvidas'), undefined);
+  assert.equal(linkIn(store, '#Área 1', '#dúvidas'), undefined);
   describe(store, 'faq', { titulo: 'dúvidas' });
   for (const text of ['#dúvidas', '#Dúvidas?', '#DUVIDAS']) assert.equal(linkIn(store, '#7B-c', text), '#7B-d');
-  for (const here of ['#geral', '@7A']) assert.equal(linkIn(store, here, '#Dúvidas'), '#faq');
+  for (const here of ['#Área 1', '@7A']) assert.equal(linkIn(store, here, '#Dúvidas'), '#faq');
 });
 
 test('every label that the composer suggests links to its channel', () => {
   const store = school();
   addSpace(store, '7C', { titulo_espaco: 'x'.repeat(64) });
   describe(store, 'faq', { titulo: 'dúvidas' });
-  for (const here of ['#geral', '#7A', '#7C-d', '@bia']) {
+  for (const here of ['#Área 1', '#7A', '#7C-d', '@Zé Sá Jr']) {
     const links = store.suggestedLabels('', here).map((label) => linkIn(store, here, `#${label} ok`));
-    assert.deepEqual(links, store.namedChannels().map((channel) => `#${channel}`));
+    assert.deepEqual(links, store.namedChannels().map((channel) => `#${encodeURIComponent(channel)}`));
   }
 });
 
 test('a channel is shown with its space, also offline, until it is moved out', () => {
-  const [store, offline] = [school(), new Store('ana', newStorage())];
+  const [store, offline] = [school(), new Store('Zé Sá', newStorage())];
   offline.restore(structuredClone(store.snapshot([])));
   describe(store, '7B-d', { privado: true, titulo: 'Dúvidas' });
   assert.deepEqual([offline.shown('#7B-d'), store.shown('#7B-d')], ['#Dúvidas · Física', '#Dúvidas']);
-  const title = notificationTitle('bia', false, 'Dúvidas', 'Física');
-  assert.equal(title.replace(/[\u2068\u2069]/g, ''), 'bia · #Dúvidas · Física');
+  const title = notificationTitle('Zé Sá Jr', false, 'Dúvidas', 'Física');
+  assert.equal(title.replace(/[\u2068\u2069]/g, ''), 'Zé Sá Jr · #Dúvidas · Física');
 });
 
 test('archived spaces and channels are set apart, and displace no active ones', () => {
@@ -67,10 +67,10 @@ test('archived spaces and channels are set apart, and displace no active ones', 
 test('an archived channel keeps its unread mentions and announcements until they are read', () => {
   for (const [kind, expected] of [[{ anuncios: true }, [3, 1]], [{}, [1, 1]]]) {
     const store = newStore(3, { state: { mentions: [2], roots: [2] } });
-    describe(store, 'geral', { ...kind, arquivado: true });
+    describe(store, 'Área 1', { ...kind, arquivado: true });
     const { count, calls } = store.unread.totals();
     assert.deepEqual([count, calls], expected);
-    store.unread.see('#geral', 3);
+    store.unread.see('#Área 1', 3);
     assert.deepEqual(store.unread.totals(), { count: 0, calls: 0 });
   }
 });
@@ -93,7 +93,7 @@ test('a row counts announcements and mentions once, and opens announcements befo
   assert.deepEqual(row(), [0, '#7A']);
   rememberTab(store, '#7A-d');
   for (const [channel, seq, attention] of [['7A', 1, 2], ['7A', 2, 3], ['7A-c', 1, 0], ['7A-c', 2, 3]]) {
-    store.apply({ event: 'post', post: { channel, seq, clock: seq, user: 'bia' }, attention });
+    store.apply({ event: 'post', post: { channel, seq, clock: seq, user: 'Zé Sá Jr' }, attention });
   }
   assert.deepEqual(row(), [3, '#7A']);
   store.unread.see('#7A', 2);
@@ -106,7 +106,7 @@ test('the badge counts announcements anywhere and reports, but no posts of an ar
   store.settings.denuncias = 1;
   describe(store, 'escola', { anuncios: true });
   for (const [channel, attention] of [['escola', 2], ['7A', 2], ['7A-c', 3]]) {
-    store.apply({ event: 'post', post: { channel, seq: 1, clock: 1, user: 'bia' }, attention });
+    store.apply({ event: 'post', post: { channel, seq: 1, clock: 1, user: 'Zé Sá Jr' }, attention });
   }
   assert.equal(store.unread.badge().count, 4);
   for (const channel of ['7A', '7A-c']) store.archived.add(channel);
@@ -118,7 +118,7 @@ test('the badge counts only the mentions of an announcement channel that is set 
   describe(store, 'builds', { anuncios: true });
   store.levels.set('builds', 'mencoes');
   for (const [seq, attention] of [[1, 0], [2, 0], [3, 3]]) {
-    store.apply({ event: 'post', post: { channel: 'builds', seq, clock: seq, user: 'bia' }, attention });
+    store.apply({ event: 'post', post: { channel: 'builds', seq, clock: seq, user: 'Zé Sá Jr' }, attention });
   }
   assert.equal(store.unread.badge().count, 1);
 });

@@ -8,11 +8,11 @@ const { Posts, THREADS_PER_USER_MAX, findTeachersIn, hue, nextUnread, rows, shar
   'basics/limits',
 );
 
-const NAME = '#geral';
+const NAME = '#Área 1';
 
 function folded(items, readTo = null) {
   const posts = Object.assign(new Posts(), { items, staysInThread: ({ responde }) => Boolean(responde) });
-  return rows(posts, { me: 'ana', readTo, waiting: [] }).filter(({ kind }) => kind !== 'day')
+  return rows(posts, { me: 'Zé Sá', readTo, waiting: [] }).filter(({ kind }) => kind !== 'day')
     .map(({ key, thread }) => (thread ? [thread.replies.map(({ seq }) => seq), thread.through] : key));
 }
 
@@ -23,13 +23,13 @@ test('a run of replies has a line for each thread, and a line never reads the re
 });
 
 test('read and unread replies have separate lines, even if the first unread one follows an own', () => {
-  const items = [reply(2, 1), reply(3, 1, { user: 'ana' }), reply(4, 1)];
+  const items = [reply(2, 1), reply(3, 1, { user: 'Zé Sá' }), reply(4, 1)];
   assert.deepEqual(folded(items, 2), [[[2], 'post 2'], 'new', [[3, 4], 'post 4']]);
 });
 
 test('a line keeps its key when older replies join it', () => {
   const posts = Object.assign(new Posts(), { items: [reply(5, 1)], staysInThread: () => true });
-  const options = { me: 'ana', readTo: null, waiting: [] };
+  const options = { me: 'Zé Sá', readTo: null, waiting: [] };
   const before = rows(posts, options);
   posts.older({ messages: [reply(3, 1)], more: true });
   assert.equal(rows(posts, { ...options, before }).at(-1).key, before.at(-1).key);
@@ -42,10 +42,10 @@ test('a line omits deleted replies, and has those that name only their parent', 
 
 test('only on a team\'s board does a muted channel count mentions, and only those by name', () => {
   for (const [purpose, expected] of [['equipe', [2, 4]], ['escola', []]]) {
-    const settings = { finalidade: purpose, avisos: { geral: 'nada' } };
+    const settings = { finalidade: purpose, avisos: { 'Área 1': 'nada' } };
     const store = newStore(3, { settings, state: { mentions: [1, 2], roots: [1, 2], named: [2] } });
     findTeachersIn(store);
-    store.apply({ event: 'post', post: post(4, { mencoes: ['ana'] }), attention: 1 });
+    store.apply({ event: 'post', post: post(4, { mencoes: ['Zé Sá'] }), attention: 1 });
     store.apply({ event: 'post', post: post(5, { todos: true }), attention: 1 });
     assert.deepEqual([...store.unread.mentions(NAME).keys()], expected);
     assert.equal(store.unread.badge().count, expected.length);

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
+import { REFUSED, UNAVAILABLE, fakeBoard } from './board.js';
 import { CROWD, load, newStore, post, reply } from './page.js';
 
 const { ThreadList, ago, countReply, firstSummary, isUnconfirmed, promptFor } =
@@ -24,13 +25,13 @@ function mockBoard(t, answer) {
 
 async function openList(t, count, view = 'all') {
   const asked = mockBoard(t, (operation, { before = count + 1, limit }) => {
-    if (operation === 'settings') return { settings: { papel: { marta: 'dono', caio: 'membro' } } };
+    if (operation === 'settings') return { settings: { papel: { marta: 'dono', 'Caíque': 'membro' } } };
     const messages = Array.from({ length: Math.min(limit, before - 1) }, (_, index) => post(before - 1 - index));
     return { messages, threads: messages.map(() => ({ replies: 0, last: 0, answered: false })), more: messages.at(-1).seq > 1 };
   });
   const store = newStore(count);
-  store.threaded.add('geral');
-  const list = new ThreadList(store, 'geral', view, () => {});
+  store.threaded.add('Área 1');
+  const list = new ThreadList(store, 'Área 1', view, () => {});
   const after = async (...changes) => {
     asked.length = 0;
     for (const change of changes) list.follow(change);
@@ -46,7 +47,7 @@ async function openList(t, count, view = 'all') {
 test('a list of 10,000 threads opens with two requests, and new threads, replies and resolutions cause none', async (t) => {
   const { list, asked, after } = await openList(t, 10000);
   assert.equal(asked.length, 2);
-  const posts = [post(10001), reply(10002, 10001, { user: 'caio' }), reply(10002, 10001, { user: 'caio' }), reply(10003, 7), reply(10004, 10000, { user: 'marta' })];
+  const posts = [post(10001), reply(10002, 10001, { user: 'Caíque' }), reply(10002, 10001, { user: 'Caíque' }), reply(10003, 7), reply(10004, 10000, { user: 'marta' })];
   const edits = [post(10000, { resolved: true }), post(7, { resolved: true }), post(7), reply(10002, 10001)];
   assert.deepEqual(await after(...posts.map((each) => ({ event: 'post', post: each })), ...edits.map((each) => ({ event: 'edit', post: each }))), []);
   assert.deepEqual(list.threads.slice(0, 2), [
@@ -81,7 +82,7 @@ test('an own reply is no news, and leaves earlier replies unread', async (t) => 
   const { list, after } = await openList(t, 2);
   const { board } = list;
   await after(...[reply(3, 1, { user: board.user }), reply(4, 2), reply(5, 2, { user: board.user })].map((each) => ({ event: 'post', post: each })));
-  assert.deepEqual([1, 2].map((root) => board.unread.readTo('#geral', root)), [3, 0]);
+  assert.deepEqual([1, 2].map((root) => board.unread.readTo('#Área 1', root)), [3, 0]);
 });
 
 test('repeated reloads slow down only in a crowd, and only while their cause lasts', async (t) => {
@@ -125,15 +126,15 @@ test('a post whose event was sent while the channel had no threads gets its stat
     messages: threads.map(({ seq }) => post(seq, { user: 'marta' })), threads, more: false, moderators: ['marta'],
   }));
   const store = Object.assign(newStore(0), { hasLevel23: true });
-  store.threaded.add('geral');
-  const list = new ThreadList(store, 'geral', 'all', () => {});
+  store.threaded.add('Área 1');
+  const list = new ThreadList(store, 'Área 1', 'all', () => {});
   store.onChange((change) => list.follow(change));
   const announce = () => {
     threads.unshift({ seq: threads.length + 1, replies: 0, last: 0, answered: false, waiting_since: 0 });
     store.apply({ event: 'post', post: post(threads.length, { user: 'marta' }) });
   };
   const setThreaded = (fios) =>
-    store.apply({ event: 'channel', channel: 'geral', seq: threads.length, settings: { fios } });
+    store.apply({ event: 'channel', channel: 'Área 1', seq: threads.length, settings: { fios } });
   const waiting = async () => {
     await settled();
     t.mock.timers.tick(60000);
@@ -160,8 +161,67 @@ test('a list of one old thread follows only that thread', async (t) => {
   assert.deepEqual(list.threads.map((thread) => [thread.post.seq, thread.last]), [[7, 103]]);
 });
 
+const channelEvent = (more) =>
+  ({ event: 'channel', channel: 'Área 1', settings: { fios: true, papel: { marta: 'dono' } }, ...more });
+
+test('a list is read again only if it may have missed something', async (t) => {
+  const { list, after } = await openList(t, 60);
+  for (const [changes, isRead] of [
+    [[{ event: 'loaded' }], false],
+    [[{ event: 'loading' }, { event: 'loaded' }], true],
+    [[{ event: 'stale', channel: 'Área 1 B' }, { event: 'loaded' }], false],
+    [[{ event: 'stale', channel: 'Área 1' }, { event: 'loaded' }], true],
+    [[{ event: 'reloaded', streams: ['Área 1 B'] }], false],
+    [[{ event: 'reloaded', streams: ['', 'Área 1'] }], true],
+    [[channelEvent()], false],
+    [[channelEvent({ importado_ate: 5 })], true],
+    [[channelEvent({ importado_ate: 5 })], false],
+    [[channelEvent({ settings: { papel: { eva: 'dono' } } })], true],
+    [[channelEvent({ settings: { papel: { eva: 'dono' } }, channel: 'Área 1 B' })], false],
+    [[{ event: 'post', post: post(61, { responde: 3 }) }], true],
+    [[{ event: 'post', post: post(61, { responde: 3, channel: 'Área 1 B' }) }], false],
+    [[{ event: 'post', post: reply(62, 61) }], true], // its root was deleted
+    [[{ event: 'edit', post: reply(61, 3, { deleted: true }) }], false],
+    [[{ event: 'edit', post: post(61, { responde: 3, deleted: true }) }], true],
+    [[{ event: 'edit', post: post(60, { deleted: true, channel: 'Área 1 B' }) }], false],
+  ]) assert.equal((await after(...changes)).includes('threads'), isRead, JSON.stringify(changes));
+  assert.equal(list.threads.length, 50);
+});
+
+test('a list loses expired threads, and deleted ones unless they have replies', async (t) => {
+  const { list, after } = await openList(t, 60);
+  const listed = () => [list.threads.map((thread) => thread.post.seq), list.hasOlder];
+  await after(channelEvent({ apagado_ate: 10 }));
+  assert.equal(list.hasOlder, true);
+  await after(channelEvent({ apagado_ate: 57 }), { event: 'post', post: reply(61, 59) },
+    ...[59, 60].map((seq) => ({ event: 'edit', post: post(seq, { deleted: true }) })));
+  assert.deepEqual([listed(), list.threadAt(60).post.deleted], [[[59, 58], false], true]);
+});
+
+test('a list retries until it is closed, ignores a refusal, and shows its copy while offline', async (t) => {
+  const page = { messages: [post(2), post(1)], threads: [{ replies: 3, last: 9 }, {}], moderators: [] };
+  const [board, store] = [fakeBoard(t, { threads: page }), newStore(9)];
+  const open = (view = 'all') => new ThreadList(store, 'Área 1', view, () => {});
+  open();
+  await board.pass();
+  board.answers.threads = { ...page, messages: [] };
+  open('open');
+  await board.pass();
+  board.answers.threads = REFUSED;
+  const refused = open();
+  await board.pass(10, 10);
+  board.answers.threads = UNAVAILABLE;
+  const list = open();
+  await board.pass(2, 2);
+  list.close();
+  await board.pass(30, 3);
+  assert.deepEqual([board.take().length, refused.isLoaded, list.isLoaded, list.threads], [5, false, false, []]);
+  store.isOffline = true;
+  assert.deepEqual(list.threads.map((thread) => [thread.post.seq, thread.replies]), [[2, 3], [1, 0]]);
+});
+
 test('the state decides what the asker is told, and whether the staff have something to confirm', () => {
-  const [staff, classmate] = ['marta', 'caio'].map((user) => reply(2, 1, { user }));
+  const [staff, classmate] = ['marta', 'Caíque'].map((user) => reply(2, 1, { user }));
   for (const [fields, summary, answer, ...expected] of [
     [{}, { answered: true }, staff, 'didItAnswer', false],
     [{}, { answered: true, waiting_since: 1 }, staff, 'isWaiting', false],
@@ -179,7 +239,7 @@ test('the state decides what the asker is told, and whether the staff have somet
 
 test('the page counts replies as the board does, whoever is staff today', () => {
   const store = Object.assign(newStore(0), { hasLevel23: true });
-  const wroteAsStaff = (each) => store.wroteAsStaff(each, ['bia', 'eva']);
+  const wroteAsStaff = (each) => store.wroteAsStaff(each, ['Zé Sá Jr', 'eva']);
   const cases = JSON.parse(readFileSync(new URL('../../support/question_cases.json', import.meta.url)));
   for (const { posts, ...expected } of cases) {
     const [question, ...replies] = posts.map((author, index) =>
@@ -191,6 +251,9 @@ test('the page counts replies as the board does, whoever is staff today', () => 
 });
 
 test('an age is rounded down to its largest unit, and is never negative', () => {
-  const numbers = [-90, 59, 3599, 7300, 3 * 86400].map((age) => ago(0, age).replace(/\D/g, ''));
-  assert.deepEqual(numbers, ['', '', '59', '2', '3']);
+  const ages = [-90, 59, 60, 3599, 3600, 7300, 86400, 30 * 86400 - 1];
+  assert.deepEqual(ages.map((age) => ago(5, 5 + age).replace(/\D/g, '')), ['', '', '1', '59', '1', '2', '1', '29']);
+  assert.equal(new Set([60, 3600, 86400].map((age) => ago(0, age))).size, 3);
+  const time = Date.UTC(2026, 5, 15) / 1000;
+  assert.match(ago(time, time + 30 * 86400), /26/);
 });

@@ -8,8 +8,8 @@ const { LIST, Loader, THREADS_PER_USER_MAX, savePositions } = await load(
   'basics/limits', 'model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests',
 );
 
-const NAME = '#geral';
-const FOR_ANA = { attention: 3 };
+const NAME = '#Área 1';
+const FOR_USER = { attention: 3 };
 const UNDECIDED = { attention: undefined };
 
 /** Moves a post's `attention` to its event. */
@@ -19,7 +19,7 @@ function eventOf(fields, event = 'post') {
 }
 const counts = ({ unread }) => [unread.count(NAME), unread.calls(NAME)];
 
-/** Has ten posts in #geral, of which ana has read three. */
+/** Has ten posts in #Área 1, of which Zé Sá has read three. */
 class Board {
   position = { generation: 0, read: 3 };
   /** 'up', 'down', or 'unanswered': the write arrives, but its page is gone. */
@@ -82,21 +82,21 @@ test('what was read or marked as unread without a connection is saved at the nex
 test('starting positions are never saved, but a new private conversation is', () => {
   const { unread } = newStore(10, { state: { read: 10 } });
   unread.see(NAME, 10);
-  unread.see('@caio', 0);
-  assert.deepEqual(unread.positions.unsaved().map(({ key }) => key), ['@caio']);
+  unread.see('@Caíque', 0);
+  assert.deepEqual(unread.positions.unsaved().map(({ key }) => key), ['@Caíque']);
 });
 
 test('the positions that a page of format 18 stored are saved if the board lacks them', () => {
   const storage = newStorage({
-    'read/ana': { '#geral': 7, '#vazio': 0, '@bia': 2, '@caio': 4 },
-    'saved-read/ana': { '#geral': 3, '@bia': 5, '@caio': 4 },
-    'lowered-read/ana': ['@bia'],
-    'threads-read/ana': [['geral 8', 9]],
+    'read/Zé Sá': { '#Área 1': 7, '#vazio': 0, '@Zé Sá Jr': 2, '@Caíque': 4 },
+    'saved-read/Zé Sá': { '#Área 1': 3, '@Zé Sá Jr': 5, '@Caíque': 4 },
+    'lowered-read/Zé Sá': ['@Zé Sá Jr'],
+    'threads-read/Zé Sá': [['Área 1 8', 9]],
   });
   const unsaved = newStore(10, { storage })
     .unread.positions.unsaved()
     .map(({ key, generation, seq }) => [key, generation, seq]);
-  assert.deepEqual(unsaved, [['#geral', 0, 7], ['@bia', 1, 2], ['8#geral', 0, 9]]);
+  assert.deepEqual(unsaved, [['#Área 1', 0, 7], ['@Zé Sá Jr', 1, 2], ['8#Área 1', 0, 9]]);
 });
 
 test('two tabs keep what the other has read', () => {
@@ -133,34 +133,34 @@ function watch(t, settings, answer = {}) {
 }
 
 const CONVERSATION = [
-  post(1, { user: 'ana' }),
+  post(1, { user: 'Zé Sá' }),
   post(2),
-  post(3, FOR_ANA),
-  reply(4, 1, FOR_ANA),
+  post(3, FOR_USER),
+  reply(4, 1, FOR_USER),
   reply(5, 2),
-  post(6, FOR_ANA),
-  post(7, { mencoes: ['ana'], todos: true }),
+  post(6, FOR_USER),
+  post(7, { mencoes: ['Zé Sá'], todos: true }),
 ];
 
 test('only the flags decide which live posts notify, once and without a request', async (t) => {
-  const { notified, requestsAfter } = watch(t, { avisos: { geral: 'tudo' } });
+  const { notified, requestsAfter } = watch(t, { avisos: { 'Área 1': 'tudo' } });
   const requests = await requestsAfter('post', [...CONVERSATION, ...CONVERSATION]);
   assert.deepEqual([requests, notified], [0, [3, 4, 6]]);
 });
 
 test('a private message from a server without flags notifies once, after a request', async (t) => {
-  const conversations = [{ name: 'bia', private: true, read: 0, ranges: [1, 1] }];
+  const conversations = [{ name: 'Zé Sá Jr', private: true, read: 0, ranges: [1, 1] }];
   const { loader, notified, requestsAfter } = watch(t, {}, { conversations });
   assert.equal(await requestsAfter('post', [{ ...message(1), ...UNDECIDED }]), 1);
   await loader.recount();
-  assert.deepEqual(notified, ['@bia']);
+  assert.deepEqual(notified, ['@Zé Sá Jr']);
 });
 
 test('a reply that was flagged just before its thread was unfollowed is counted again', async (t) => {
-  const conversations = [{ name: 'geral', read: 0, ranges: [1, 2] }];
-  const { store, requestsAfter } = watch(t, { seguindo: { 'geral 1': 0 } }, { conversations });
-  await requestsAfter('post', [post(1), reply(2, 1, FOR_ANA)]);
-  store.apply({ event: 'thread', channel: 'geral', seq: 1, following: 0, read: null });
+  const conversations = [{ name: 'Área 1', read: 0, ranges: [1, 2] }];
+  const { store, requestsAfter } = watch(t, { seguindo: { 'Área 1 1': 0 } }, { conversations });
+  await requestsAfter('post', [post(1), reply(2, 1, FOR_USER)]);
+  store.apply({ event: 'thread', channel: 'Área 1', seq: 1, following: 0, read: null });
   assert.deepEqual([await requestsAfter('post', []), counts(store)], [1, [2, 0]]);
 });
 
@@ -168,7 +168,7 @@ test('edits and deletions change the count, and notify nobody', async (t) => {
   const { store, notified, requestsAfter } = watch(t);
   await requestsAfter('post', CONVERSATION);
   for (const [edited, expected] of [
-    [post(2, FOR_ANA), [6, 4]],
+    [post(2, FOR_USER), [6, 4]],
     [post(3), [6, 3]],
     [reply(4, 1, { deleted: true }), [5, 2]],
   ]) {
@@ -182,7 +182,7 @@ test('a hundred posts from a server without flags share one request', async (t) 
   const { store, notified, requestsAfter } = watch(
     t,
     {},
-    { conversations: [{ name: 'geral', read: 0, ranges: [1, 200], mentions: [150] }] },
+    { conversations: [{ name: 'Área 1', read: 0, ranges: [1, 200], mentions: [150] }] },
   );
   assert.equal(
     await requestsAfter(
@@ -195,7 +195,7 @@ test('a hundred posts from a server without flags share one request', async (t) 
 });
 
 test('watching a thread while others are active causes no request', async (t) => {
-  const { store, requestsAfter } = watch(t, { fios: ['geral'] });
+  const { store, requestsAfter } = watch(t, { fios: ['Área 1'] });
   await requestsAfter('post', [post(1), post(2), post(3)]);
   for (let seq = 4; seq < 10; seq += 2) {
     await requestsAfter('post', [reply(seq, 2), reply(seq + 1, 3)]);
@@ -206,12 +206,12 @@ test('watching a thread while others are active causes no request', async (t) =>
 
 test('reading a thread past posts of unknown threads causes one request, even during the load', async (t) => {
   const { store, loader, requestsAfter } = watch(
-    t, { fios: ['geral'] }, { conversations: [{ name: 'geral', read: 0, ranges: [3, 3] }] },
+    t, { fios: ['Área 1'] }, { conversations: [{ name: 'Área 1', read: 0, ranges: [3, 3] }] },
   );
   await loader.recount();
-  store.channels.set('geral', 4);
+  store.channels.set('Área 1', 4);
   store.ready = false;
-  store.unread.positions.advance('2#geral', 4); // in another tab
+  store.unread.positions.advance('2#Área 1', 4); // in another tab
   store.ready = true;
   assert.equal(await requestsAfter('post', [reply(5, 2)]), 2);
   store.unread.see(NAME, 5, 2);
@@ -219,10 +219,10 @@ test('reading a thread past posts of unknown threads causes one request, even du
 });
 
 test('a reply in the open thread causes no request, although the channel has unread posts', async (t) => {
-  const conversations = [{ name: 'geral', read: 2, ranges: [3, 9] }];
+  const conversations = [{ name: 'Área 1', read: 2, ranges: [3, 9] }];
   const { store, loader, requestsAfter } = watch(t, {}, { conversations });
   await loader.recount();
-  store.channels.set('geral', 9);
+  store.channels.set('Área 1', 9);
   const before = await requestsAfter('post', [reply(10, 1)]);
   store.unread.see(NAME, 10, 1, [post(1), reply(2, 1), reply(10, 1)]);
   assert.deepEqual([await requestsAfter('post', []), counts(store)], [before, [7, 0]]);
@@ -238,7 +238,7 @@ test('a crowd spreads the recount after a shared gap, but a page that was away r
     for (let second = 0; second < seconds; second += 1) await settled(t.mock.timers.tick(1000));
     return fetch.mock.callCount();
   };
-  const stale = { event: 'stale', channel: 'geral', seq: 200 };
+  const stale = { event: 'stale', channel: 'Área 1', seq: 200 };
   store.applyAll([CROWD, stale], true);
   assert.equal(await requestsIn(2), 1);
   store.apply(stale);
@@ -249,23 +249,23 @@ test('a private message whose event was lost notifies once', async (t) => {
   const { loader, notified, requestsAfter } = watch(
     t,
     {},
-    { conversations: [{ name: 'bia', private: true, read: 0, ranges: [1, 1] }] },
+    { conversations: [{ name: 'Zé Sá Jr', private: true, read: 0, ranges: [1, 1] }] },
   );
   for (const step of [loader.recount, () => requestsAfter('post', [{ ...message(1), attention: 2 }]), loader.recount]) {
     await step();
   }
-  assert.deepEqual(notified, ['@bia']);
+  assert.deepEqual(notified, ['@Zé Sá Jr']);
 });
 
 test('a server of level 18 gives an estimate', async (t) => {
   const { store, loader } = watch(t, {}, {
-    'api/unread': { channels: [{ channel: 'geral', mentions: [5] }] },
-    'api/unread?private=true': { channels: [{ channel: 'bia', mentions: [1, 3] }] },
-    settings: { lido: { geral: 3 } }, channels: ['geral'], seqs: [9],
+    'api/unread': { channels: [{ channel: 'Área 1', mentions: [5] }] },
+    'api/unread?private=true': { channels: [{ channel: 'Zé Sá Jr', mentions: [1, 3] }] },
+    settings: { lido: { 'Área 1': 3 } }, channels: ['Área 1'], seqs: [9],
   });
   await loader.recount();
   assert.deepEqual(
-    [counts(store), store.unread.count('@bia'), store.unread.hasGenerations],
+    [counts(store), store.unread.count('@Zé Sá Jr'), store.unread.hasGenerations],
     [[6, 1], 2, false],
   );
 });
@@ -276,44 +276,44 @@ test('an answer of the board does not undo what happened while it was on its way
     store.unread.see(NAME, 1);
     store.applyAll([
       { event: 'edit', post: post(3, { deleted: true }) },
-      eventOf(post(4, FOR_ANA)),
+      eventOf(post(4, FOR_USER)),
     ]);
-    return { conversations: [{ name: 'geral', read: 0, ranges: [1, 3], mentions: [1, 2, 3] }] };
+    return { conversations: [{ name: 'Área 1', read: 0, ranges: [1, 3], mentions: [1, 2, 3] }] };
   });
   assert.deepEqual([...store.unread.mentions(NAME).keys()], [2, 4]);
 });
 
 for (const [where, mark] of Object.entries({
   here: (store) => store.unread.markUnread(NAME, 1),
-  elsewhere: (store) => store.apply({ event: 'read', conversation: 'geral', generation: 1, seq: 0 }),
+  elsewhere: (store) => store.apply({ event: 'read', conversation: 'Área 1', generation: 1, seq: 0 }),
 })) {
   test(`a post that is marked as unread ${where} outlasts a count in which it was read`, async (t) => {
-    const marked = { name: 'geral', generation: 1, read: 0, ranges: [1, 3] };
+    const marked = { name: 'Área 1', generation: 1, read: 0, ranges: [1, 3] };
     const { store, requestsAfter } = watch(t, {}, { conversations: [marked] });
     await requestsAfter('post', [post(1), post(2), post(3)]);
     await store.count(async () => {
       mark(store);
-      return { conversations: [{ name: 'geral', read: 3 }] }; // this page has not heard of that reading
+      return { conversations: [{ name: 'Área 1', read: 3 }] }; // this page has not heard of that reading
     });
     assert.deepEqual([await requestsAfter('post', []), counts(store)], [1, [3, 0]]);
   });
 }
 
 test('reading on another device causes no request, but marking a post as unread there does', async (t) => {
-  const marked = { name: 'geral', generation: 1, read: 1, ranges: [2, 3] };
+  const marked = { name: 'Área 1', generation: 1, read: 1, ranges: [2, 3] };
   const { store, requestsAfter } = watch(t, {}, { conversations: [marked] });
   await requestsAfter('post', [post(1), post(2), reply(3, 2)]);
   // The other device has read the thread. Its mark will remove that position before an event tells of it.
-  await store.count(async () => ({ conversations: [{ name: 'geral', read: 0, ranges: [1, 1] }] }));
-  store.apply({ event: 'read', conversation: 'geral', generation: 0, seq: 1 });
+  await store.count(async () => ({ conversations: [{ name: 'Área 1', read: 0, ranges: [1, 1] }] }));
+  store.apply({ event: 'read', conversation: 'Área 1', generation: 0, seq: 1 });
   assert.deepEqual([await requestsAfter('post', []), counts(store)], [0, [0, 0]]);
-  store.apply({ event: 'read', conversation: 'geral', generation: 1, seq: 1 });
+  store.apply({ event: 'read', conversation: 'Área 1', generation: 1, seq: 1 });
   assert.deepEqual([await requestsAfter('post', []), counts(store)], [1, [2, 0]]);
 });
 
 test('the list marks first posts as read unless they are for the user, and a thread all its posts', () => {
-  const store = newStore(0, { settings: { fios: ['geral'], seguindo: { 'geral 1': 1 } } });
-  for (const each of [post(1), reply(2, 1, FOR_ANA), post(3, FOR_ANA), reply(4, 3)]) {
+  const store = newStore(0, { settings: { fios: ['Área 1'], seguindo: { 'Área 1 1': 1 } } });
+  for (const each of [post(1), reply(2, 1, FOR_USER), post(3, FOR_USER), reply(4, 3)]) {
     store.apply(eventOf(each));
   }
   assert.deepEqual(counts(store), [4, 2]);
@@ -322,7 +322,7 @@ test('the list marks first posts as read unless they are for the user, and a thr
   store.apply({ event: 'post', post: post(5) });
   assert.deepEqual(counts(store), [3, 2]);
   store.unread.see(NAME, 3, 3);
-  store.apply({ event: 'thread', channel: 'geral', seq: 1, following: 1, read: 2 }); // on another device
+  store.apply({ event: 'thread', channel: 'Área 1', seq: 1, following: 1, read: 2 }); // on another device
   assert.deepEqual(counts(store), [1, 0]);
   assert.deepEqual(store.unread.positions.unsaved().map(({ root, seq }) => [root, seq]), [[LIST, 4], [3, 3]]);
 });
@@ -330,7 +330,7 @@ test('the list marks first posts as read unless they are for the user, and a thr
 test('a question that is marked as unread lowers only the positions that cover it', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { mock } = t.mock.method(globalThis, 'fetch', async () => Response.json({ status: 'OK' }));
-  const settings = { fios: ['geral'], lido_fios: { 'geral 0': 5, 'geral 2': 4, 'geral 3': 5 } };
+  const settings = { fios: ['Área 1'], lido_fios: { 'Área 1 0': 5, 'Área 1 2': 4, 'Área 1 3': 5 } };
   const store = newStore(5, { settings });
   store.unread.markThreadUnread(NAME, post(2));
   await savePositions(store);
@@ -340,12 +340,12 @@ test('a question that is marked as unread lowers only the positions that cover i
     [[LIST, 1, false], [2, 1, false]],
   );
   assert.ok(store.unread.has(post(2)));
-  store.apply({ event: 'thread', channel: 'geral', seq: 2, following: null, read: 4 }); // on another device
+  store.apply({ event: 'thread', channel: 'Área 1', seq: 2, following: null, read: 4 }); // on another device
   assert.ok(!store.unread.has(post(2)));
 });
 
 test('marking everything as read includes the replies that the list has left unread', () => {
-  const { unread } = newStore(2, { settings: { fios: ['geral'], lido_fios: { 'geral 0': 2 } } });
+  const { unread } = newStore(2, { settings: { fios: ['Área 1'], lido_fios: { 'Área 1 0': 2 } } });
   assert.equal(unread.readTo(NAME, 1), 0);
   unread.seeAll();
   assert.equal(unread.readTo(NAME, 1), 2);
@@ -359,4 +359,71 @@ test('a browser keeps a bounded number of positions, and what was read stays rea
   const { unread } = newStore(2000, { storage });
   assert.equal(unread.positions.all.size, THREADS_PER_USER_MAX + 1);
   assert.ok(roots.every((root) => unread.readTo(NAME, root) > root) && unread.has(post(2000)));
+});
+
+test("a batch's own flags replace the shared ones, and deleted, imported, own and blocked posts don't count", () => {
+  const store = newStore(0, { settings: { autores_bloqueados: ['Eva'] } });
+  const silent = [{ deleted: true }, { imported: true }, { user: 'Zé Sá' }, { user: 'Eva' }];
+  store.applyAll([
+    { event: 'attention', clocks: [2, 3], attention: 1 },
+    ...[1, 2, 3].map((seq) => eventOf(post(seq))),
+    ...silent.map((fields, index) => eventOf(post(4 + index, { ...fields, ...FOR_USER }))),
+  ]);
+  assert.deepEqual([counts(store), [...store.unread.mentions(NAME).keys()]], [[3, 2], [2, 3]]);
+});
+
+test('expiry, an import and a bulk deletion leave only the other posts unread', () => {
+  for (const [fields, expected] of [
+    [{}, [9, 2, 0]],
+    [{ apagado_ate: 3 }, [6, 1, 3]],
+    [{ importado_ate: 4, apagado_ate: 1 }, [5, 1, 4]],
+    [{ em_massa: [1, 1, 7, 8] }, [6, 1, 1]],
+    [{ em_massa: [1, 9] }, [0, 0, 9]],
+  ]) {
+    const store = newStore(9, { state: { mentions: [2, 8], roots: [2, 8] } });
+    store.apply({ event: 'channel', channel: 'Área 1', settings: {}, ...fields });
+    assert.deepEqual([...counts(store), store.unread.beforeFirst(NAME)], expected);
+  }
+});
+
+test('a marked thread counts once, and only a change of following needs a recount', () => {
+  const store = newStore(5, { state: { read: 4 } });
+  let recounts = 0;
+  store.onChange(({ event }) => (recounts += event === 'recount'));
+  for (const [fields, ...expected] of [
+    [{ seq: 1, marked: true }, 2, undefined, 0],
+    [{ seq: 5, marked: true }, 2, undefined, 0],
+    [{ seq: 1, following: 3 }, 1, 3, 0],
+    [{ seq: 1, following: 3 }, 1, 3, 0],
+    [{ seq: 1, following: 0 }, 1, 0, 1],
+    [{ seq: 1 }, 1, undefined, 2],
+    [{ seq: 1, following: 0 }, 1, 0, 3],
+  ]) {
+    store.apply({ event: 'thread', channel: 'Área 1', following: null, read: null, ...fields });
+    assert.deepEqual([store.unread.count(NAME), store.unread.followsAfter('Área 1', 1), recounts], expected);
+  }
+});
+
+test("marking a post as unread removes the later positions in its channel's threads, in every tab", () => {
+  const storage = newStorage();
+  const [first, second] = [newStore(9, { storage }).unread, newStore(9, { storage }).unread];
+  first.see(NAME, 4, 1);
+  first.see(NAME, 8, 2);
+  first.see('#Área 1 B', 8, 2);
+  second.positions.reload();
+  first.markUnread(NAME, 5);
+  second.positions.reload();
+  for (const unread of [first, second]) {
+    assert.deepEqual([unread.readTo(NAME, 2), unread.readTo('#Área 1 B', 2)], [0, 8]);
+  }
+});
+
+test('private messages count until another device reads them, or their conversation is muted', () => {
+  const store = newStore(0);
+  store.applyAll([eventOf(message(1)), eventOf(message(2)), eventOf(message(3, 'Caíque'))]);
+  store.apply({ event: 'read', conversation: 'Zé Sá Jr', seq: 1 });
+  assert.deepEqual(store.unread.totals(), { calls: 2, count: 2 });
+  store.setSettings({ canais: {}, conversa_silenciada: { 'Caíque': true } });
+  assert.deepEqual(store.unread.badge(), { count: 1, hasUnread: true, hasProminent: true });
+  assert.equal(store.unread.has({ ...message(2, 'Zé Sá'), dst: 'Zé Sá Jr' }), false);
 });
