@@ -19,3 +19,9 @@ class FairQueueTests(SynchronousTestCase):
         self.assertEqual(self.queue.pop(), "ax3")
         self.assertEqual(self.queue.remove(lambda item: item.endswith("1")), ["ax1", "ay1", "bx1"])
         self.assertEqual(self.drain(), ["ax2", "bx2"])
+
+    def test_removal_from_one_lane_spares_the_others_and_an_emptied_lane_gets_no_turn(self):
+        self.assertEqual(self.queue.remove(lambda item: "x" in item, "b"), ["bx1", "bx2"])
+        self.assertEqual((self.queue.longest_lane, len(self.queue.lane("b"))), (4, 0))
+        self.assertEqual([self.queue.pop() for _ in range(3)], ["ax3", "ax2", "ay1"])
+        self.assertEqual((self.drain(), self.queue.longest_lane), (["ax1"], 0))

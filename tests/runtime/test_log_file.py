@@ -27,6 +27,16 @@ class ExplicitLogTests(SynchronousTestCase):
             self.file.rotate()
         self.assertEqual(self.last_words(), [[], *([word, word] for word in "fedcba")])
 
+    def test_bounded_log_rotates_once_it_is_exactly_full_and_drops_its_oldest_file(self):
+        bounded = log_file.LogFile(self.path, is_bounded=True)
+        self.addCleanup(bounded.close)
+        log = Logger(observer=bounded).info
+        log("a")
+        self.patch(log_file, "FILE_BYTES_MAX", 2 * self.path.stat().st_size)
+        for word in "bcdefghijklm":
+            log(word)
+        self.assertEqual([*map("".join, self.last_words())], ["m", "kl", "ij", "gh", "ef"])
+
     def test_file_that_nobody_rotates_has_a_limit(self):
         self.log("a")
         os.truncate(self.path, log_file.UNBOUNDED_FILE_BYTES_MAX)

@@ -3,10 +3,13 @@
 import io
 import locale
 import os
+import sys
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.runtime import text_input
+from bulletin.runtime.errors import UsageError
 
 WORDS = "olá\n👩‍💻 são\n"
 
@@ -76,3 +79,23 @@ class TextTests(SynchronousTestCase):
                 os.write(writing, line)
                 self.assertEqual(next(lines), line.decode().strip())
             lines.close()
+
+
+class StandardInputTests(SynchronousTestCase):
+    def read(self, data):
+        self.patch(sys, "stdin", None if data is None else io.TextIOWrapper(io.BytesIO(data)))
+        return text_input.text_from_argument("-")
+
+    def test_longest_message_fits_in_its_longest_encoding(self):
+        data = ("\r\n" * (MESSAGE_BYTES_MAX + 1)).encode("utf-16")
+        self.assertEqual(self.read(data), "\n" * MESSAGE_BYTES_MAX)
+
+    def test_longer_input_is_refused_and_never_cut(self):
+        for data in b"x" * (MESSAGE_BYTES_MAX + 1) + b"\n", b"\b" * text_input.STDIN_BYTES_MAX + b"unread":
+            error = self.assertRaises(UsageError, self.read, data)
+            self.assertEqual(error.values, {"most": MESSAGE_BYTES_MAX // KIB})
+
+    def test_closed_or_undecodable_input_is_refused(self):
+        self.assertRaises(UsageError, self.read, None)
+        error = self.assertRaises(UsageError, self.read, "x".encode("utf-16")[:-1])
+        self.assertIn("UTF-16", error.values["encoding"])

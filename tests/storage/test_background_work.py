@@ -7,6 +7,7 @@ import apsw
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.failures import CommandFailure
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.reading.selections import ThreadRoots
@@ -22,6 +23,7 @@ from bulletin.storage.indexes.search_index import IndexUnusable, SearchIndex
 from bulletin.storage.sql import bulk_insert, snapshots
 from tests.storage.harness import SimulatedHarness
 from tests.storage.system_calls import failing
+from tests.support.simulated_disk.power_loss import nothing
 
 
 def raising(error):
@@ -209,6 +211,18 @@ class FailureTests(StoreTestCase):
             row = FailureRecords(self.disk.directory, self.disk.files).row()
             self.assertEqual(row and row.key, 77 if isinstance(error, RowUnreadable) else None)
         self.assertIn(b"the cause", self.content("damage"))
+
+    def test_recorded_failure_and_the_tables_before_it_survive_a_power_loss(self):
+        failure = CommandFailure(193, "publish", "KeyError", servers=[])
+        self.disk.store.record_failure(failure, [])
+        self.disk.advance(0)
+        self.disk.disk.cut_power(nothing)
+        opened = self.disk.start()
+        self.assertEqual((opened.failure, opened.board.last_seq("geral")), (failure, 1))
+        self.disk.store.clear_failure()
+        self.disk.advance(0)
+        self.disk.disk.cut_power(nothing)
+        self.assertIsNone(self.disk.start().failure)
 
     def test_too_many_open_files_fail_only_the_blob_operation(self):
         result = self.disk.call(self.disk.store.blobs.run, failing(errno.EMFILE))

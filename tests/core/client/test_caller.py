@@ -67,6 +67,47 @@ class MixedVersionTests(SynchronousTestCase):
             harness.answer(Refusal(Code.UNKNOWN_OPERATION))
         self.assertEqual([each.reason for each in harness.outcomes], [None, Reason.UPGRADE_PENDING])
 
+    def test_only_refusals_that_an_old_server_explains_are_blamed_on_the_upgrade(self):
+        harness = Harness()
+        self.patch(Login, "operation", attrs.evolve(Login.operation, first_level=NEWEST_LEVEL))
+        for field, reason, reported in (
+            ("ajuste", Reason.UNKNOWN_VALUE, Reason.UPGRADE_PENDING),
+            ("ajuste", Reason.EMPTY, Reason.EMPTY),
+            ("user", Reason.UNKNOWN_VALUE, Reason.UNKNOWN_VALUE),
+            ("user", Reason.EMPTY, Reason.EMPTY),
+        ):
+            harness.call()
+            harness.answer(Refusal(Code.INVALID_FIELD, field=field, reason=reason))
+            self.assertIs(harness.outcomes[-1].reason, reported)
+
+
+class TransportTests(SynchronousTestCase):
+    def test_request_that_waits_for_a_removed_broker_is_resent_at_the_next_tick(self):
+        harness = Harness(brokers=2)
+        harness.call()
+        for brokers, attempts in ((0, 1), [0]), ((1, 0), [0]), ((2, 1), [0, 2]):
+            harness.caller.use_brokers(brokers)
+            harness.advance(0.05)
+            self.assertEqual((harness.brokers, harness.caller.resent), (attempts, len(attempts) - 1))
+
+    def test_only_unanswered_requests_of_a_reconnected_broker_are_sent_again(self):
+        harness = Harness()
+        harness.call()
+        harness.answer(Refusal(Code.OVERLOADED))
+        harness.call()
+        for broker in (1, 0):
+            harness.caller.resend_to(broker)
+        self.assertEqual(harness.sent[2:], harness.sent[1:2])
+
+    def test_undeliverable_request_is_in_doubt_only_if_an_attempt_may_have_arrived(self):
+        harness = Harness()
+        for id_ in ("0a:1", "0a:2"):
+            harness.call(id_=id_)
+        harness.caller.note_doubt("0a:2")
+        for id_ in ("0a:1", "0a:2", "0a:1"):
+            harness.caller.refuse(id_, Refusal(Code.FORBIDDEN))
+        self.assertEqual([outcome.definite for outcome in harness.outcomes], [True, False])
+
 
 class RequestIdTests(SynchronousTestCase):
     def test_request_can_be_resent_with_the_same_id(self):

@@ -16,7 +16,7 @@ from bulletin.simulation.disk import SimulatedFiles
 ANA, BIA, CAIO, *MORE = (bytes([number]) * 16 for number in range(1, 8))
 
 
-class NodeTests(SynchronousTestCase):
+class NodeTestCase(SynchronousTestCase):
     def start_cluster(self, *members: bytes, seed: int = 1) -> None:
         """Create a new cluster whose first member has the highest rank."""
         self.time = 0.0
@@ -63,6 +63,8 @@ class NodeTests(SynchronousTestCase):
                 node.tick()
             self.deliver()
 
+
+class NodeTests(NodeTestCase):
     def test_new_cluster_elects_a_leader_within_half_a_second(self) -> None:
         for seed in range(50):
             self.start_cluster(ANA, BIA, CAIO, *MORE, seed=seed)

@@ -29,6 +29,7 @@ from bulletin.storage.sql.snapshots import STAGED_FILE
 from tests.storage.board_with_files import BoardWithFiles, contents_of
 from tests.storage.recovery.test_backup import ignore_progress
 from tests.storage.recovery.test_backup_history import candidates
+from tests.storage.system_calls import open_files, record_syncs
 
 
 def first_blob(directory, name):
@@ -46,7 +47,7 @@ class IncrementalBackupTests(SynchronousTestCase):
     def setUp(self):
         self.patch(os, "fsync", lambda _: None)
         self.board = BoardWithFiles.new(self, "a.pdf")
-        self.target = Path(self.mktemp()).absolute()
+        self.target = Path(self.mktemp()).resolve()
         self.first = self.back_up().file
 
     def back_up(self, keep=None, target=None, board=None):
@@ -86,6 +87,26 @@ class IncrementalBackupTests(SynchronousTestCase):
         self.assertEqual((self.back_up(keep=2).dropped, len(self.blobs())), ([self.first], 2))
         self.assert_restores(second.file, "b.pdf")
 
+    def test_blobs_are_durable_before_their_backup_and_removed_only_once_theirs_is_durably_gone(self):
+        self.replace_file()
+        events, unlink = record_syncs(self), os.unlink
+        self.patch(
+            os, "unlink", lambda path, **options: (unlink(path, **options), events.append(f"removed {path}"))
+        )
+        file = self.back_up(keep=1).file
+        expected = (
+            self.target,
+            first_blob(self.target, "b.pdf").parent,
+            file.with_suffix(".backup.part"),
+            self.target,
+            f"removed {self.first}",
+            self.target,
+            f"removed {first_blob(self.target, 'a.pdf')}",
+        )
+        remaining = iter(events)
+        self.assertEqual([event for event in expected if event not in remaining], [])
+        self.assertEqual((self.target.stat().st_mode & 0o777, open_files(self.target)), (0o700, []))
+
     def test_keep_spares_renamed_backups_and_those_of_other_boards(self):
         renamed = self.first.rename(self.target / "before the upgrade")
         other = BoardWithFiles.restored(self, renamed)
@@ -100,7 +121,7 @@ class IncrementalBackupTests(SynchronousTestCase):
     def test_nothing_is_deleted_while_a_backup_is_unreadable_or_a_restore_runs(self):
         self.replace_file()
         with prevent_removal(self.target):
-            self.assertIsNotNone(self.back_up(keep=1).cleanup_error)
+            self.assertEqual(self.back_up(keep=1).cleanup_error.values, {"directory": self.target})
         self.first.write_bytes(self.first.read_bytes()[:5000])
         result = self.back_up(keep=1)
         self.assertEqual((result.cleanup_error.values["file"], result.dropped), (self.first, ()))
@@ -295,9 +316,13 @@ class IncrementalBackupTests(SynchronousTestCase):
         self.assertEqual(candidates(self.target), [fork, newest])
 
     def test_directory_with_other_contents_or_a_running_backup_is_refused(self):
-        self.assertRaises(UserError, self.back_up, keep=1, target=self.board.directory)
         self.addCleanup(os.close, lock_file(self.target / MARKER_FILE))
-        self.assertRaises(UserError, self.back_up)
+        for key, target in (
+            ("directory", self.board.directory),
+            ("file", self.first),
+            ("directory", self.target),
+        ):
+            self.assertEqual(self.assertRaises(UserError, self.back_up, 1, target).values, {key: target})
         self.assertEqual(list_backups(self.target), [self.first])
 
 

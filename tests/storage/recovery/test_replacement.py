@@ -70,6 +70,22 @@ class ReplacementTests(SynchronousTestCase):
         self.assertEqual(self.servers(), {"server 1": "new", "server 1.old": "old"})
         self.assertEqual([path.name for path in self.place.iterdir()], [DATABASE_FILE])
 
+    def test_on_a_mount_point_each_step_is_durable_before_the_database_moves(self):
+        def build(draft):
+            write_server(draft)
+            (draft / "files").mkdir()
+            return REPORT
+
+        rename, place = Path.rename, self.place
+        self.patch(os.path, "ismount", lambda path: path == place)
+        self.patch(Path, "rename", lambda path, to: self.events.append(to.name) or rename(path, to))
+        (place / "log.1").touch()
+        self.assertEqual(replace_board(self.data, place, build), ([place / "data.old"], REPORT))
+        moving_aside = ["log.1", DATABASE_FILE, place / "data.old", place]
+        moving_in = [place / "files", place, DATABASE_FILE, place, place]
+        self.assertEqual(self.events[2:], [".rescued", place, *moving_aside, *moving_in])
+        self.assertEqual(self.servers(), {"server 1": "new", "server 1/data.old": "old"})
+
     def test_any_running_part_of_the_board_prevents_a_replacement(self):
         nested, reference = (
             self.data / "machine" / "server 2",
