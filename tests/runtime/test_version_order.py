@@ -7,8 +7,8 @@ from bulletin.runtime.version_order import BuildVersion, are_different_builds, v
 
 class VersionTests(SynchronousTestCase):
     def test_invalid_version_sorts_first(self):
-        versions = ["unknown", "0", "1.9.0", "1.10.0.dev0", "1.10.0"]
-        self.assertEqual(sorted(versions[::-1], key=version_order), versions)
+        versions = ["1.10.0", "1.10.0.dev0", "1.9.0", "0", "unknown"]
+        self.assertEqual(sorted(versions, key=version_order), versions[::-1])
 
     def test_builds_are_ordered_or_told_apart_only_if_their_versions_prove_it(self):
         for first, second, is_older, differ in (
