@@ -5,6 +5,8 @@
 
 Prints the time until "All roles are ready", the processor time of the start and of ``--seconds`` idle seconds, and the wake-ups and
 memory (PSS) of each process. If several commands are given, their runs are interleaved.
+
+For two minutes after the start's health checks, the web role still polls as if it were in use. ``--settle 125`` skips that time.
 """
 
 import argparse
@@ -62,7 +64,7 @@ def process_tree(pid):
     return found
 
 
-def measure(command, seconds):
+def measure(command, seconds, settle):
     """Start a board once, and return the seconds until it is ready and a row for each process."""
     with tempfile.TemporaryDirectory(prefix="bulletin-idle-") as folder:
         argv = (command, "start", "--data", f"{folder}/data", "--base-port", str(free_base_port()))
@@ -81,7 +83,7 @@ def measure(command, seconds):
             assert ready < START_TIMEOUT_SECONDS, f"not ready after {START_TIMEOUT_SECONDS} s"
             pids = process_tree(board.pid)
             start = {pid: processor_seconds(pid) for pid in pids}
-            time.sleep(3)  # skip the extra work right after startup
+            time.sleep(settle)  # skip the extra work right after startup
             before = {pid: activity(pid) for pid in pids}
             time.sleep(seconds)
             rows = []
@@ -106,11 +108,12 @@ def main():
     )
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=20)
+    parser.add_argument("--settle", type=float, default=3, help="seconds to wait before measuring")
     options = parser.parse_args()
     results = {command: [] for command in options.commands}
     for _ in range(options.rounds):
         for command, measured in results.items():
-            ready, rows = measure(Path(command).absolute(), options.seconds)
+            ready, rows = measure(Path(command).absolute(), options.seconds, options.settle)
             measured.append((ready, *(sum(column) for column in list(zip(*rows, strict=True))[1:])))
             print(f"\n{command}\n{'':12}  start, s  idle, %  wake-ups/s  PSS, MiB")
             for name, *values in rows:

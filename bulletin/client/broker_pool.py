@@ -79,6 +79,7 @@ class BrokerPool:
         configured brokers that belong to another board.
     :param switched: called with the values of `SWITCH_WARNING` when the client leaves the machines it knew.
     :param label: names the sockets in the metrics.
+    :param has_one_machine: whether no machine can join the board while this client runs.
     """
 
     def __init__(
@@ -91,8 +92,11 @@ class BrokerPool:
         proxies_changed: Callable[[tuple[str, ...], tuple[str, ...]], object],
         switched: Callable[[str, str], object],
         label: str = "broker",
+        *,
+        has_one_machine: bool = False,
     ) -> None:
         self._label = label
+        self._may_find_others = not has_one_machine or len(configured) > 1
         self._role = role
         self._caller = caller
         self._configured = range(len(configured))
@@ -175,10 +179,9 @@ class BrokerPool:
                 link.announced and link.announced.is_leaderless for link in self._links.values()
             )
             for number, link in self._links.items():
+                is_watched = self._may_find_others and number == self._caller.broker
                 # A broker that has just started may not know its board yet.
-                if link.announced is not None and (
-                    number == self._caller.broker or not link.announced.board or is_in_doubt
-                ):
+                if link.announced is not None and (is_watched or not link.announced.board or is_in_doubt):
                     self.send(number, MACHINES_REQUEST)
 
     def _connect(self, endpoint: str) -> int:

@@ -214,6 +214,7 @@ class BoardConnection:
                 self._use_proxies,
                 self._warn_of_switch,
                 self._label,
+                has_one_machine=self.has_one_machine,
             )
         self._timer = role.every(IDLE_TICK_SECONDS, self._tick)
 
@@ -230,7 +231,7 @@ class BoardConnection:
         :param label: names the sockets in the metrics.
         """
         self.clock = self.caller.clock = main.clock
-        self._label = label
+        self._label, self.has_one_machine = label, main.has_one_machine
         self.open()
 
     def close(self) -> None:

@@ -108,6 +108,9 @@ class _QuietSite(Site):
     def log(self, request: Any) -> None:
         """Suppress the access log."""
 
+    def doStart(self) -> None:  # noqa: N802 - Twisted's name
+        """Don't start the access log, whose timer would wake the process every second to format the date."""
+
 
 class _ConnectionLimiter(WrappingFactory):
     """While ``connections_max`` are open, closes the oldest idle connection for each new one, or else rejects that.

@@ -37,7 +37,7 @@ class BrokerPoolTests(SynchronousTestCase):
         self.state, self.clock = Path(self.mktemp()), Clock()
         self.start_client()
 
-    def start_client(self, *brokers):
+    def start_client(self, *brokers, has_one_machine=False):
         brokers = brokers or (NAMED,)
         self.sockets = Sockets()
         self.sockets.Dealer = LinkedSocket
@@ -48,6 +48,7 @@ class BrokerPoolTests(SynchronousTestCase):
         self.link = BoardConnection(
             role, ConnectionSettings(brokers, default_proxy_endpoints(brokers), 60.0, state=self.state)
         )
+        self.link.has_one_machine = has_one_machine
         self.link.open()
 
     def open_sockets(self):
@@ -115,6 +116,16 @@ class BrokerPoolTests(SynchronousTestCase):
         self.assertEqual([*self.open_sockets()], [NAMED])
         self.start_client()
         self.assertEqual([*self.open_sockets()], [NAMED])
+
+    def test_role_of_a_board_with_one_machine_asks_only_until_the_broker_knows_its_board(self):
+        self.start_client(has_one_machine=True)
+        self.connect(NAMED, MachineList())
+        socket = self.open_sockets()[NAMED]
+        self.asked_within(REFRESH_INTERVAL_SECONDS)
+        self.assertEqual(socket.take(), [(MACHINES_REQUEST,)])
+        socket.deliver(write_machines(MachineList("board")))
+        self.asked_within(3 * REFRESH_INTERVAL_SECONDS)
+        self.assertEqual(socket.take(), [])
 
     def test_invalid_lists_and_a_damaged_cache_are_ignored(self):
         for endpoint in ("ipc:///run/socket", "tcp://*:1", "tcp://a:65535", "nonsense"):

@@ -35,6 +35,9 @@ class MonitoringSiteTests(SynchronousTestCase):
         head, _, body = transport.value().partition(b"\r\n\r\n")
         return int(head.split()[1]), head.decode(), body.decode()
 
+    def test_site_without_clients_never_wakes_the_process(self):
+        self.assertEqual(self.clock.getDelayedCalls(), [])
+
     def test_healthz_returns_200(self):
         status, _, body = self.request("/healthz")
         self.assertEqual((status, body), (200, "Alive.\n"))
