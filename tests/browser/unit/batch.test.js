@@ -47,3 +47,48 @@ for (const [fault, text, status, wanted] of [
     await loaded;
   });
 }
+
+/** Starts a batch whose lines, and whose probes' responses, the test delivers. */
+async function startSlowBatch(t) {
+  const batch = { probes: [] };
+  const flush = () => new Promise(setImmediate);
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.method(globalThis, 'fetch', async (url, { signal }) => {
+    if (url !== 'api/batch') return new Promise((resolve) => batch.probes.push(resolve));
+    return new Response(new ReadableStream({
+      start(stream) {
+        batch.write = (text) => flush(stream.enqueue(new TextEncoder().encode(text)));
+        signal.onabort = () => stream.error(signal.reason);
+      },
+    }));
+  });
+  batch.wait = (ms) => flush(t.mock.timers.tick(ms));
+  batch.answerProbes = (status) => flush(batch.probes.forEach((resolve) => resolve(new Response(null, { status }))));
+  loadInBatch('ana', 'a', READS, async (cursor) => (batch.cursor = cursor));
+  fromBatch('history', {}).then((outcome) => (batch.history = outcome && outcome.answer.text));
+  await flush();
+  return batch;
+}
+
+for (const cursor of ['', 'a:1']) {
+  test(`a batch that stalls ${cursor ? 'after' : 'before'} its cursor is given up within 2 s`, async (t) => {
+    const batch = await startSlowBatch(t);
+    if (cursor) await batch.write(`{"cursor":"${cursor}"}\n`);
+    await batch.wait(1999);
+    await batch.answerProbes(200);
+    assert.deepEqual([batch.cursor, batch.history], [cursor, null]);
+  });
+}
+
+test('a batch is kept while other requests are as slow, or refused', async (t) => {
+  const batch = await startSlowBatch(t);
+  await batch.wait(3000);
+  await batch.write('{"cursor":"a:1"}\n');
+  await batch.answerProbes(200);
+  await batch.wait(3000);
+  await batch.answerProbes(503);
+  await batch.write(line('ajustes'));
+  await batch.wait(3000);
+  await batch.write(line('olá'));
+  assert.deepEqual([batch.cursor, batch.history, batch.probes.length], ['a:1', 'olá', 2]);
+});

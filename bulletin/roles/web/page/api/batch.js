@@ -3,7 +3,7 @@
 
 import { READS_MAX } from '../basics/limits.js';
 
-const CURSOR_TIMEOUT_MS = 6000; // even an overloaded board answers sooner
+const PROBE_AFTER_MS = 1500;
 const TIMEOUT_MS = 15_000;
 
 /** @typedef {import('./proxies.js').Outcome | null} Outcome */
@@ -52,6 +52,25 @@ async function* jsonLines(body) {
 }
 
 /**
+ * Aborts a silent batch if a later request overtakes it. A timeout would also punish a slow link or a busy board.
+ * @param {Read} read
+ * @param {AbortController} controller
+ * @returns {() => void} Call this when the batch makes progress.
+ */
+function abortIfOvertaken({ operation, fields }, controller) {
+  let isSilent = true;
+  const timer = setTimeout(async () => {
+    const query = new URLSearchParams(Object.entries(fields));
+    const probe = await fetch(`api/${operation}?${query}`, { redirect: 'manual' }).catch(() => null); // the batch may still succeed
+    if (isSilent && probe?.ok) controller.abort();
+  }, PROBE_AFTER_MS);
+  return () => {
+    isSilent = false;
+    clearTimeout(timer);
+  };
+}
+
+/**
  * @param {string} user
  * @param {string} board
  * @param {Entry[]} entries
@@ -59,22 +78,29 @@ async function* jsonLines(body) {
  */
 async function send(user, board, entries, begin) {
   const controller = new AbortController();
-  const timers = [CURSOR_TIMEOUT_MS, TIMEOUT_MS].map((delay) => setTimeout(() => controller.abort(), delay));
-  const { ok, body } = await fetch('api/batch', {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json', 'Bulletin-Names': 'wire', 'Bulletin-Board': board },
-    body: JSON.stringify({ user, reads: entries.map(({ read }) => read) }),
-    redirect: 'manual',
-    signal: controller.signal,
-  });
-  if (!ok || !body) return;
-  const waiting = [...entries];
-  for await (const line of jsonLines(body)) {
-    if (line?.cursor) {
-      clearTimeout(timers[0]);
-      begin(line.cursor);
-    } else if (!line?.reply) waiting.shift()?.settle(null);
-    else waiting.shift()?.settle({ kind: 'board', response: new Response(null, { status: line.status }), answer: line.reply });
+  setTimeout(() => controller.abort(), TIMEOUT_MS);
+  let stopWatching = abortIfOvertaken(entries[0].read, controller);
+  try {
+    const { ok, body } = await fetch('api/batch', {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json', 'Bulletin-Names': 'wire', 'Bulletin-Board': board },
+      body: JSON.stringify({ user, reads: entries.map(({ read }) => read) }),
+      redirect: 'manual',
+      signal: controller.signal,
+    });
+    if (!ok || !body) return;
+    const waiting = [...entries];
+    for await (const line of jsonLines(body)) {
+      stopWatching();
+      if (line?.cursor) {
+        // Only until the first reply: the other reads may simply take longer than the probe.
+        stopWatching = abortIfOvertaken(entries[0].read, controller);
+        begin(line.cursor);
+      } else if (!line?.reply) waiting.shift()?.settle(null);
+      else waiting.shift()?.settle({ kind: 'board', response: new Response(null, { status: line.status }), answer: line.reply });
+    }
+  } finally {
+    stopWatching();
   }
 }
 
