@@ -14,7 +14,6 @@ from twisted.internet.defer import CancelledError
 from bulletin import invocation
 from bulletin.cli.client_options import Options
 from bulletin.cli.foreground_job import Job
-from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser, load_command
 from bulletin.cli.progress import Progress
@@ -230,6 +229,8 @@ class CommandRunner(Job):
         elif refusal.reason is Reason.IN_TRASH:
             self._show_hint(N_("To list your trash, run: {trash}"), refused)
         elif refusal.code is Code.MUTED:
+            from bulletin.cli.moderation import report_mute_expiry  # noqa: PLC0415 - for a faster start
+
             await report_mute_expiry(
                 self.board, show, self.options.parameters.get("channel") or "", self.now().wall
             )

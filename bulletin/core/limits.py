@@ -170,6 +170,12 @@ A server needs twice this much free space to start, and eight times this much to
 UPLOAD_FREE_BYTES_MIN: Final = 512 * MIB
 """The free disk space that is reserved for posts. A leader with less stores no uploads on its disk."""
 
+SUCCESSOR_FREE_BYTES_MIN: Final = UPLOAD_FREE_BYTES_MIN + 64 * MIB
+"""A server needs this much to take over from such a leader.
+
+The margin keeps servers that hover around the limit, perhaps on one disk, from passing the leadership around.
+"""
+
 LAN_SUFFIXES: Final = ("local", "lan", "home", "home.arpa", "internal", "localdomain", "fritz.box")
 """Domain suffixes that routers give to local machines. No outside site can have such a name."""
 

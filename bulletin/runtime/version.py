@@ -2,14 +2,15 @@
 
 import sys
 from functools import cache
-from importlib import metadata
 from pathlib import Path
 
 
-def installed_version() -> str:
-    """Read the version of the installed package from the disk."""
+def installed_version(package: str = "bulletinboard") -> str:
+    """Read the version of an installed package from the disk."""
+    from importlib import metadata  # noqa: PLC0415 - slow to import, and most commands need no version
+
     try:
-        return metadata.version("bulletinboard")
+        return metadata.version(package)
     except metadata.PackageNotFoundError:
         return "(not installed)"
 
@@ -27,4 +28,4 @@ def version() -> str:
 
 def describe_versions() -> str:
     """Return the text of ``--version``."""
-    return f"BulletInBoard {version()}, Twisted {metadata.version('twisted')}"
+    return f"BulletInBoard {version()}, Twisted {installed_version('twisted')}"

@@ -57,6 +57,11 @@ class LoadingTests(SynchronousTestCase):
         unused = {"bulletin.core.class_lists.reader", "bulletin.core.formatting.formulas"}
         self.assertEqual(self.modules_loaded_by("post", "--help") & unused, set())
 
+    def test_command_loads_neither_the_commands_for_moderators_nor_a_server(self):
+        unused = {"bulletin.cli.moderation", "bulletin.core.server.replica", "wcwidth"}
+        for command in ("post", "invite"):
+            self.assertEqual(self.modules_loaded_by(command, "--help") & unused, set(), command)
+
     def test_imports_leave_the_table_of_confusable_characters_unloaded(self):
         program = (
             "import bulletin.cli.program, bulletin.cli.posting;"

@@ -6,7 +6,6 @@ from pathlib import Path
 from threading import Event
 from typing import Any, ClassVar, TypeVar
 
-import wcwidth
 from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
@@ -116,6 +115,8 @@ class Admin(Job):
 
         :param headings: the column headings, marked for translation.
         """
+        import wcwidth  # noqa: PLC0415 - slow to import, and most commands print no table
+
         table = [[*map(self.show.language.translate, headings)], *rows]
         widths = [max(map(wcwidth.wcswidth, column)) for column in zip(*table, strict=True)]
         for row in table:

@@ -3,9 +3,8 @@
 from collections.abc import Iterator
 
 from bulletin.core.errors import N_
-from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
+from bulletin.core.limits import MIB, SUCCESSOR_FREE_BYTES_MIN, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.server.admission.disk_space import ROOM_FOR_POSTS_BYTES
-from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
 from bulletin.monitoring.checks.verdicts import Finding
 
 

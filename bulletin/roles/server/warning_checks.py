@@ -15,11 +15,10 @@ from twisted.internet.defer import Deferred
 
 from bulletin.core.board.settings import PAGE_URL, PAGE_URL_SOURCE
 from bulletin.core.errors import N_
-from bulletin.core.limits import UPLOAD_FREE_BYTES_MIN
+from bulletin.core.limits import SUCCESSOR_FREE_BYTES_MIN, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.operations import replies, request_codec
 from bulletin.core.operations.mail import MailState, MailStatus, ShowMailStatus
 from bulletin.core.operations.warnings import BoardWarning
-from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
 from bulletin.core.server.dates import CLOCK_STABLE_SECONDS
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.server import ServerCore

@@ -4,9 +4,8 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
-from bulletin.core.limits import MIB
+from bulletin.core.limits import MIB, SUCCESSOR_FREE_BYTES_MIN
 from bulletin.core.server.admission.disk_space import ROOM_FOR_POSTS_BYTES
-from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.blobs.s3_address import recorded_address
 from bulletin.storage.disk.filesystem import SYSTEM_FILES

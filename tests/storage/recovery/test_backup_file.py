@@ -5,9 +5,8 @@ from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.limits import MIB
+from bulletin.core.limits import MIB, SUCCESSOR_FREE_BYTES_MIN
 from bulletin.core.server.admission.disk_space import ROOM_FOR_POSTS_BYTES
-from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
 from bulletin.i18n import UserError
 from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.offline.offline_errors import FREE_BYTES_MIN, require_free_space

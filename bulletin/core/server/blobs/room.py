@@ -10,12 +10,9 @@ from typing import Final
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
-from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
+from bulletin.core.limits import SUCCESSOR_FREE_BYTES_MIN, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.replica import Replica
-
-SUCCESSOR_FREE_BYTES_MIN: Final = UPLOAD_FREE_BYTES_MIN + 64 * MIB
-"""The margin keeps servers that hover around the limit, perhaps on one disk, from passing the leadership around."""
 
 SUCCESSOR_LAG_ENTRIES_MAX: Final = 1000
 
