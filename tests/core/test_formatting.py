@@ -201,6 +201,8 @@ class FormattingTests(SynchronousTestCase):
         texts += [f"http://u@{'a.' * 254}{end}:80/b" for end in ("a", "aa")]  # around the longest host
         self.assert_page_agrees(texts)
 
+
+class CostTests(SynchronousTestCase):
     def test_time_grows_linearly_with_the_text(self):
         def seconds(piece, length):
             # timeit disables the garbage collector, whose pauses depend on the worker's earlier tests.

@@ -4,7 +4,11 @@ mutmut makes the mutants of Python code, and Stryker those of the page. Their ow
 which of our tests run a line, so ``__main__`` runs the tests.
 """
 
+import sys
+
 import attrs
+
+TRIAL = sys.executable, "-m", "twisted.trial", "--exitfirst", "--reporter=text"
 
 
 @attrs.frozen
@@ -15,9 +19,11 @@ class Mutant:
     :param line: the line on which the change begins.
     :param source: the file's whole text with the change.
     :param commands: the test commands that run the changed code, in the order in which to try them.
+    :param seconds: how long one of them may take without the change.
     """
 
     path: str
     line: int
     source: str
     commands: tuple[tuple[str, ...], ...]
+    seconds: float

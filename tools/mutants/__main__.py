@@ -17,7 +17,7 @@ from random import Random
 from tempfile import TemporaryDirectory
 
 from tools.branch_coverage import ROOT
-from tools.mutants import Mutant, page_code, python_code
+from tools.mutants import TRIAL, Mutant, page_code, python_code
 
 FAILED_TEST = re.compile(r"^tests\.[\w.]+$", re.MULTILINE)
 
@@ -68,11 +68,12 @@ def failing_part(command: Command, copy: Path, timeout: float) -> Command | None
             process.wait()
         output.seek(0)
         failed = FAILED_TEST.search(output.read())
-    return (*python_code.TRIAL, failed[0]) if failed else command
+    return (*TRIAL, failed[0]) if failed else command
 
 
-def try_mutant(mutant: Mutant, copy: Path, timeout: float) -> str:
+def try_mutant(mutant: Mutant, copy: Path) -> str:
     """Print and return a verdict. It is "unknown" if the test that failed also fails without the mutant."""
+    timeout = 10 + 3 * mutant.seconds  # a mutant may loop forever
     file = copy / mutant.path
     original = file.read_text("utf-8")
     write_source(file, mutant.source)
@@ -103,13 +104,13 @@ def main() -> None:
     parser.add_argument("--sample", type=int, help="try this many, drawn at random")
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument(
-        "--seconds", type=float, default=120, help="bounds a mutant's tests, as timed under coverage"
+        "--seconds", type=float, default=120, help="bounds a Python mutant's tests, as timed under coverage"
     )
     options = parser.parse_args()
     with TemporaryDirectory() as folder:
         copy = Path(folder, "checkout")
         shutil.copytree(ROOT, copy, ignore=shutil.ignore_patterns(".*", "node_modules", "_trial_temp*"))
-        verdicts = Counter(try_mutant(mutant, copy, 3 * options.seconds) for mutant in choose(options))
+        verdicts = Counter(try_mutant(mutant, copy) for mutant in choose(options))
     print(", ".join(f"{verdicts[each]} {each}" for each in ("caught", "survived", "not run", "unknown")))
 
 

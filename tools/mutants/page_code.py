@@ -2,17 +2,24 @@
 
 import json
 import os
+import shlex
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterator
 from functools import cache, partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import attrs
+
 from tools.branch_coverage import ROOT
-from tools.mutants import Mutant
+from tools.mutants import TRIAL, Mutant
 
 HERE = Path(__file__).parent
+
+FORMATTING_TESTS = "tests.core.test_formatting.FormattingTests"
+"""They run the page's formatting in Node, and compare it with Python's."""
 
 
 def files() -> list[str]:
@@ -22,39 +29,55 @@ def files() -> list[str]:
     )
 
 
+@attrs.frozen
+class _Run:
+    """What a test command executes.
+
+    :param scripts: for each script in each Node process, its URL and V8's execution counts of its ranges.
+    """
+
+    command: tuple[str, ...]
+    seconds: float
+    scripts: list[tuple[str, list[dict[str, int]]]]
+
+    def _ranges(self, path: str) -> list[list[dict[str, int]]]:
+        wanted = (ROOT / path).as_uri()
+        return [spans for url, spans in self.scripts if url == wanted]
+
+    def reaches(self, path: str, offset: int) -> bool:
+        for spans in self._ranges(path):
+            around = (span for span in reversed(spans) if span["startOffset"] <= offset < span["endOffset"])
+            if min(around, key=lambda span: span["endOffset"] - span["startOffset"])["count"]:
+                return True
+        return False
+
+    def ranges_per_second(self, path: str) -> float:
+        """Return how much of a file it executes for its time. The best run is tried first."""
+        return sum(span["count"] > 0 for spans in self._ranges(path) for span in spans) / self.seconds
+
+
+def _measure(command: tuple[str, ...]) -> _Run:
+    with TemporaryDirectory() as folder:
+        start = time.monotonic()
+        environment = os.environ | {"NODE_V8_COVERAGE": folder}
+        if subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, check=False).returncode:
+            sys.exit(f"A test fails without a mutant. Run: {shlex.join(command)}")
+        seconds = time.monotonic() - start
+        scripts = [
+            (script["url"], [span for function in script["functions"] for span in function["ranges"]])
+            for file in Path(folder).iterdir()
+            for script in json.loads(file.read_text())["result"]
+            if script["url"].startswith("file:")
+        ]
+    return _Run(command, seconds, scripts)
+
+
 @cache
-def _ranges_by_test() -> dict[str, dict[str, list[dict[str, int]]]]:
-    """Run each file of unit tests, and return V8's execution counts for the ranges of each script's URL."""
-    result = {}
-    for test in sorted((ROOT / "tests/browser/unit").glob("*.test.js")):
-        with TemporaryDirectory() as folder:
-            environment = os.environ | {"NODE_V8_COVERAGE": folder}
-            subprocess.run(
-                ["node", "--no-warnings", test],
-                cwd=ROOT,
-                env=environment,
-                check=True,
-                stdout=subprocess.DEVNULL,
-            )
-            scripts = [
-                each for file in Path(folder).iterdir() for each in json.loads(file.read_text())["result"]
-            ]
-        result[str(test.relative_to(ROOT))] = {
-            script["url"]: [span for function in script["functions"] for span in function["ranges"]]
-            for script in scripts
-        }
-    return result
-
-
-def _related_tests(path: str, offset: int) -> Iterator[str]:
-    for test, scripts in _ranges_by_test().items():
-        spans = scripts.get((ROOT / path).as_uri(), ())
-        around = [span for span in spans if span["startOffset"] <= offset < span["endOffset"]]
-        if (
-            around
-            and min(reversed(around), key=lambda span: span["endOffset"] - span["startOffset"])["count"]
-        ):
-            yield test
+def _runs() -> list[_Run]:
+    print("Running the page's tests once, to see which code they reach.", file=sys.stderr)
+    tests = sorted((ROOT / "tests/browser/unit").glob("*.test.js"))
+    commands = [*(("node", str(test.relative_to(ROOT))) for test in tests), (*TRIAL, FORMATTING_TESTS)]
+    return [*map(_measure, commands)]
 
 
 def mutants(path: str, _seconds_max: float) -> Iterator[Callable[[], Mutant]]:
@@ -68,8 +91,15 @@ def mutants(path: str, _seconds_max: float) -> Iterator[Callable[[], Mutant]]:
             units[: 2 * change["start"]].decode("utf-16-le"),
             units[2 * change["end"] :].decode("utf-16-le"),
         )
-        commands = tuple(("node", test) for test in _related_tests(path, change["start"]))
-        return Mutant(path, before.count("\n") + 1, before + change["replacement"] + after, commands)
+        related = (run for run in _runs() if run.reaches(path, change["start"]))
+        runs = sorted(related, key=lambda run: -run.ranges_per_second(path))
+        return Mutant(
+            path,
+            before.count("\n") + 1,
+            before + change["replacement"] + after,
+            tuple(run.command for run in runs),
+            seconds=max((run.seconds for run in runs), default=0),
+        )
 
     changes = json.loads(subprocess.check_output(["node", HERE / "list.js", ROOT / path]))
     return (partial(build, change) for change in changes)

@@ -10,11 +10,9 @@ from coverage import CoverageData
 from mutmut.mutation.file_mutation import create_mutations
 
 from tools.branch_coverage import ROOT, TIMES
-from tools.mutants import Mutant
+from tools.mutants import TRIAL, Mutant
 
 TEST_EQUIPMENT = ("linearizability", "simulation", "torture")
-
-TRIAL = sys.executable, "-m", "twisted.trial", "--exitfirst", "--reporter=text"
 
 
 def files() -> list[str]:
@@ -82,6 +80,6 @@ def mutants(path: str, seconds_max: float) -> Iterator[Callable[[], Mutant]]:
         pairs = zip(source.split("\n"), changed.split("\n"), strict=False)
         line = next((number for number, (old, new) in enumerate(pairs, 1) if old != new), 1)
         tests = _related_tests(path, source, line, seconds_max)
-        return Mutant(path, line, changed, ((*TRIAL, *tests),) if tests else ())
+        return Mutant(path, line, changed, ((*TRIAL, *tests),) if tests else (), seconds_max)
 
     return (partial(build, each) for each in mutations if each.contained_by_top_level_function)
