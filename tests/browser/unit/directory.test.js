@@ -68,6 +68,9 @@ test("a large channel's event keeps the user's own role, and the other members w
   assert.deepEqual(after(false).papel, { 'Zé Sá': 'membro', dora: 'dono' });
   assert.deepEqual(after(true).papel, { 'Zé Sá': 'membro', 'Zé Sá Jr': 'membro', dora: 'dono' });
   assert.equal(withChannelEvent(after(false), before, { user: 'Zé Sá' }).total_membros, undefined);
+  assert.deepEqual(withChannelEvent(before, event, { listsAll: true }).total_membros, 400);
+  assert.deepEqual(withChannelEvent(before, { papel: event.papel }, { listsAll: true }).papel, event.papel);
+  assert.deepEqual(withChannelEvent(before, { titulo: 'New' }, {}), { ...before, titulo: 'New' });
 });
 
 test('a reply does not undo a rename or an erasure that overtook it', async () => {
@@ -150,6 +153,18 @@ test('a search tells why matches may be missing', async () => {
     assert.deepEqual([search.gap, search.found, search.pending, answered.mock.callCount()], [gap, names, null, 1]);
     search.update(null);
     assert.deepEqual([search.gap, search.found], [null, []]);
+  }
+});
+
+test('a search that ends before or during its request shows nothing', async () => {
+  for (const endsEarly of [true, false]) {
+    const { store, requests } = largeBoard(() => search.update(null) ?? { people: [person('Caíque')] });
+    const search = new PeopleSearch(store, 5, assert.fail);
+    search.update('ca');
+    const { pending } = search;
+    if (endsEarly) search.update(null);
+    await pending;
+    assert.deepEqual([search.found, requests.length], [[], endsEarly ? 0 : 1]);
   }
 });
 

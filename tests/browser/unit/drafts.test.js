@@ -343,3 +343,16 @@ test('a draft keeps its text and audience when it moves, or stops being a reply'
   const { text, audience, answered } = drafts.get('#A');
   assert.deepEqual([text, audience, answered], ['first\nsecond', 'anonymous', undefined]);
 });
+
+test('a hidden tab gets its text back when it opens the place, and a new reply has the default audience', () => {
+  const { drafts } = new Browser().openTab();
+  drafts.update(PLACE, { text: 'kept' });
+  drafts.attach(PLACE, [{ name: 'a.png' }]);
+  drafts.leave({ keepsWaiting: true });
+  assert.deepEqual([drafts.isLeft(PLACE), drafts.get(PLACE).text], [true, '']);
+  drafts.open(PLACE);
+  assert.deepEqual([drafts.isLeft(PLACE), drafts.get(PLACE).text, drafts.files().length], [false, 'kept', 1]);
+  drafts.update(THREAD, { audience: 'anonymous' });
+  drafts.replyTo(THREAD, post(11));
+  assert.equal(drafts.get(THREAD).audience, 'named');
+});

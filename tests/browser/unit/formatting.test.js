@@ -178,3 +178,10 @@ test("mentions of others are marked apart from the reader's, and a first name ca
     'a@Zé `@Zé` x/@Zé @Zézé': 'a@Zé `@Zé` x/@Zé @Zézé',
   });
 });
+
+test("a reply's excerpt omits only a leading mention of a whole name", () => {
+  setDisplayNames({ ze: 'Zé Sá', jr: 'Zé Sá Jr' });
+  check((message) => excerpt({ type: 'channel', responde: 1, message }, 100), {
+    '@Zé Sá Jr sim': 'sim', '@Zé Sá Jra': 'Jra', '@Zé sim': '@Zé sim', 'oi @ze sim': 'oi @ze sim',
+  });
+});

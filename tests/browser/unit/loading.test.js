@@ -127,6 +127,33 @@ test('a load outlasts an outage, with growing pauses', async (t) => {
   assert.deepEqual([...store.channels.keys()], ['New']);
 });
 
+test('stalled settings are asked for again after two seconds, and a failure of that request is ignored', async (t) => {
+  const { board, store, loader } = await loaded(t);
+  for (const [second, expected] of [[{ settings: { nome: 'second' } }, 'second'], [UNAVAILABLE, 'first']]) {
+    let answerFirst;
+    const answers = [new Promise((resolve) => (answerFirst = resolve)), second];
+    board.answers.settings = () => answers.shift();
+    const done = loader.reloadSettings();
+    await board.pass(1.999);
+    assert.equal(board.take().length, 1);
+    await board.pass(20, 2);
+    answerFirst({ settings: { nome: 'first' } });
+    await done;
+    assert.deepEqual([store.settings.nome, board.take().length], [expected, 1]);
+  }
+});
+
+test("the previous release's people are read whole, and a lagging search index is reported", async (t) => {
+  const { board, store, loader } = await loaded(t);
+  loader.onIncomplete = t.mock.fn();
+  await loader.recount();
+  Object.assign(board.answers, {
+    find_people: { erro: 'operacao_desconhecida' }, people: { people: [{ name: 'Eva' }], incomplete: true },
+  });
+  await loader.follower.reload();
+  assert.deepEqual([[...store.people], store.mayExist('@Ivo'), loader.onIncomplete.mock.callCount()], [['Eva'], false, 1]);
+});
+
 test('a board that has gone back to a backup gets no read positions of the lost posts', async (t) => {
   const replaced = t.mock.fn();
   const { board, store, loader } = await loaded(t, replaced);

@@ -8,7 +8,7 @@ import { range } from './board.js';
 import { CROWD, load, message, newStorage, newStore, post, reply } from './page.js';
 
 const { HomeState } = await load('state/home/home');
-const { AGE_MAX_MS, Follower, OfflineCopy, Store, Uploads, cachePage, database, keepOnlyPictures } = await load(
+const { AGE_MAX_MS, Follower, OfflineCopy, Store, Uploads, cachePage, database } = await load(
   'basics/database', 'state/follower', 'state/offline/caches', 'state/offline/copy', 'state/offline/recent-posts',
   'state/store', 'state/writing/uploads',
 );
@@ -315,7 +315,7 @@ function mockCache(t, ...paths) {
     put: async (url) => stored.add(pathOf(url)),
     delete: async (url) => stored.delete(pathOf(url)),
   };
-  globalThis.caches = globalThis.window.caches = { open: async () => cache };
+  globalThis.caches = globalThis.window.caches = { open: async () => cache, delete: async () => stored.clear() };
   globalThis.navigator.serviceWorker = { register() {} };
   t.after(() => delete globalThis.window.caches);
   return stored;
@@ -340,14 +340,45 @@ test("the cache gets the page's new build in place of the old, but no error or l
   }
 });
 
-test('only the pictures and uploads that are still needed stay', async (t) => {
-  setUp(t);
+test('the copy keeps the pictures of its posts until a logout', async (t) => {
+  const wait = setUp(t);
+  const { store, copy } = openTab(t);
+  await wait();
   const pictures = mockCache(t, 'api/file/kept/a.png', 'api/file/deleted/kept');
-  await keepOnlyPictures(new Set(['kept']));
+  store.recent.keep('#Área 1', { items: [post(1, { arquivos: [{ id: 'kept' }] }), post(2)] });
+  copy.saveSoon();
+  await wait();
+  assert.deepEqual([...pictures], ['api/file/kept/a.png']);
+  await copy.wipe();
+  assert.deepEqual([...pictures], []);
+});
+
+test('a page that goes into the background saves at once, and one without HTTPS never does', async (t) => {
+  const wait = setUp(t);
+  const { document } = globalThis;
+  t.after(() => (globalThis.isSecureContext = true));
+  const { read, comeToFront: changeVisibility } = openTab(t);
+  await wait();
+  read('#Área 1', 1);
+  document.hidden = true;
+  changeVisibility();
+  await settled();
+  assert.deepEqual(saved(), { 1: 'text' });
+  [document.hidden, globalThis.isSecureContext] = [false, false];
+  browser.values.clear();
+  const store = newStore(0);
+  new OfflineCopy(store, Object.assign(new Follower(store), { cursor: 'a:1' }), new HomeState(store));
+  store.signal({ event: 'loaded' });
+  await wait();
+  assert.equal(browser.values.size, 0);
+});
+
+test('only the uploads that are still needed stay', async (t) => {
+  setUp(t);
   for (const key of ['upload/kept', 'upload/sent', 'copy']) await database.set(key, key);
   const uploads = new Uploads('Zé Sá');
   await uploads.sweep(() => ['kept']);
-  assert.deepEqual([[...pictures], [...browser.values.keys()]], [['api/file/kept/a.png'], ['upload/kept', 'copy']]);
+  assert.deepEqual([...browser.values.keys()], ['upload/kept', 'copy']);
   assert.equal(await uploads.content('kept'), 'upload/kept');
   uploads.forget('kept');
   assert.equal(await uploads.content('kept'), undefined);

@@ -204,3 +204,35 @@ test('an upload tells its listeners why it waits, until it goes on', async (t) =
   await job.done;
   assert.deepEqual(states, [[0, undefined], [0, UNAVAILABLE.erro], [1, undefined]]);
 });
+
+test('after a reload, only the files without an id are uploaded, from the database', async (t) => {
+  const { board, outbox, sent } = openOn(t);
+  database.get.mock.mockImplementation(async (key) => new Blob([key]));
+  outbox.add({ to: '#Área 1', uploads: ['a', 'bb'], files: [{ id: 'done' }, { id: '' }] });
+  await until(() => sent.length);
+  const [piece, ...rest] = board.take();
+  assert.deepEqual([sent[0].files, Number(piece.size), rest.length], [[{ id: 'done' }, { id: piece.file }], 'upload/bb'.length, 1]);
+});
+
+test('if another tab uploads a file first, its id is used, and the second upload is cancelled', async (t) => {
+  const { board, outbox, sent, addWithFiles } = openOn(t, {
+    upload: () => {
+      const [entry] = outbox.posts();
+      local.set(outbox.prefix + entry.id, JSON.stringify({ ...entry, files: [{ id: 'other' }] }));
+      return {};
+    },
+  });
+  const job = outbox.uploads.start('key', new Blob(['x']));
+  addWithFiles('photo', 'key');
+  await until(() => sent.length);
+  const cancelled = board.take().filter(({ operation }) => operation === 'cancel_upload').map(({ file }) => file);
+  assert.deepEqual([sent[0].files, cancelled], [[{ id: 'other' }], [job.id]]);
+});
+
+test('entries keep their order when the clock is set back, and those of two tabs go by their ids', async (t) => {
+  const { outbox, sent } = openOn(t);
+  for (const id of ['b', 'a', 'c']) local.set(outbox.prefix + id, JSON.stringify({ id, time: 5000, text: id }));
+  for (const text of ['d', 'e']) outbox.add({ to: '#Área 1', text });
+  await outbox.flush();
+  assert.deepEqual(sent.map(({ text }) => text), [...'abcde']);
+});

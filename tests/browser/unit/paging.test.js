@@ -77,6 +77,23 @@ test('names are looked up 500 at a time, and a refused batch does not stop the n
   }
 });
 
+test('a reply waits 1.5 s at most for the names in its fields, and not for expired ones', async (t) => {
+  const [board, store] = [fakeBoard(t, { find_people: () => new Promise(() => {}) }), newStore(0)];
+  store.setPeople([{ name: 'Known' }], false);
+  const fields = ['user', 'dst', 'creator', 'owner', 'author', 'reporter', 'mencoes', 'unreachable', 'reviewers'];
+  const named = Object.fromEntries(fields.map((field, index) => [field, index < 6 ? field : [field]]));
+  const shown = t.mock.fn();
+  for (const answer of [{ people: [named] }, { deliveries: [named] }, { user: 'Known' }, { messages: [{ ...named, message: 'a', seq: null }] }]) {
+    new NameLookup(store).loadNamedIn(answer).then(shown);
+  }
+  await board.pass(1.499);
+  assert.deepEqual([shown.mock.callCount(), board.take().map(({ names }) => names)], [3, [fields]]);
+  await board.pass(300);
+  await new NameLookup(store).load(['Known']);
+  await board.pass();
+  assert.deepEqual([shown.mock.callCount(), board.take().map(({ names }) => names)], [4, [['Known']]]);
+});
+
 test('in a crowd, the shown people are polled 60 at a time, and a failed batch does not stop the next', async (t) => {
   const board = fakeBoard(t, {
     online: ({ names }) => (names.startsWith('Nº 61\n') ? UNAVAILABLE : { here: names.split('\n').slice(0, 1) }),

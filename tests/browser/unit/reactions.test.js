@@ -32,3 +32,11 @@ test('an emoji stays until its unlisted users have gone too', () => {
   assert.deepEqual(shown(after(listed)), listed.counts);
   assert.deepEqual(shown(after(listed, { removed: { '❤': ['eva'] }, counts: { '👍': 40 } })), { '👍': 40 });
 });
+
+test('the last reaction leaves no trace, and a deleted post or another one stays the same', () => {
+  const [post, event] = [{ ...TARGET, reacoes: { '❤️': ['Zé Sá'] } }, { ...TARGET, added: {}, removed: { '❤': ['Zé Sá'] } }];
+  assert.deepEqual(withReactions(post, event), { ...TARGET, reacoes: undefined });
+  for (const fields of [{ deleted: true }, { seq: 4 }, { channel: 'geral 2' }, { dst: 'Zé Sá' }]) {
+    assert.deepEqual(withReactions({ ...post, ...fields }, event), { ...post, ...fields });
+  }
+});

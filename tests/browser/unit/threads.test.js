@@ -188,6 +188,33 @@ test('a list is read again only if it may have missed something', async (t) => {
   assert.equal(list.threads.length, 50);
 });
 
+test("an event's summary replaces a thread's, and brings a reopened question back", async (t) => {
+  const { list, after } = await openList(t, 3, 'open');
+  const summary = { replies: 7, last: 9, answered: true, waiting_since: 9 };
+  assert.deepEqual(await after(
+    { event: 'post', post: reply(9, 2), summary },
+    { event: 'edit', post: post(3, { resolved: true }) },
+    { event: 'edit', post: post(1, { deleted: true }) },
+    { event: 'post', post: reply(10, 5) },
+    { event: 'edit', post: post(4), summary },
+  ), []);
+  assert.deepEqual(list.threads, [{ ...summary, post: post(4) }, { ...summary, post: post(2) }]);
+});
+
+test('below level 23, an older page with other moderators has the list read again', async (t) => {
+  const board = fakeBoard(t);
+  for (const [hasLevel23, later, loads] of [[false, ['Zé', 'Eva'], 1], [false, ['Eva'], 2], [true, ['Eva'], 1]]) {
+    board.answers.threads = ({ before }) => (before
+      ? { messages: [], threads: [], moderators: later, more: true }
+      : { messages: [post(9)], threads: [{}], moderators: ['Eva', 'Zé'], more: true });
+    const list = new ThreadList(Object.assign(newStore(9), { hasLevel23 }), 'Área 1', 'all', () => {}, 1);
+    await list.loadOlder();
+    await board.pass(3);
+    list.close();
+    assert.equal(board.take().filter(({ before }) => !before).length, loads);
+  }
+});
+
 test('a list loses expired threads, and deleted ones unless they have replies', async (t) => {
   const { list, after } = await openList(t, 60);
   const listed = () => [list.threads.map((thread) => thread.post.seq), list.hasOlder];

@@ -427,3 +427,25 @@ test('private messages count until another device reads them, or their conversat
   assert.deepEqual(store.unread.badge(), { count: 1, hasUnread: true, hasProminent: true });
   assert.equal(store.unread.has({ ...message(2, 'Zé Sá'), dst: 'Zé Sá Jr' }), false);
 });
+
+test('the threads of 2,000 live posts are remembered, and reading past an older one needs a recount', () => {
+  for (const [last, recounts] of [[2001, 0], [2002, 1]]) {
+    const store = newStore(1, { state: { read: 1 } });
+    for (let seq = 2; seq <= last; seq += 1) store.unread.apply(eventOf(reply(seq, 1)));
+    const signals = [];
+    store.onChange(({ event }) => signals.push(event));
+    store.unread.see(NAME, 2, 1);
+    assert.equal(signals.filter((event) => event === 'recount').length, recounts);
+  }
+});
+
+test('what is read in a thread during a count stays read, and so does a post whose event is late', async () => {
+  const store = newStore(0);
+  store.applyAll([post(1), reply(2, 1), post(3)].map((each) => eventOf(each)));
+  await store.count(async () => {
+    store.unread.see(NAME, 4, 1);
+    return { conversations: [{ name: 'Área 1', read: 0, ranges: [1, 3] }] };
+  });
+  store.apply(eventOf(reply(4, 1, FOR_USER)));
+  assert.deepEqual([counts(store), store.unread.beforeFirst(NAME)], [[1, 0], 2]);
+});
