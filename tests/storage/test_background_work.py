@@ -10,7 +10,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.failures import CommandFailure
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
-from bulletin.core.board.reading.selections import ThreadRoots
+from bulletin.core.board.reading.selections import ThreadRoots, Unanswered
+from bulletin.core.board.reading.staff_history import StaffHistory
 from bulletin.core.limits import MIB
 from bulletin.core.store import snapshots as chunks
 from bulletin.core.store.blobs import BlobsUnavailable, NoRoomForBlobs
@@ -18,7 +19,7 @@ from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError
 from bulletin.core.store.records import RowDamaged, RowUnreadable
 from bulletin.storage import store
 from bulletin.storage.disk.failure_records import FailureRecords
-from bulletin.storage.indexes import root_cache, search, search_index
+from bulletin.storage.indexes import question_queries, queue_cache, root_cache, search, search_index
 from bulletin.storage.indexes.search_index import IndexUnusable, SearchIndex
 from bulletin.storage.sql import bulk_insert, snapshots
 from tests.storage.harness import SimulatedHarness
@@ -102,6 +103,25 @@ class IndexingTests(StoreTestCase):
         ):
             page = self.disk.search("", selection=ThreadRoots(number, 0, before, {"4", "5"}))
             self.assertEqual([post.seq for post in page.posts], seqs)
+
+    def test_queue_is_scanned_in_steps_and_stays_right_when_its_cache_overflows(self):
+        def waiting(name="geral"):
+            threads = ThreadRoots(
+                self.core.board.streams.by_name[name].number, 0, None, (), last_reopening=None
+            )
+            page = self.disk.search("", channel=name, selection=Unanswered(threads, StaffHistory({})))
+            return [post.seq for post in page.posts], page.more
+
+        self.patch(question_queries, "SCANNED_MAX", 2)
+        self.patch(queue_cache, "_CHANNELS_MAX", 1)
+        self.patch(queue_cache, "_CHANGED_POSTS_MAX", 2)
+        self.write(self.core.channel("b"), *(self.core.post("geral", "café") for _ in range(3)))
+        self.assertEqual([waiting(), waiting()], [([3, 4], True), ([1, 2, 3, 4], False)])
+        self.write(self.core.edit("geral", 2, ""), self.core.edit("geral", 3, ""))
+        self.assertEqual([waiting()[0], waiting()], [[1, 4], ([1, 4], False)])
+        self.write(*(self.core.post("geral", "café") for _ in range(3)))
+        for _ in range(2):
+            self.assertEqual([waiting()[0], waiting()[0], waiting("b")], [[6, 7], [4, 5, 6, 7], ([], False)])
 
     def test_posts_are_indexed_at_an_interval_without_any_search(self):
         self.disk.advance(search.INDEX_INTERVAL_SECONDS)

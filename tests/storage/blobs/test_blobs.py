@@ -1,5 +1,8 @@
 """Tests of blobs on disk, and of moving the files of older formats out of the database."""
 
+import errno
+import os
+import shutil
 from base64 import b64encode
 from contextlib import closing
 from pathlib import Path
@@ -25,6 +28,7 @@ from bulletin.storage.sql import inline_pieces
 from bulletin.storage.sql.tables import verify_tables
 from tests.storage.harness import SimulatedHarness, SqliteHarness
 from tests.storage.recovery.test_backup import ignore_progress
+from tests.storage.system_calls import failing, open_files, record_syncs
 from tests.support.simulated_disk.power_loss import everything, nothing, some
 from tests.support.unsynced_files import UnsyncedFiles
 
@@ -81,9 +85,38 @@ class BlobDirectoryTests(SynchronousTestCase):
         self.assertEqual(self.blobs.present(list(BLOBS)), set())
 
     def test_new_blob_is_refused_if_it_would_use_the_reserve(self):
-        blobs = BlobDirectory(self.blobs.path, reserve=2**60)
-        self.assertRaises(NoRoomForBlobs, blobs.put, {blob_hash(b"new"): b"new"})
+        files = UnsyncedFiles()
+        files.free = {self.server: 103}.get
+        blobs = BlobDirectory(self.blobs.path, files, reserve=100)
+        self.assertRaises(NoRoomForBlobs, blobs.put, {blob_hash(b"four"): b"four"})
+        blobs.put(BLOBS | {blob_hash(b"new"): b"new"})
+        files.free = {self.server: 0}.get
         blobs.put(BLOBS)
+
+    def test_write_that_fills_the_disk_leaves_no_draft_and_other_errors_are_raised(self):
+        new = {blob_hash(data): data for data in (b"a", b"b")}
+        for number, kind in (errno.ENOSPC, NoRoomForBlobs), (errno.EIO, OSError):
+            self.patch(os, "pwrite", failing(number))
+            self.assertRaises(kind, self.blobs.put, new)
+            self.assertIs(any(self.blobs.path.glob("*.new")), kind is OSError)
+        self.blobs.remove_drafts()
+        self.assertEqual(([*self.blobs.path.glob("*.new")], open_files(self.server)), ([], []))
+        self.assertEqual((self.blobs.get([*new, *BLOBS]), self.blobs.size()), (BLOBS, 6))
+
+    def test_lack_of_descriptors_is_not_taken_for_missing_blobs(self):
+        self.patch(os, "open", failing(errno.EMFILE))
+        self.assertRaises(OSError, self.blobs.get, list(BLOBS))
+
+    def test_folders_are_synced_for_blobs_that_are_kept_or_stored_again_after_their_deletion(self):
+        blobs, hash_ = BlobDirectory(self.blobs.path.resolve()), blob_hash(b"one")
+        synced, folders = record_syncs(self), [blobs.path, blobs.path.parent]
+        for expected in folders, []:
+            self.assertEqual(blobs.keep([hash_]), {hash_})
+            self.assertEqual(synced, [*expected, blobs.path_of(hash_).parent])
+            synced.clear()
+        shutil.rmtree(blobs.path)
+        blobs.put({hash_: b"one"})
+        self.assertEqual((synced[:2], len(synced), blobs.get([hash_])), (folders, 4, {hash_: b"one"}))
 
     def test_stored_blobs_survive_a_power_loss(self):
         disk = SimulatedHarness()

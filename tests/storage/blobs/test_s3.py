@@ -190,6 +190,33 @@ class MoveTests(SynchronousTestCase):
             self.assertGreaterEqual(pause, seconds)
         self.assertLess(len(self.move(1 / 64)[1]), len(batches) / 2)
 
+    def test_blobs_are_found_in_both_places_and_a_failed_move_is_reported_and_repeated_later(self):
+        s3, now, notices = FakeS3(self), [0.0], []
+        local = BlobDirectory(Path(self.mktemp()), UnsyncedFiles(), 0)
+        blobs = SwitchingBlobs(
+            Bucket(s3.address, monotonic=lambda: now[0]), local, notices.append, lambda: now[0]
+        )
+        first, second, third = hashes = list(BLOBS)[:3]
+        local.put({first: BLOBS[first]})
+        self.assertEqual((blobs.move_some(), notices), (MOVE_PAUSE_SECONDS, []), "it has no board yet")
+        blobs.begin(b"one")
+        blobs.put({second: BLOBS[second]})
+        found = (
+            blobs.get(hashes),
+            blobs.keep(hashes),
+            blobs.present(hashes),
+            blobs.between(FIRST_HASH, LAST_HASH),
+        )
+        self.assertEqual([*map(set, found)], [{first, second}] * 4)
+        for error, pause in ("AccessDenied", MOVE_PAUSE_SECONDS), (None, 0):
+            s3.error, now[0] = error, now[0] + MOVE_PAUSE_SECONDS
+            self.assertEqual((blobs.move_some(), len(local.present(hashes))), (pause, bool(error)))
+        self.assertEqual(blobs.move_some(), MOVE_PAUSE_SECONDS)
+        self.assertEqual(["AccessDenied" in notice for notice in notices], [True, False, False])
+        local.put({third: BLOBS[third]})
+        blobs.remove([first, third])
+        self.assertEqual(blobs.present(hashes), {second})
+
     def test_servers_move_blobs_in_different_orders(self):
         self.assertNotEqual(self.move(1.0)[0], self.move(1.0)[0])
 

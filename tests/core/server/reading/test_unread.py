@@ -109,6 +109,16 @@ class CountTests(UnreadTestCase):
         for who in (self.ana, *[self.caio] * 8):
             self.done("message", **who, dst="bia", message="oi")
         self.assertEqual(self.unread(self.bia, "ana"), [1])
+        self.patch(unread_queries, "MESSAGES_PER_SENDER_MAX", 3)
+        self.done("message", **self.ana, dst="bia", message="oi")
+        self.done("message", **self.ana, dst="bia", message="oi")
+        self.assertEqual([self.unread(self.bia, name) for name in ("ana", "caio")], [[1, 10, 11], [8, 9]])
+        self.patch(unread_queries, "MESSAGES_MAX", 9)
+        self.assertEqual(self.unread(self.bia, "caio"), [7, 8, 9])
+        self.patch(unread_queries, "LATEST_MAX", 1)
+        self.assertEqual(
+            [post["seq"] for post in self.done("unread", **self.bia, final=True)["latest"]], [11]
+        )
 
     def test_reply_has_only_what_the_caller_may_read(self):
         self.private_channel("notas", "bia")
