@@ -208,6 +208,21 @@ test("a pupil's own questions are listed, unresolved ones first, also in the off
   assert.deepEqual([numbers(offline.spaces.mine), numbers(offline.mentions.threads)], [[11, 2, 1, 3], [9]]);
 });
 
+test("a channel's event removes exactly its expired, deleted and lost posts", async (t) => {
+  const announcements = [announcement(1, '7B'), ...[2, 3, 4].map((seq) => announcement(seq, '7A'))];
+  const { store, home } = await pupilsHome(t, { announcements });
+  for (const [fields, expected] of [
+    [{}, [1, 2, 3, 4]],
+    [{ apagado_ate: 2 }, [1, 3, 4]],
+    [{ em_massa: [4, 9] }, [1, 3]],
+    [{ settings: undefined }, [1]],
+    [{}, [1]],
+  ]) {
+    store.apply({ event: 'channel', channel: '7A', settings: { anuncios: true }, ...fields });
+    assert.deepEqual(numbers(home.spaces.rows.all), expected);
+  }
+});
+
 test('Home keeps at most 1,000 announcements, and its copy 30 of those that were read', async (t) => {
   const { board, store, home } = await pupilsHome(t, { announcements: range(1, 999).map((seq) => announcement(seq, '7A')) });
   await store.count(async () => ({ conversations: [{ name: '7A', read: 499, ranges: [500, 999] }], home: true }));

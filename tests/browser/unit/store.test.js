@@ -65,6 +65,17 @@ test('a lost channel is forgotten, and a deleted one also loses its level and re
   }
 });
 
+test('a channel whose name begins alike keeps its posts, positions and copy when another is deleted', () => {
+  const store = newStore(3);
+  for (const channel of ['Área 1', 'Área 1 B']) {
+    for (const seq of [1, 2, 3]) store.apply({ event: 'post', post: post(seq, { channel }), attention: 0 });
+    store.unread.see(`#${channel}`, 1, 1);
+  }
+  store.apply(channelEvent(undefined, { deleted: true }));
+  const kept = [store.unread.positions.all, store.unread.posts, store.recent.places].map((table) => [...table.keys()]);
+  assert.deepEqual([kept, store.unread.count('#Área 1 B')], [[['1#Área 1 B'], ['#Área 1 B'], ['#Área 1 B']], 2]);
+});
+
 test('a group is known by its name before the load and after the user has left it', () => {
   const store = newStore(0, { settings: { grupos: { [GROUP]: ['Zé Sá', 'Eva'] } } });
   store.apply({ event: 'post', post: post(1, { channel: GROUP }), attention: 0 });
