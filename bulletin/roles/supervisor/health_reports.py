@@ -3,6 +3,7 @@
 import json
 import os
 import socket
+import time
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
@@ -18,35 +19,52 @@ DATAGRAM_BYTES_MAX: Final = 32_768
 
 
 class HealthReports:
-    """A pair of datagram sockets that all roles inherit. The supervisor registers it with its reactor."""
+    """A pair of datagram sockets that all roles inherit. The supervisor registers it with its reactor.
 
-    received: Callable[[int, Health], object]
-    """Called in the supervisor with a role's pid and health."""
+    Only a change wakes the supervisor, through an eventfd. Repetitions wait until it calls `read_all`.
+    """
+
+    received: Callable[[int, Health, float], object]
+    """Called in the supervisor with a role's pid, its health, and the report's age in seconds."""
 
     def __init__(self) -> None:
         self._reader, self._writer = socket.socketpair(type=socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
-        self._just_sent: Health | None = None
+        self._changes = os.eventfd(0)
+        self._health: Health | None = None
+        self._repetitions = 0
 
     def send(self, health: Health) -> None:
         """Report a role's health: a change at once, and otherwise at every second call."""
-        if health == self._just_sent:
-            self._just_sent = None
+        self._repetitions = self._repetitions + 1 if health == self._health else 0
+        self._health = health
+        if self._repetitions % 2:
             return
-        self._just_sent = health
-        report = os.getpid(), health.ready, health.reason[:REASON_LENGTH_MAX], health.is_leader
+        reason = health.reason[:REASON_LENGTH_MAX]
+        report = os.getpid(), time.monotonic(), health.ready, reason, health.is_leader
         with suppress(OSError):  # the supervisor is gone or behind; it asks a role whose reports are missing
             self._writer.send(json.dumps(report).encode())
+        if not self._repetitions:
+            os.eventfd_write(self._changes, 1)
+
+    def read_all(self) -> None:
+        while True:
+            try:
+                pid, sent_at, ready, reason, is_leader = json.loads(self._reader.recv(DATAGRAM_BYTES_MAX))
+            except BlockingIOError:
+                return
+            self.received(pid, Health(ready, escape_controls(reason), is_leader), time.monotonic() - sent_at)
 
     def fileno(self) -> int:
-        return self._reader.fileno()
+        return self._changes
 
     def logPrefix(self) -> str:
         return "health reports"
 
     def doRead(self) -> None:
-        pid, ready, reason, is_leader = json.loads(self._reader.recv(DATAGRAM_BYTES_MAX))
-        self.received(pid, Health(ready, escape_controls(reason), is_leader))
+        os.eventfd_read(self._changes)
+        self.read_all()
 
     def connectionLost(self, _reason: object) -> None:
         self._reader.close()
         self._writer.close()
+        os.close(self._changes)

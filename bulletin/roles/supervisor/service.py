@@ -331,19 +331,21 @@ class Supervisor(Service):
             self._warn(f"{name} {reason.removesuffix('.')}. Restarting it in {child.restart_delay:g} s.")
         self._reactor.callLater(child.restart_delay, self._start, child)
 
-    def _health_reported(self, pid: int, health: Health) -> None:
+    def _health_reported(self, pid: int, health: Health, age: float) -> None:
         child = next((each for each in self._children if each.process and each.process.pid == pid), None)
         # Until the banner is shown, the checks are more frequent than the reports.
         if child is None or not self.running or self._ready_at_banner is None:
             return
         now, has_changed = self._reactor.seconds(), health != child.health
         child.health, child.loading_deadline = health, 0.0
-        child.health_valid_until = now + REPORT_VALID_SECONDS
+        child.health_valid_until = now - age + REPORT_VALID_SECONDS
         if has_changed:
             self._readiness.update(self._children, now, is_starting=False)
 
     async def _check_health(self) -> None:
         """Check the health of all roles and report changes to the user."""
+        if self._reports is not None:
+            self._reports.read_all()
         now = self._reactor.seconds()
         silent = [each for each in self._children if each.process and now >= each.health_valid_until]
         await gatherResults([Deferred.fromCoroutine(child.check_health(self._reactor)) for child in silent])

@@ -1,10 +1,12 @@
 """Tests for the supervisor, with fake processes and a fake clock."""
 
 import json
+import os
 import signal
 from functools import partial
 from itertools import count
 from pathlib import Path
+from select import select
 
 import attrs
 from twisted.internet.defer import Deferred, fail, succeed
@@ -165,7 +167,7 @@ class SupervisorTests(SynchronousTestCase):
         self.healths[port] = http_client.Response(503, (), why)
 
     def report(self, port, is_leader=False):
-        self.reports.received(self.machine.processes[port].pid, Health(True, is_leader=is_leader))
+        self.reports.received(self.machine.processes[port].pid, Health(True, is_leader=is_leader), 0.0)
 
     def test_new_leader_is_printed_as_soon_as_it_reports_although_the_old_one_is_silent(self):
         self.become_ready()
@@ -186,12 +188,25 @@ class SupervisorTests(SynchronousTestCase):
 
     def test_report_of_a_change_is_sent_at_once_and_a_repetition_every_second_time(self):
         received = []
-        self.reports.received = lambda _pid, health: received.append(health.reason)
+        self.reports.received = lambda _pid, health, _age: received.append(health.reason)
         for reason in "aaabbbc":
             self.reports.send(Health(False, reason))
-        for _ in range(5):
-            self.reports.doRead()
+        self.reports.doRead()
         self.assertEqual("".join(received), "aabbc")
+
+    def test_repeated_report_does_not_wake_the_supervisor_but_counts_at_its_next_check(self):
+        self.become_ready()
+        self.output_during(1)
+        self.machine.processes[SERVER1].pid = os.getpid()
+        del self.healths[SERVER1]  # it would fail a check
+        self.reports.send(Health(True))
+        self.assertEqual(select([self.reports], [], [], 0)[0], [self.reports])
+        self.reports.doRead()
+        for _ in range(20):
+            self.reports.send(Health(True))
+            self.assertEqual(select([self.reports], [], [], 0)[0], [])
+            self.assertEqual(self.output_during(1), "")
+        self.assertTrue(self.supervisor.health().ready)
 
     def test_banner_is_shown_when_all_roles_are_ready(self):
         self.assertIn(str(self.directory), "\n".join(self.lines))
