@@ -55,6 +55,9 @@ class ErrorCodeTests(SynchronousTestCase):
             ]
             self.assertEqual(names[0], names[1])
             self.assertLessEqual(names[0], {"campo", "cota"})
+        for reason in Reason:
+            portuguese, english = (set(re.findall(r"{\w*}", text)) for text in reason.value[1:])
+            self.assertEqual(portuguese, english, reason)
 
     def test_error_messages_are_complete_sentences(self):
         refusals = [Refusal(code, "canal") for code in Code]
@@ -94,6 +97,14 @@ class RefusalTests(SynchronousTestCase):
         refusal = Refusal(Code.INVALID_FIELD, "message", Reason.TOO_LONG, fits=32_768)
         self.assertIn("32,768", refusal.sentence(ENGLISH))
         self.assertIn("32.768", refusal.sentence(PORTUGUESE))
+
+    def test_message_about_a_quota_has_its_figures_in_the_notation_of_the_language(self):
+        code = next(code for code in Code if "{cota}" in code.value.english)
+        for in_trash, figures in (0, ["1.5", "2"]), (2**19, ["1.5", "2", "0.5"]):
+            refusal = Refusal(code, quota=(3 * 2**19 + 999, 2**21), quota_in_trash=in_trash)
+            for language, point in (ENGLISH, "."), (PORTUGUESE, ","):
+                found = re.findall(r"\d+(?:[.,]\d+)?", refusal.sentence(language))
+                self.assertEqual(found, [each.replace(".", point) for each in figures])
 
     def test_message_suggests_the_similar_name(self):
         """Invisible characters in the suggestion are escaped."""

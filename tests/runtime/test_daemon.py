@@ -1,10 +1,12 @@
+import io
 import os
+import sys
 from pathlib import Path
 
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.runtime.daemon import prepare_files
+from bulletin.runtime.daemon import ALREADY_REPORTED, prepare_files
 
 
 class FileChoiceTests(SynchronousTestCase):
@@ -36,3 +38,30 @@ class FileChoiceTests(SynchronousTestCase):
         Path("twistd-proxy.pid").write_text("1\n")
         self.assertEqual(self.files_of("broker"), ("twistd.pid", "twistd.log"))
         self.assertFalse(Path("twistd-proxy.pid").exists())
+
+    def start(self, error=None, **options):
+        """Go through a daemon's start, and return what it tells the terminal."""
+        twistd, (reader, writer), stderr = ServerOptions(), os.pipe(), io.StringIO()
+        twistd.update(options)
+        self.patch(sys, "__stderr__", stderr)
+        self.patch(os, "register_at_fork", lambda **_: None)
+        daemon, _ = prepare_files(twistd, "the broker")
+        dup = self.patch(os, "dup", {2: writer}.get)
+        daemon.keep_terminal()
+        dup.restore()
+        for text in f"An error has occurred: {ALREADY_REPORTED}", "Another error":
+            sys.__stderr__.write(text)
+        daemon.finish_pid_file()
+        self.assertEqual((sys.__stderr__, stderr.getvalue()), (stderr, "Another error"))
+        daemon.end_startup(error)
+        os.set_blocking(reader, False)
+        with os.fdopen(reader, "rb", buffering=0) as terminal:
+            message = terminal.read(1000).decode()
+            self.assertEqual(terminal.read(1), b"", "a caller that reads a pipe waits for its end")
+        return message
+
+    def test_daemon_tells_the_terminal_where_its_pid_and_its_log_are_or_why_it_failed(self):
+        self.assertRegex(self.start(), r"^the broker .* twistd\.pid.* twistd\.log")
+        self.assertEqual(Path("twistd.pid").read_text(), "\n")
+        self.assertRegex(self.start(pidfile="", syslog=True), rf" {os.getpid()}\b.* syslog")
+        self.assertRegex(self.start("The cause \udcff", logger="a.b"), r"^The cause \\udcff\n.* a\.b")

@@ -9,8 +9,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.failures import CommandFailure
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.reading.history import PageQuery
-from bulletin.core.board.reading.selections import ThreadRoots, Unanswered
+from bulletin.core.board.reading.history import PageQuery, PostCounts, ThreadPage
+from bulletin.core.board.reading.selections import Listed, ThreadRoots, ThreadSizes, Unanswered
 from bulletin.core.board.reading.staff_history import StaffHistory
 from bulletin.core.limits import MIB
 from bulletin.core.store import snapshots as chunks
@@ -146,6 +146,21 @@ class IndexingTests(StoreTestCase):
         self.assertEqual((self.found(), self.exists("search.sqlite")), (None, False))
         self.disk.advance(1)
         self.assertEqual((self.found(), len(self.disk.notices), self.disk.failures), (["café 0"], 1, []))
+
+    def test_without_an_index_each_query_gets_its_kind_of_page_and_no_queue_looks_complete(self):
+        self.patch(SearchIndex, "open", raising(IndexUnusable("the cause")))
+        self.rebuild()
+        number = self.core.board.streams.by_name["geral"].number
+        threads = ThreadRoots(number, 0, None, None)
+        for selection, page in (
+            (threads, ThreadPage((), more=False)),
+            (Unanswered(threads, StaffHistory({})), ThreadPage((), more=True)),
+            (ThreadSizes(number, 0, None), PostCounts((), more=False)),
+        ):
+            self.assertEqual(
+                self.disk.search("", selection=selection), attrs.evolve(page, is_incomplete=True)
+            )
+        self.assertEqual(self.found("", selection=Listed(((number, 1),))), ["café 0"])
 
     def test_operator_is_told_once_of_a_full_disk_and_of_a_long_rebuild(self):
         self.patch(search, "BATCH_POSTS_MAX", 1)

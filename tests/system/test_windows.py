@@ -1,12 +1,19 @@
-"""Tests the rules of Windows for file names and command lines."""
+"""Tests the rules of Windows for file names, command lines and consoles."""
 
+import errno
+import io
+import os
+import sys
 import tempfile
 from pathlib import Path
+from types import SimpleNamespace
+from unittest import mock
 
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client import downloads
+from bulletin.system import windows
 from bulletin.system.windows import PATH_CHARACTERS_MAX, Windows
 
 
@@ -63,3 +70,63 @@ class QuotingTests(SynchronousTestCase):
     def test_quoted_program_is_called(self):
         self.assertEqual(Windows().command_line([r"C:\a\bulletin", "a b"]), r'C:\a\bulletin "a b"')
         self.assertEqual(Windows().command_line([r"C:\a b\bulletin", "read"]), r'& "C:\a b\bulletin" read')
+
+
+class ConsoleTests(SynchronousTestCase):
+    """Descriptors 0 and 1 are a console, 2 is redirected, and all others are closed."""
+
+    def setUp(self):
+        self.modes = {10: 0b111, 11: 0b010}
+        self.msvcrt = mock.Mock(get_osfhandle=self.handle_of)
+        self.enterContext(mock.patch.dict(sys.modules, msvcrt=self.msvcrt))
+        kernel32 = SimpleNamespace(
+            GetConsoleMode=self.get_mode,
+            SetConsoleMode=lambda handle, mode: self.modes.update({handle.value: mode}),
+            GetUserDefaultUILanguage=lambda: 0x416,
+        )
+        self.patch(windows, "_kernel32", lambda: kernel32)
+        self.system = Windows()
+
+    def handle_of(self, descriptor):
+        if descriptor > 2:
+            raise OSError(errno.EBADF, "closed")
+        return 10 + descriptor
+
+    def get_mode(self, handle, reference):
+        reference._obj.value = self.modes.get(handle.value, 0)
+        return handle.value in self.modes
+
+    def test_only_a_console_is_interactive(self):
+        self.assertEqual([self.system.moves_cursor(each) for each in range(4)], [True, True, False, False])
+
+    def test_echo_is_restored_after_an_interrupted_password(self):
+        with self.assertRaises(KeyboardInterrupt), self.system.hidden_input():
+            self.assertEqual(self.modes[10], 0b011)
+            raise KeyboardInterrupt
+        self.assertEqual(self.modes, {10: 0b111, 11: 0b010})
+
+    def test_output_gets_utf_8_and_escape_sequences(self):
+        stream = io.TextIOWrapper(io.BytesIO(), "cp1252", "replace")
+        with mock.patch.multiple(sys, __stdout__=None, __stderr__=stream):
+            self.system.prepare_output()
+        self.assertEqual((stream.encoding, stream.errors), ("utf-8", "replace"))
+        self.assertEqual(self.modes, {10: 0b111, 11: 0b111})
+
+    def test_lock_fails_only_if_it_is_taken(self):
+        self.msvcrt.locking.side_effect = [None, PermissionError]
+        self.assertEqual([self.system.try_lock(7), self.system.try_lock(7)], [True, False])
+        self.msvcrt.locking.assert_called_with(7, self.msvcrt.LK_NBLCK, 1)
+
+    def test_language_and_folders_are_the_users(self):
+        self.assertEqual(self.system.user_locale(), "pt_BR")
+        for values, base in (
+            ({"APPDATA": "/a/Roaming", "LOCALAPPDATA": "/a/Local"}, "/a"),
+            ({}, "/ana/AppData"),
+        ):
+            with mock.patch.dict(os.environ, {"HOME": "/ana", **values}, clear=True):
+                homes = self.system.config_home(), self.system.state_home()
+            self.assertEqual(homes, (Path(base, "Roaming"), Path(base, "Local")))
+
+    def test_closed_pipe_has_two_error_numbers(self):
+        errors = (OSError(number, "") for number in (errno.EPIPE, errno.EINVAL, errno.ENOSPC))
+        self.assertEqual([*map(self.system.is_broken_pipe, errors)], [True, True, False])

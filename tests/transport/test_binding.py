@@ -1,7 +1,9 @@
 """Tests binding to ``ipc://`` paths and wildcard hosts."""
 
+import errno
 import socket
 from pathlib import Path
+from unittest.mock import Mock, call
 
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
@@ -21,6 +23,37 @@ class PathTests(SynchronousTestCase):
         path.write_text("precious")
         self.assertRaises(EndpointError, binding.bind, context.socket(zmq.ROUTER), f"ipc://{path}")
         self.assertEqual(path.read_text(), "precious")
+
+    def test_path_below_a_file_is_refused(self):
+        path = Path(self.mktemp())
+        path.touch()
+        error = self.assertRaises(EndpointError, binding.bind, Mock(), f"ipc://{path}/socket")
+        self.assertIn(str(path), str(error))
+
+
+class FallbackTests(SynchronousTestCase):
+    def test_only_a_name_without_an_ipv4_address_is_bound_again_with_ipv6(self):
+        for endpoint, number, is_bound in (
+            ("tcp://mural.invalid:5", errno.ENODEV, True),
+            ("tcp://mural.invalid:5", errno.EADDRINUSE, False),
+            ("tcp://127.0.0.1:5", errno.ENODEV, False),
+        ):
+            listener = Mock(**{"bind.side_effect": [zmq.ZMQError(number), None]})
+            listener.getsockopt_string.return_value = "tcp://[::1]:5\0"
+            if is_bound:
+                self.assertEqual(binding.bind(listener, endpoint), "tcp://[::1]:5")
+                self.assertEqual(listener.mock_calls[2:4], [call.set(zmq.IPV6, 1), call.bind(endpoint)])
+            else:
+                self.assertIn(
+                    endpoint, str(self.assertRaises(EndpointError, binding.bind, listener, endpoint))
+                )
+
+    def test_machine_without_ipv6_or_dns_still_gets_an_address_to_bind(self):
+        for name in ("socket", "getaddrinfo"):
+            self.patch(socket, name, Mock(side_effect=OSError))
+        self.assertEqual(
+            [binding.bind_address(host) for host in ("*", "mural.invalid")], ["", "mural.invalid"]
+        )
 
 
 class WildcardTests(SynchronousTestCase):

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import REQUEST_BYTES_DISCONNECT
+from bulletin.transport import sockets
 from bulletin.transport.bounds import SocketBounds
 from bulletin.transport.connection import Transport
 from bulletin.transport.sockets import ENVELOPE_FRAMES_MAX, Dealer, Publisher, Router, Subscriber
@@ -342,3 +343,35 @@ class EnvelopeTests(SynchronousTestCase):
             self.assertEqual((envelope[-1], frames.index(b"")), (b"", len(envelope) - 2))
         else:
             self.assertNotIn(b"", frames[: ENVELOPE_FRAMES_MAX - 1])
+
+
+class UnreadBytesTests(SynchronousTestCase):
+    """The peers are in this process, so a message stays queued until its peer reads it."""
+
+    SIZE = sockets.LARGE_MESSAGE_BYTES + 1
+
+    def setUp(self):
+        self.patch(sockets, "UNREAD_BYTES_MAX", 2 * self.SIZE)
+        self.patch(sockets, "UNREAD_TOTAL_BYTES_MAX", 3 * self.SIZE)
+        reactor = ManualReactor()
+        transport = Transport(reactor)
+        transport.lingerPeriod = 0
+        self.addCleanup(transport.shutdown)
+        self.router = Router(transport, listen=["inproc://unread"], received=ignore)
+        self.peers = {name: transport.context.socket(zmq.DEALER) for name in "ab"}
+        for name, peer in self.peers.items():
+            peer.routing_id = name.encode()
+            peer.connect("inproc://unread")
+        transport.use(self.router)
+        reactor.settle()
+
+    def send(self, names, size=SIZE):
+        return [self.router.send_to((name.encode(),), bytes(size)) for name in names]
+
+    def test_large_messages_are_limited_for_each_peer_and_in_all(self):
+        self.assertEqual(self.send("aaabb"), [True, True, False, True, False])
+        self.assertEqual(self.send("ab", self.SIZE - 1), [True, True])
+        self.assertEqual((self.router.counters.sent, self.router.counters.dropped), (5, 2))
+
+    def test_one_message_may_exceed_the_limits(self):
+        self.assertEqual(self.send("ab", 4 * self.SIZE), [True, False])

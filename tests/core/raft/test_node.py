@@ -71,6 +71,31 @@ class NodeTests(NodeTestCase):
             self.run_for(0.5)
             self.assertEqual(sum(node.is_leader for node in self.nodes.values()), 1)
 
+    def test_followers_that_lose_the_leaders_connection_together_elect_one_at_the_first_attempt(self) -> None:
+        """The higher rank wins if their logs are equal, and otherwise the longer log."""
+        for is_tied, successor in (True, BIA), (False, CAIO):
+            self.start_cluster(ANA, BIA, CAIO)
+            self.run_for(1.0)
+            ana = self.nodes.pop(ANA)
+            if not is_tied:
+                self.nodes[CAIO].append_record(pack_record(ana.commit + 1, ana.term, bytes([EntryKind.NOOP])))
+            self.partitioned = ANA
+            for node in self.nodes.values():
+                node.link_changed(ANA, is_up=False)
+            self.deliver()
+            outcomes = [(node.leader, node.term) for node in self.nodes.values()]
+            self.assertEqual(outcomes[successor == CAIO], (successor, ana.term + 1))
+            self.assertEqual(sum(node.events["campaigns"] for node in self.nodes.values()), 1)
+
+    def test_one_broken_link_does_not_depose_the_leader(self) -> None:
+        self.start_cluster(ANA, BIA, CAIO)
+        self.run_for(1.0)
+        for node in self.nodes[BIA], self.nodes[CAIO]:
+            for is_up in (False, True):
+                node.link_changed(ANA, is_up)
+                self.run_for(0.05)
+        self.assertEqual({(node.leader, node.term) for node in self.nodes.values()}, {(ANA, 2)})
+
     def test_votes_from_before_a_restart_do_not_elect_a_leader(self) -> None:
         """The restarted leader may have lost entries of this term that its peers have."""
         self.start_cluster(ANA, BIA, CAIO)

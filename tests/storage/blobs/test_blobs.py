@@ -23,8 +23,9 @@ from bulletin.i18n import UserError
 from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.storage.blobs.blob_directory import BlobDirectory, prevent_removal
 from bulletin.storage.recovery.backup import back_up
-from bulletin.storage.recovery.restore import restore
+from bulletin.storage.recovery.restore import find_missing_files, restore
 from bulletin.storage.sql import inline_pieces
+from bulletin.storage.sql.database import BACKUP_APPLICATION_ID
 from bulletin.storage.sql.tables import verify_tables
 from tests.storage.harness import SimulatedHarness, SqliteHarness
 from tests.storage.recovery.test_backup import ignore_progress
@@ -55,6 +56,19 @@ def read_file(disk):
     hashes = [referenced_hash(post.message) for post in page.posts]
     found = disk.call(disk.store.blobs.run, lambda blobs: blobs.get(hashes))
     return b"".join(found[hash_] for hash_ in hashes)
+
+
+def make_old(case, disk, data=DATA):
+    """Leave a stopped server with a file in its tables, as storage format 10 had it."""
+    core = disk.begin()
+    patch = case.patch(inline_pieces, "move_inline_pieces", lambda *_: None)
+    disk.write(core.persist(old_upload(core, data)), core.apply())
+    patch.restore()
+    disk.store._connection.execute(  # no other connection reaches a simulated disk
+        "DROP TABLE pieces; UPDATE meta SET value = 10 WHERE key = 'compatible'; PRAGMA user_version = 10"
+    )
+    disk.stop()
+    return disk
 
 
 class BlobDirectoryTests(SynchronousTestCase):
@@ -128,20 +142,8 @@ class BlobDirectoryTests(SynchronousTestCase):
 
 
 class MigrationTests(SynchronousTestCase):
-    def make_old(self, disk, data=DATA):
-        """Leave a stopped server with a file in its tables, as storage format 10 had it."""
-        core = disk.begin()
-        patch = self.patch(inline_pieces, "move_inline_pieces", lambda *_: None)
-        disk.write(core.persist(old_upload(core, data)), core.apply())
-        patch.restore()
-        disk.store._connection.execute(  # no other connection reaches a simulated disk
-            "DROP TABLE pieces; UPDATE meta SET value = 10 WHERE key = 'compatible'; PRAGMA user_version = 10"
-        )
-        disk.stop()
-        return disk
-
     def test_files_leave_the_database_which_shrinks_and_still_verifies(self):
-        disk = self.make_old(SqliteHarness.unsynced(self))
+        disk = make_old(self, SqliteHarness.unsynced(self))
         database = disk.directory / "board.sqlite"
         self.assertGreater(database.stat().st_size, len(DATA))
         disk.start()
@@ -154,7 +156,7 @@ class MigrationTests(SynchronousTestCase):
     def test_migration_survives_a_kill_or_a_power_loss_at_any_point(self):
         data = DATA[: PIECE_BYTES + 5]
         self.patch(inline_pieces, "BATCH_PIECES", 1)
-        disk, images = self.make_old(SimulatedHarness(), data), []
+        disk, images = make_old(self, SimulatedHarness(), data), []
         policies = (nothing, everything, some(Random(1)))  # Keeping everything is what a kill does.
         disk.disk.watch = lambda *_: images.append(disk.disk.image(policies[len(images) % 3]))
         disk.start()
@@ -166,7 +168,7 @@ class MigrationTests(SynchronousTestCase):
             again.stop()
 
     def test_too_small_a_disk_is_reported_before_anything_is_changed(self):
-        disk = self.make_old(SqliteHarness.unsynced(self))
+        disk = make_old(self, SqliteHarness.unsynced(self))
         before = (disk.directory / "board.sqlite").read_bytes()
         disk.files.free = lambda _: len(DATA)
         self.assertRaises(StoreFull, disk.start)
@@ -200,6 +202,21 @@ class BackupFileTests(SynchronousTestCase):
         restore(self.file, restored.directory, "server-1", ignore_progress)
         restored.start()
         self.assertEqual(read_file(restored), DATA)
+        restored.stop()
+
+    def test_backup_of_format_10_has_its_files_in_the_tables(self):
+        old = SqliteHarness.unsynced(self)
+        make_old(self, old, b"small")
+        with closing(apsw.Connection(str(old.directory / "board.sqlite"))) as tables:
+            tables.pragma("application_id", BACKUP_APPLICATION_ID)
+            tables.execute("VACUUM INTO ?", (str(self.file),))
+        self.assertEqual(find_missing_files(self.file, ignore_progress), ())
+        restored = SqliteHarness.unsynced(self)
+        self.assertEqual(
+            restore(self.file, restored.directory, "server-1", ignore_progress).missing_files, ()
+        )
+        restored.start()
+        self.assertEqual(read_file(restored), b"small")
         restored.stop()
 
     def test_backup_whose_files_are_cut_off_is_refused_and_a_damaged_file_is_named(self):

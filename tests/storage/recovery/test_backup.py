@@ -5,8 +5,10 @@ from hashlib import sha256
 from pathlib import Path
 
 import apsw
+import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import encode_row, post_key
 from bulletin.i18n import UserError
@@ -16,7 +18,7 @@ from bulletin.storage.recovery.backup import back_up
 from bulletin.storage.recovery.restore import restore
 from bulletin.storage.sql import database
 from tests.storage.harness import SqliteHarness
-from tests.support.fake_server_core import CLUSTER, FakeServerCore
+from tests.support.fake_server_core import CLUSTER, FakeServerCore, bootstrap_document
 
 TABLES = ("streams", "heads", "posts", "conversations", "operations", "sessions")
 
@@ -115,6 +117,20 @@ class VerificationTests(BackupTestCase):
             UserError, restore, self.file, self.directory / "new", "server-1", ignore_progress
         )
         self.assertEqual(error.values["row"], "topico/geral/")
+
+
+class InheritanceTests(SynchronousTestCase):
+    def test_restored_board_keeps_its_limits_and_its_level(self):
+        old, new, file = SqliteHarness.unsynced(self), SqliteHarness.unsynced(self), Path(self.mktemp())
+        inherited = {"users_max": 7, "channels_max": 5, "level": NEWEST_LEVEL}
+        member = old.start().member
+        old.call(old.store.bootstrap, attrs.evolve(bootstrap_document(member), **inherited))
+        old.stop()
+        back_up(old.directory, file.absolute(), ignore_progress)
+        restore(file.absolute(), new.directory, "server-1", ignore_progress)
+        document = new.start().document
+        new.stop()
+        self.assertEqual({name: getattr(document, name) for name in inherited}, inherited)
 
 
 class RestoredServerTests(BackupTestCase):

@@ -82,7 +82,7 @@ class IncrementalBackupTests(SynchronousTestCase):
 
     def test_keep_deletes_old_backups_and_the_blobs_that_only_they_had(self):
         self.replace_file()
-        second = self.back_up(keep=2)
+        second = self.back_up(keep=3)
         self.assertEqual((second.dropped, len(self.blobs())), ([], 4))
         self.assertEqual((self.back_up(keep=2).dropped, len(self.blobs())), ([self.first], 2))
         self.assert_restores(second.file, "b.pdf")
@@ -106,6 +106,11 @@ class IncrementalBackupTests(SynchronousTestCase):
         remaining = iter(events)
         self.assertEqual([event for event in expected if event not in remaining], [])
         self.assertEqual((self.target.stat().st_mode & 0o777, open_files(self.target)), (0o700, []))
+
+    def test_single_file_backup_in_the_directory_holds_on_to_no_shared_blob(self):
+        back_up(self.board.directory, self.target / "whole.backup", ignore_progress)
+        self.replace_file()
+        self.assertEqual((self.back_up(keep=1).dropped, len(self.blobs())), ([self.first], 2))
 
     def test_keep_spares_renamed_backups_and_those_of_other_boards(self):
         renamed = self.first.rename(self.target / "before the upgrade")
@@ -276,6 +281,14 @@ class IncrementalBackupTests(SynchronousTestCase):
                 os.utime(file, (time + offset, time + offset))
                 self.assertEqual(compare_backups(self.target).newest_may_be_unreadable, offset > 0, name)
             file.unlink()
+
+    def test_any_unreadable_file_may_be_better_than_the_backup_of_an_empty_board(self):
+        empty = BoardWithFiles(self)
+        empty.begin()
+        self.first.write_bytes(bytes(99))
+        os.utime(self.first, (0, 0))
+        self.back_up(board=empty)
+        self.assertTrue(compare_backups(self.target).newest_may_be_unreadable)
 
     def test_harmless_files_do_not_stop_the_choice_among_backups_of_an_earlier_version(self):
         self.board.attach("b.pdf")

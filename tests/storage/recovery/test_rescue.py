@@ -16,7 +16,13 @@ from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.disk.server_directory import ServerDirectory
 from bulletin.storage.offline.offline_reader import find_server_directories
 from bulletin.storage.recovery.replacement import DirectoryInUse
-from bulletin.storage.recovery.rescue import inspect_server, most_up_to_date, rescue, resume_rescue
+from bulletin.storage.recovery.rescue import (
+    drop_forks,
+    inspect_server,
+    most_up_to_date,
+    rescue,
+    resume_rescue,
+)
 from bulletin.storage.reference_state import ReferenceStore
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
@@ -111,6 +117,8 @@ class RescueTests(SynchronousTestCase):
         one, two = self.inspect_all()
         other = attrs.evolve(one, document=attrs.evolve(one.document, cluster=bytes(16)))
         self.assertRaises(UserError, most_up_to_date, [other, two])
+        self.assertEqual(drop_forks([other, two], two.directory), [two])
+        self.assertEqual(drop_forks([two], one.directory), [])
         disk = SqliteHarness.unsynced(self, self.data / "one")
         disk.start()
         self.assertRaises(DirectoryInUse, inspect_server, self.data / "one")

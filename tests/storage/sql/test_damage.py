@@ -11,6 +11,8 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.store.errors import StoreDamaged, StoreError
+from bulletin.core.store.records import RowDamaged
+from bulletin.storage.sql.database import check_header
 from tests.storage.harness import SqliteHarness
 
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
@@ -55,6 +57,18 @@ class DamageTestCase(SynchronousTestCase):
         self.disk.stop()
         self.assertEqual(self.disk.start().notes, ())
         self.disk.stop()
+
+
+class HeaderTests(SynchronousTestCase):
+    def test_one_flipped_bit_is_damage_but_more_mean_another_application(self):
+        disk = SqliteHarness.unsynced(self)
+        disk.start()
+        disk.stop()
+        path = disk.directory / "board.sqlite"
+        header = path.read_bytes()[:100]
+        for offset, bits, kind in (71, 1, RowDamaged), (21, 1, RowDamaged), (71, 3, StoreError):
+            path.write_bytes(header[:offset] + bytes([header[offset] ^ bits]) + header[offset + 1 :])
+            self.assertIn(path.name, str(self.assertRaises(kind, check_header, path, disk.files)))
 
 
 class QuarantineTests(DamageTestCase):
