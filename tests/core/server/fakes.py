@@ -3,8 +3,10 @@
 from collections.abc import Callable
 from itertools import count
 
+import msgpack
+
 from bulletin.core.clocks import Instant
-from bulletin.core.operations.request_codec import DecodedRequest
+from bulletin.core.operations.request_codec import DecodedRequest, read
 from bulletin.core.operations.table import Query
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
@@ -22,6 +24,12 @@ def request(query: Query, *, attempt: int = 1, deadline: float = 3.0) -> Request
     return Request(
         next(_numbers).to_bytes(16, "big"), attempt, deadline, incoming, query, is_from_broker=True
     )
+
+
+def decoded_request(service: str, **data: object) -> Request:
+    """Return a client's request as a server sees it. If it is invalid, its operation is the refusal."""
+    incoming = read(msgpack.packb({"service": service, "data": data}))
+    return Request(b"id", 1, 3.0, incoming, incoming.request)
 
 
 class FakeLog:

@@ -87,6 +87,17 @@ class CommandTests(SpaceTestCase):
             + [(0, True, 2, 4), (0, True, 0, 4), (0, True, 0, 2), (0, True, 0, 0), (0, False, 0, 0)],
         )
 
+    def test_unread_counts_list_the_deleted_ranges_that_end_after_the_read_position(self):
+        self.patch(post_inspection, "BATCH_POSTS", 3)
+        for author in self.eva, self.eva, self.dora, self.eva, self.eva, self.dora:
+            self.say(author, "oi")
+        while self.done("delete_recent", **self.ana, which="eva").get("more"):
+            pass
+        for read, count, ranges in (1, 2, [1, 2, 4, 5]), (2, 2, [4, 5]), (4, 1, [4, 5]), (5, 1, []):
+            self.change(self.bia, "lido", read, which="geral")
+            [unread] = self.done("unread", **self.bia, uncounted=True)["channels"]
+            self.assertEqual((unread["unread"], unread.get("bulk_deleted", [])), (count, ranges))
+
     def test_erasure_goes_on_until_the_last_batch_of_settings_and_uploads(self):
         self.patch(erasure, "BATCH_SETTINGS", 2)
         for number, user in enumerate(("ana", "bia", "caio", "dora")):

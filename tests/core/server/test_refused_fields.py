@@ -9,9 +9,12 @@ from bulletin.core.board.handlers import (
     reports,
     space_settings,
 )
+from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX
 from bulletin.core.wire.refusals import read_refusal
 from tests.core.server.access.test_spaces import BOT_KEY, CHAT, QUESTIONS, SPACE, SpaceTestCase
 from tests.core.server.case import PHOTO, PLAN
+from tests.core.server.mail.case import MailCase
+from tests.core.server.push.test_push import KEYS, SERVICE
 from tests.core.server.set_up_case import OTHER_KEY, THIRD_KEY as KEY
 
 NEW_KEY = "bib_" + "n" * 32
@@ -19,7 +22,19 @@ GERAL, FORUM, CLASS = {"channel": "geral"}, {"channel": QUESTIONS}, {"space": SP
 NOBODY, OPERATOR = {}, None
 
 
-class RefusedFieldCase(SpaceTestCase):
+class RefusalChecks:
+    def check(self, expected, who, service, **fields):
+        """Expect a refusal, given as its code's name, its field and its reason's name."""
+        reply = self.administer(service, **fields) if who is OPERATOR else self.ask(service, **who | fields)
+        refusal = read_refusal(reply)
+        parts = refusal.code.name, refusal.field, refusal.reason and refusal.reason.name
+        self.assertEqual(" ".join(filter(None, parts)), expected, (service, fields))
+
+    def check_set(self, expected, who, setting, value, **fields):
+        self.check(expected, who, "set", setting=setting, value=value, **fields)
+
+
+class RefusedFieldCase(RefusalChecks, SpaceTestCase):
     """bia has the bot "robô". gil has no password, and "Zé Fora" was removed."""
 
     def setUp(self):
@@ -29,19 +44,6 @@ class RefusedFieldCase(SpaceTestCase):
         self.done("login", **self.gil)
         self.token("Zé Fora")
         self.change(self.ana, "banido", True, which="Zé Fora")
-        self.mismatches = []
-        self.addCleanup(lambda: self.assertEqual(self.mismatches, []))
-
-    def check(self, expected, who, service, **fields):
-        """Expect a refusal, given as its code's name, its field and its reason's name."""
-        reply = self.administer(service, **fields) if who is OPERATOR else self.ask(service, **who | fields)
-        refusal = read_refusal(reply)
-        parts = refusal.code.name, refusal.field, refusal.reason and refusal.reason.name
-        if (found := " ".join(filter(None, parts))) != expected:
-            self.mismatches.append(f"{service} {fields}: {found}, not {expected}")
-
-    def check_set(self, expected, who, setting, value, **fields):
-        self.check(expected, who, "set", setting=setting, value=value, **fields)
 
 
 class RuleTests(RefusedFieldCase):
@@ -183,6 +185,8 @@ class RuleTests(RefusedFieldCase):
         check_set("NO_SUCH_CHANNEL canal NOT_A_SPACE", self.ana, "titulo_espaco", "Turma", **GERAL)
         check_set("FORBIDDEN canal ONLY_PRIVATE_CHANNELS", self.ana, "espaco", SPACE, **GERAL)
         check_set("NO_SUCH_CHANNEL valor NOT_A_SPACE", bia, "espaco", "geral", **FORUM)
+        self.done("channel", **eva, channel="clube", private=True)
+        check_set("FORBIDDEN valor", eva, "espaco", SPACE, channel="clube")
         check_set("FORBIDDEN canal ARCHIVES_WHOLE_SPACE", bia, "arquivado", True, channel=SPACE)
         for setting, value in ("espaco", None), ("removido", True):
             check_set("FORBIDDEN canal SPACE_IN_USE", bia, setting, value, channel=SPACE)
@@ -213,6 +217,35 @@ class RuleTests(RefusedFieldCase):
         ):
             self.change(self.ana, "criar_canais", policy)
             check(f"FORBIDDEN {expected}", bia, "channel", channel="nova", **fields)
+
+    def test_imitations_and_deceptive_texts(self):
+        check, bia, fake, fake_channel = self.check, self.bia, "\u0435va", "g\u0435ral"
+        self.done("poll", **bia, **GERAL, question="Quando?", options=["hoje", "nunca"])
+        for service, fields in (
+            ("login", {}),
+            ("login", {"password": "segredo"}),
+            ("publish", GERAL | {"message": "oi"}),
+            ("message", {"dst": "bia", "message": "oi"}),
+            ("poll", GERAL | {"question": "Onde?", "options": ["aqui", "lá"]}),
+            ("react", GERAL | {"seq": 1, "emoji": "👍"}),
+            ("vote", GERAL | {"seq": 1, "options": [1]}),
+        ):
+            check("SIMILAR_NAME user", {"user": fake}, service, **fields)
+        check("SIMILAR_NAME canal", bia, "channel", channel=fake_channel)
+        check("SIMILAR_NAME espaco", bia, "create_space", space=fake_channel)
+        check("SIMILAR_NAME nome", bia, "add_bot", name=fake, key=NEW_KEY)
+        check("SIMILAR_NAME nome", bia, "create_webhook", **FORUM, name=fake, key=NEW_KEY)
+        check("INVALID_FIELD emoji NOT_AN_EMOJI", bia, "react", **GERAL, seq=1, emoji="👍oi")
+        check(
+            "INVALID_FIELD aparelho CONTROL_CHARACTER",
+            {"user": "bia"},
+            "login",
+            password="segredo",
+            device="\u202ex",
+        )
+        self.check_set("INVALID_FIELD valor CONTROL_CHARACTER", bia, "topico", "\u202ex", **FORUM)
+        check("NAME_IN_USE user", {"user": "geral"}, "login")
+        check("NAME_IN_USE canal", bia, "channel", channel="eva")
 
     def test_contact_rule(self):
         check, dora = self.check, self.dora
@@ -287,3 +320,64 @@ class LimitTests(RefusedFieldCase):
             ("ajuste", "set", {"setting": "bloqueado", "which": "eva", "value": True}),
         ):
             self.check(f"SHARE_USED_UP {field} ITEM_SHARE", bia, service, **fields)
+
+
+class ProviderAndMailTests(RefusalChecks, MailCase):
+    def test_single_sign_on(self):
+        def check(expected, subject, claims=(), **fields):
+            self.check(expected, self.provider.proof(subject, **dict(claims)), "sso_login", **fields)
+
+        self.join("1", "bia")
+        self.done("set", token=self.ana, setting="apelido", value="Ana Luz")
+        self.sso("2", user="root", password="segredo")
+        check("NAME_IN_USE user", "3", user="Ana Luz", create=True)
+        check("FORBIDDEN user SSO_IDENTITY_TAKEN", "1", user="ana", password="segredo")
+        check("FORBIDDEN user SSO_ACCOUNT_TAKEN", "3", user="root", password="segredo")
+        self.check(
+            "FORBIDDEN qual SSO_OWN_RESET",
+            {"token": self.root},
+            "create_link",
+            kind="reset",
+            which="root",
+            key=KEY,
+        )
+        self.configure(name_claim="id", join_rule="hd=school")
+        member = {"hd": "school", "id": "caio"}
+        check("NAME_IN_USE user", "3", member | {"id": "ANA"}, create=True)
+        check("NAME_IN_USE apelido", "3", member, create=True, display_name="ana luz")
+        check("WRONG_INVITE user", "3", {"id": "caio"}, create=True)
+        check("FORBIDDEN id_token SSO_NOT_ADMITTED", "3", user="ana", password="segredo")
+        self.check("FORBIDDEN senha SSO_REQUIRED", {"user": "caio"}, "login", password="segredo")
+        self.check_set("FORBIDDEN politica SSO_OPEN_POLICY", OPERATOR, "politica", "aberto")
+
+    def test_addresses_and_subscriptions(self):
+        check, ana, root = self.check, {"token": self.ana}, {"token": self.root}
+        address = {"email": "ana@school.invalid", "password": "segredo"}
+        self.done("add_bot", **ana, name="robô", key=BOT_KEY)
+        check("NOT_AUTHORIZED", {"user": "imported"}, "set_email", **address)
+        check("FORBIDDEN robo NOT_FOR_BOTS", {"token": BOT_KEY}, "set_email", **address)
+        check("INVALID_FIELD senha MISSING", ana, "set_email", email=address["email"])
+        check("FORBIDDEN resets NO_RESET_BY_MAIL", root, "set_email", **address, resets=True)
+        check("INVALID_FIELD email NO_EMAIL", ana, "email_options", summaries=True)
+        check("INVALID_FIELD codigo EXPIRED_CODE", ana, "confirm_email", code="1")
+        check("INVALID_LINK chave", NOBODY, "stop_summaries", key="other")
+        for _ in range(2):
+            self.done("set_email", **ana, **address)
+        first, second = (mail.content.code for mail in self.mail.take(0.3))
+        self.assertEqual(first, second)
+        for guess in range(FAILED_GUESSES_MAX):
+            check("INVALID_FIELD codigo WRONG_CODE", ana, "confirm_email", code=str(guess))
+        check("TOO_MANY_TRIES codigo TOO_MANY_GUESSES", ana, "confirm_email", code=first)
+        self.add_address(self.root, "root@school.invalid")
+        check("FORBIDDEN resets NO_RESET_BY_MAIL", root, "email_options", resets=True, password="segredo")
+        check("INVALID_FIELD subscription MISSING", ana, "test_push")
+        for expected, endpoint, keys in (
+            ("subscription UNKNOWN_PUSH_SERVICE", "https://other.invalid/phone", KEYS),
+            ("keys UNKNOWN_VALUE", f"{SERVICE}/phone", KEYS | {"auth": "AAAA"}),
+        ):
+            check(
+                f"INVALID_FIELD {expected}",
+                ana,
+                "subscribe_push",
+                subscription={"endpoint": endpoint, "keys": keys},
+            )

@@ -19,6 +19,7 @@ from bulletin.core.server.auth.provider_keys import (
     InvalidIdTokenError,
     ProviderKeys,
     UnknownSignatureError,
+    without_network,
 )
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, LOCKOUT_SECONDS, Throttle
 from bulletin.core.server.reporting.notices import Notices
@@ -159,6 +160,11 @@ class ProviderKeysTests(SynchronousTestCase):
         self.assertEqual(([self.verify("expired") for _ in range(2)], self.fetches), ([refusal] * 2, []))
         [notice] = self.notices.drain()
         self.assertIn("it has expired", notice.text)
+
+    def test_server_without_a_network_says_that_single_sign_on_is_unavailable(self):
+        self.keys = ProviderKeys(without_network, lambda: at(self.now), self.notices)
+        self.verify("ana")
+        self.assertEqual(self.verify("ana"), Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_UNAVAILABLE))
 
     def test_keys_are_trusted_only_from_their_download_until_their_maximum_age(self):
         self.assertEqual(self.verify("ana"), Refusal(Code.OVERLOADED))
