@@ -1,0 +1,86 @@
+"""Records logs of the generated test at each level, with what every command did under each revision.
+
+``released_rules.xz`` is from version 1.3.0. To record another release, run this file as a script in its checkout,
+with ``PYTHONPATH=.`` and the new file's path. Never record an unreleased version to make the test pass.
+"""
+
+import lzma
+import sys
+from pathlib import Path
+from random import Random
+from unittest.mock import patch
+from zlib import crc32
+
+import attrs
+import msgpack
+
+from bulletin.core.board import commands
+from bulletin.core.board.gates import REVISION_OF_LEVEL
+from bulletin.core.board.rows import EditRow, SettingRow
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
+from bulletin.core.limits import CHANNELS_MAX, USERS_MAX
+
+RECORDING = Path(__file__).with_suffix(".xz")
+
+
+def load():
+    """Return the runs. Each has a level, a log of positions and commands, and the effects by revision."""
+    return msgpack.unpackb(lzma.decompress(RECORDING.read_bytes()), strict_map_key=False)
+
+
+def replay(level, log, revision):
+    """Apply a log to an empty board under the rules of a revision, and yield a checksum for each command."""
+    board = StateMachine.empty(USERS_MAX, CHANNELS_MAX)
+    board.level, is_as_recorded = level, revision == REVISION_OF_LEVEL[level]
+    for position, encoded in log:
+        outcome = board.apply(position, 1, encoded if is_as_recorded else _with_revision(encoded, revision))
+        yield crc32(msgpack.packb(_effects(outcome))) & 0xFFFF
+
+
+def _with_revision(encoded, revision):
+    """No board runs at a revision older than the first level's, but its log may still have such commands."""
+    return commands.encode(attrs.evolve(commands.decode(encoded), revision=revision))
+
+
+def _effects(outcome):
+    """Return what servers must agree on: the answer, and what is stored."""
+    answer, post = outcome.answer, outcome.post
+    settings = {
+        (row.setting, row.subject, row.which): row.value for row in outcome.rows if type(row) is SettingRow
+    }
+    return (
+        (answer.code, answer.field, answer.reason, answer.flag, answer.number, answer.chain, answer.clock),
+        sorted(settings.items()),
+        [(row.number, row.seq, row.by, row.mentions) for row in outcome.rows if type(row) is EditRow],
+        post and (post.reply, post.thread, post.mentions, post.may_mention_all, post.by_administrator),
+        len(outcome.rows),
+    )
+
+
+def _play(level, rounds):
+    from tests.generated import campaign  # noqa: PLC0415 - the replay needs none of its slow imports
+
+    rng = Random(level)
+    generator = campaign.Generator(campaign.scripted_board().succeeded, rng)
+    with patch.object(StateMachine, "apply", autospec=True, side_effect=StateMachine.apply) as apply:
+        board = campaign.CheckedBoard(level, level)
+        campaign.play_script(board)
+        for _ in range(rounds):
+            for _ in range(campaign.STEPS_PER_ROUND):
+                campaign._take_step(board, generator, rng)
+            campaign._lift_restrictions(board)
+    return sorted({(call.args[1], call.args[3]) for call in apply.call_args_list})
+
+
+def main():
+    runs = []
+    for level, revision in REVISION_OF_LEVEL.items():
+        log = _play(level, 40 if level == NEWEST_LEVEL else 10)
+        revisions = range(revision + 1) if level == FIRST_LEVEL else [revision]
+        runs.append((level, log, {each: list(replay(level, log, each)) for each in revisions}))
+    Path(sys.argv[1]).write_bytes(lzma.compress(msgpack.packb(runs)))
+
+
+if __name__ == "__main__":
+    main()
