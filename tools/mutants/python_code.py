@@ -48,19 +48,21 @@ def _first_line_of_statement(source: str, line: int) -> int:
 def _related_tests(path: str, source: str, line: int, seconds_max: float) -> list[str]:
     """Return the test classes that run a line, as many as fit into the time.
 
-    Those that run most of its file come first. For a line that runs at import, all that use the file count.
+    Those that run most of its file come first. If the best one doesn't fit, it comes last.
+    For a line that runs at import, all that use the file count.
     """
     by_line, seconds = _classes_by_line(path), _seconds_by_class()
     lines_run = Counter(name for names in by_line.values() for name in names)
     classes = by_line.get(line) or by_line.get(_first_line_of_statement(source, line), [])
     if _runs_at_import(source, line):
         classes = list(lines_run)
+    ranked = sorted(classes, key=lambda name: (-lines_run[name], seconds[name], name))
     chosen, total = [], 0.0
-    for name in sorted(classes, key=lambda name: (-lines_run[name], seconds[name], name)):
-        if not chosen or total + seconds[name] <= seconds_max:
+    for name in ranked:
+        if total + seconds[name] <= seconds_max:
             chosen.append(name)
             total += seconds[name]
-    return chosen
+    return list(dict.fromkeys(chosen + ranked[:1]))
 
 
 def _runs_at_import(source: str, line: int) -> bool:
