@@ -82,7 +82,7 @@ test('what was read or marked as unread without a connection is saved at the nex
 test('starting positions are never saved, but a new private conversation is', () => {
   const { unread } = newStore(10, { state: { read: 10 } });
   unread.see(NAME, 10);
-  unread.see('@Caíque', 0);
+  for (const name of ['@Caíque', '#Área 1 B']) unread.see(name, 0);
   assert.deepEqual(unread.positions.unsaved().map(({ key }) => key), ['@Caíque']);
 });
 
@@ -387,7 +387,8 @@ test('expiry, an import and a bulk deletion leave only the other posts unread', 
 });
 
 test('a marked thread counts once, and only a change of following needs a recount', () => {
-  const store = newStore(5, { state: { read: 4 } });
+  const store = newStore(5, { state: { read: 4 }, settings: { seguindo: { 'Área 1 7': 8 } } });
+  assert.equal(store.unread.followsAfter('Área 1', 7), 8);
   let recounts = 0;
   store.onChange(({ event }) => (recounts += event === 'recount'));
   for (const [fields, ...expected] of [
