@@ -15,6 +15,7 @@ from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROV
 from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.directory import ReadClassList
+from bulletin.core.operations.spaces import SetRoles
 from bulletin.core.operations.trash import ListTrash
 from bulletin.i18n import UserError
 from tests.cli.test_conversations import ConversationTestCase
@@ -69,6 +70,19 @@ class SpaceTests(SpaceCase):
         for options, status, left in ("", 1, ["7A", "7B"]), ("--yes", 0, ["7B"]), ("--yes", 1, ["7B"]):
             self.run_as("ana", f"space delete 7* {options}", status=status)
             self.assertEqual(self.values("space", "ana", "space list"), left)
+
+    def test_sync_skips_a_refused_space_but_stops_at_a_refusal_that_would_hit_all(self):
+        self.board.configure("administrador", True, "ana")
+        for code, user, updated in ((Code.FORBIDDEN, "bia", 1), (Code.NOT_AUTHORIZED, "caio", 0)):
+            self.board.refuses = lambda request, code=code: (
+                isinstance(request, SetRoles) and request.space == "7A" and Refusal(code)
+            )
+            self.set_stdin(f"space,user,role\n7A,{user},member\n7B,{user},member")
+            records = [*map(json.loads, self.run_as("ana", "--json space sync --yes -", status=1))]
+            self.assertIn({"type": "applied", "spaces": updated}, records)
+            refused = [(each["space"], each["reason"]) for each in records if "reason" in each]
+            self.assertEqual(refused, [("7A", "forbidden")] * updated)
+            self.assertEqual([user in self.roster(space) for space in ("7A", "7B")], [False, bool(updated)])
 
     def test_a_large_space_is_shrunk_first_on_a_board_without_batches(self):
         self.patch(clearing, "POSTS_AT_ONCE_MAX", 3)
@@ -568,6 +582,15 @@ class EnrolmentFileTests(SynchronousTestCase):
             '"SPACE"\t"User name"\t"Role"\nFi\u0301sica, 1\t007\tMember\n',
         ):
             self.assertEqual(parse_enrolments(text).rows, [Enrolment("Física, 1", "007", "membro")], text)
+
+    def test_leaver_with_an_unreadable_name_keeps_the_other_name_and_the_line(self):
+        rows = parse_enrolments(
+            "space,user,status,role\n7A,1.2E+10,left,member\n,bia,left,member\n7B,bia,active,member"
+        ).rows
+        self.assertEqual(
+            [(row.space, row.user, row.place) for row in rows],
+            [("7A", "", "2"), ("", "bia", "3"), ("7B", "bia", "")],
+        )
 
     def test_past_end_date_gives_no_role_however_it_is_written(self):
         for end, role in (

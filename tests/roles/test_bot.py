@@ -19,6 +19,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from tests.support.fake_board import WALL_TIME, FakeBoard
 from tests.support.memory_transport import MemoryNetwork
+from tests.support.metric_samples import values_of
 
 ANY = ("tcp://127.0.0.1:0",)
 
@@ -76,7 +77,7 @@ class BotTestCase(SynchronousTestCase):
         self.bot.startService()
 
     def metric(self, name):
-        return {sample.name: sample.value for sample in self.bot.samples()}[f"bot_{name}"]
+        return values_of(self.bot.samples())[f"bot_{name}",]
 
     def stop(self):
         if self.bot is not None:

@@ -15,12 +15,13 @@ from bulletin.core.clocks import Instant
 from bulletin.core.limits import BATCH_BYTES_MAX, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, read_machines
-from bulletin.roles.broker import TICK_SECONDS, Broker, Options
+from bulletin.roles.broker import LEADERLESS_SECONDS, TICK_SECONDS, Broker, Options
 from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, save_topology
 from bulletin.runtime.service import StartError
 from tests.support.fake_broker_peers import outer_map_of, refusal_of, request_body
 from tests.support.memory_sockets import Sockets
+from tests.support.metric_samples import values_of
 from tests.transport.loopback import LoopbackTestCase
 
 ANY = "tcp://127.0.0.1:0"
@@ -98,7 +99,15 @@ class InMemoryBrokerTests(SynchronousTestCase):
         self.send_from_server(wire.Replies((row,), 1, 1.0), identity)
 
     def samples(self):
-        return {(sample.name, *sample.labels.values()): sample.value for sample in self.broker.samples()}
+        return values_of(self.broker.samples())
+
+    def test_clients_learn_when_no_server_has_led_for_a_while(self):
+        for term, seconds, expected in ((0, LEADERLESS_SECONDS - 1, False), (0, 2, True), (3, 2, False)):
+            for _ in range(round(4 * seconds)):
+                self.send_from_server(wire.ServerHeartbeat("s", 1, True, term, 1, 1.0))
+                self.clock.advance(0.25)
+            self.send_request(content=MACHINES_REQUEST)
+            self.assertIs(read_machines(self.clients.sent[-1][1], MachineList).is_leaderless, expected)
 
     def test_idle_broker_wakes_only_for_heartbeats_and_requests_never_delay_one(self):
         heartbeats, wake_ups = [], set()

@@ -27,6 +27,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
 from tests.support.memory_sockets import Sockets
+from tests.support.metric_samples import values_of
 
 
 def frame(body):
@@ -184,7 +185,7 @@ class ReferenceTests(SynchronousTestCase):
 
     def test_reference_is_ready_while_it_runs(self):
         self.assertTrue(self.service.health().ready)
-        self.assertIn("reference_names", [sample.name for sample in self.service.samples()])
+        self.assertIn("reference_names", [key[0] for key in values_of(self.service.samples())])
         self.stop(self.service)
         self.assertFalse(self.service.health().ready)
 

@@ -26,6 +26,13 @@ class CommandTestCase(SynchronousTestCase):
         self.session = 0
         self.environment = {}
         self.addCleanup(self.stop)
+        confirm = CommandRunner.confirm
+
+        def checked_confirm(client, question, **values):
+            client.show.translate(question, **values)  # Without a terminal, nothing else would fill it in.
+            return confirm(client, question, **values)
+
+        self.patch(CommandRunner, "confirm", checked_confirm)
 
     def begin(self, *arguments, brokers="tcp://127.0.0.1:1", console=None):
         """Start a command, and let the board answer."""

@@ -23,6 +23,7 @@ from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.monitoring.health import Health
 from bulletin.roles.server.control import _ControlResource
+from bulletin.runtime.version import version
 from bulletin.transport.bounds import SocketCounters
 from tests.support.fake_board import CapturedConsole
 from tests.support.memory_cluster import MemoryCluster
@@ -44,6 +45,7 @@ class AdminCase(SynchronousTestCase):
         self.cluster = MemoryCluster(7, size=size)
         for server in self.cluster.servers:
             server.name = server.name.replace("s", "server")
+            server.settings["version"] = version()
         self.cluster.names = {server.name: server for server in self.cluster.servers}
         self.prepare(self.cluster)
         self.cluster.form()

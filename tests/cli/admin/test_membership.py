@@ -1,9 +1,9 @@
-"""Tests of the commands that show and change a board's servers and machines."""
+"""Tests of the commands that show, examine and change a board's servers and machines."""
 
 import shlex
 from types import SimpleNamespace
 
-from bulletin.cli.admin import machines, votes
+from bulletin.cli.admin import busiest, leftovers, machines, votes
 from bulletin.roles.machine.invitations import JoinRequest, Secret, admit, version_with_levels
 from bulletin.roles.machine.topology import Machine, Stage, Topology
 from bulletin.roles.machine.topology_file import load_topology, save_shared_options, save_topology
@@ -170,3 +170,35 @@ class MachineTests(MembershipCase):
         self.assertEqual((self.votes(), self.seconds < 1), ([], True))
         self.stop("server2", "server4")
         self.assert_refused("remove-machine 10.0.0.2", status=3)
+
+
+class DoctorTests(MembershipCase):
+    def test_healthy_board_is_described_and_a_stopped_server_is_a_problem(self):
+        self.start(3)
+        self.run_command("page", "https://board.example.org")
+        self.patch(leftovers, "read_recovery", lambda _: (0.0, []))  # The server's disk is in memory.
+        self.patch(busiest, "WRITES_MIN", 3)
+        ana = self.account("Ana Lú")
+        for number in range(3):
+            self.done("channel", channel=f"c{number}", **ana)
+        self.account("bia")
+        while self.cluster.ask("login", user="bia", password="wrong")["erro"] == "senha_errada":
+            pass
+        for server in self.cluster.servers:
+            server.core.addresses.connected |= {*server.peer_endpoints}  # A real transport reports that.
+        self.cluster.run(2)
+        printed = self.run_command("doctor")
+        self.assert_names(
+            printed, "server1, server2, server3", "https://board.example.org", "Ana Lú", " 4 ", "bia (1x)"
+        )
+        self.assertEqual(self.records("doctor"), [])
+        self.assertEqual(
+            [each["code"] for each in self.records("doctor", "--expect-servers", "4", status=1)],
+            ["servers_missing"],
+        )
+        self.stop("server3")
+        (finding,) = self.records("doctor", status=1)
+        self.assertEqual((finding["code"], finding["about"]), ("server_silent", "server3"))
+        self.assert_names(self.run_command("doctor", status=1), f"- {finding['description']}")
+        self.stop("server2")
+        self.assertEqual(self.records("doctor", status=1)[0]["code"], "no_leader")

@@ -59,7 +59,9 @@ class AgentCase(SynchronousTestCase):
     def ask_server(self, _reactor, directory, request, _seconds, bytes_max):
         self.asked.append((directory, request))
         return (
-            succeed(http_client.Response(200, (), json.dumps(self.state))) if self.state else fail(ConnectError())
+            succeed(http_client.Response(200, (), json.dumps(self.state)))
+            if self.state
+            else fail(ConnectError())
         )
 
     @property

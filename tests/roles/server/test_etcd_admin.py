@@ -1,5 +1,6 @@
 """Tests of the administrative requests against a real etcd, and of the search for leftover prefixes."""
 
+from base64 import b64encode
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -49,6 +50,34 @@ class DistantEtcdTests(TestCase):
 
     def test_slow_members_answer_while_others_hang(self):
         self.assertEqual(self.successResultOf(self.reserve([99, 99, 2, 2, 2])), {"number": 4})
+
+    def test_probe_reports_each_member(self):
+        known = {"kvs": [{"value": b64encode("Servidor Ç".encode()).decode()}]}
+
+        def connect(*_):
+            def send(request):
+                client.answered(request, "down" if request.member_number else known)
+
+            async def fetch_metrics(member):
+                return (
+                    {}
+                    if member
+                    else {"etcd_mvcc_db_total_size_in_bytes": 5.0, "etcd_server_quota_backend_bytes": 9.0}
+                )
+
+            client = SimpleNamespace(send=send, close=lambda: None, fetch_metrics=fetch_metrics)
+            return client
+
+        self.patch(etcd_admin, "EtcdClient", connect)
+        admin = EtcdAdmin(Clock(), LOG.parse("etcd://a:1,b:1"))
+        self.assertEqual(
+            self.successResultOf(admin.probe()),
+            {
+                "known_servers": ["Servidor Ç"],
+                "etcd": {"a:1": None, "b:1": "down"},
+                "etcd_space": {"a:1": [5, 9], "b:1": None},
+            },
+        )
 
     def test_request_fails_in_time_if_all_members_hang(self):
         self.failureResultOf(self.reserve([99] * 5), RequestFailed)

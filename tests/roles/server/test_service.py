@@ -1,6 +1,8 @@
 import hashlib
+import tempfile
 import weakref
 from concurrent.futures import Executor, Future
+from pathlib import Path
 from random import Random
 
 import msgpack
@@ -37,12 +39,15 @@ from bulletin.core.wire.reference import (
     ReferenceMessage,
 )
 from bulletin.monitoring.health import Health
+from bulletin.roles.machine.topology import Machine, Topology
+from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, save_topology
 from bulletin.roles.server import Options, password_hashing, service
 from bulletin.roles.server.service import DISK_CHECK_INTERVAL_SECONDS, ServerRole
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from tests.support.memory_sockets import Sockets
+from tests.support.metric_samples import values_of
 
 BROKER, PROXY, REFERENCE = "tcp://127.0.0.1:5556", "tcp://127.0.0.1:5557", "tcp://127.0.0.1:5560"
 OWN, OTHER = "tcp://127.0.0.1:5561", "tcp://127.0.0.1:5562"
@@ -87,7 +92,7 @@ class ServiceTests(SynchronousTestCase):
         self.patch(shutdown, "fail", lambda reactor, message: self.failed.append(message))
         self.number = 0
 
-    def make_server(self, name="alfa", own=OWN):
+    def make_server(self, name="alfa", own=OWN, *words):
         self.sockets = Sockets()
 
         def make_store(call_from_thread, failed):
@@ -95,7 +100,7 @@ class ServiceTests(SynchronousTestCase):
             return SimulatedStore(self.disk, call_from_thread)
 
         options = Options({})
-        options.parseOptions(["--name", name, "--listen", own, "--expect", "1", "--data", "nowhere"])
+        options.parseOptions(["--name", name, "--listen", own, "--expect", "1", "--data", "nowhere", *words])
         return ServerRole(
             options,
             rng=Random(1),
@@ -171,6 +176,27 @@ class ServiceTests(SynchronousTestCase):
         self.pass_time(3)
         self.successResultOf(stopping)
         self.assertEqual(self.reactor.getDelayedCalls(), [])
+
+    def test_connections_follow_the_machines_of_the_board(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        machines = Machine("1", 1, "one", 5555, (1,)), Machine("2", 2, "two", 6000, (2,))
+        topology = Topology("board", "1", machines)
+        save_topology(folder, topology)
+        server = self.make_server("alfa", OWN, "--machines", str(folder / TOPOLOGY_FILE))
+        server.startService()
+        self.addCleanup(server.stopService)
+        own = {BROKER: "broker", PROXY: "proxy", REFERENCE: "reference"}
+        for expected in (own | {"tcp://two:6001": "broker", "tcp://two:6002": "proxy"}, own):
+            self.pass_time(0.5)
+            connected = [each for each in self.sockets.transport.sockets if each.connect and each.open]
+            for socket in connected:
+                socket.is_fully_connected, socket.locked_out = True, socket.connect == (PROXY,)
+            self.assertCountEqual([socket.connect[0] for socket in connected], expected)
+            rows = server.links.connections()
+            self.assertEqual({row["address"]: row["role"] for row in rows}, expected)
+            self.assertEqual([row["address"] for row in rows if row["wrong_key"]], [PROXY])
+            self.assertEqual({row["role"] for row in rows if row["connected"]} - {"proxy"}, {"reference"})
+            save_topology(folder, topology.without(["2"]))
 
     def test_stopped_server_frees_its_state_machine_for_a_takeover(self):
         self.become_ready()
@@ -342,7 +368,7 @@ class ServiceTests(SynchronousTestCase):
     def test_metrics_include_the_raft_role_and_the_state_digest(self):
         self.become_ready()
         samples = {(s.name, tuple(s.labels.values())): s.value for s in self.server.samples()}
-        self.assertEqual(samples["log_role", ("leader",)], 1.0)
+        self.assertEqual(values_of(self.server.samples())["log_role", "leader"], 1.0)
         self.assertEqual(samples["log_lag", ()], 0)
         self.assertIn(("server_disk_writes_total", ()), samples)
         self.assertAlmostEqual(samples["server_tick_gap_seconds", ()], TICK_SECONDS)

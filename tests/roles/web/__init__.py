@@ -8,4 +8,5 @@ The modules ``test_*``, by subject::
     event streams    events, feed, bot_streams
     attachments      chunks, downloads, file_cache
     webhooks         webhooks, slack
+    other pages      unsubscribe_and_reload
 """

@@ -197,6 +197,9 @@ class AddressTests(WebTestCase):
         response = self.get("bulletin-user5559=bia", "?user=z%C3%A9&view=1", **self.TAB)
         self.assertEqual(response.status, 303)
         self.assertIn("Location: ./a.pdf?view=1", response.head)
+        for mode, headers, is_tab in (("navigate", {}, True), ("no-cors", self.TAB, False)):
+            response = self.get("bulletin-user5559=bia", "?user=z%C3%A9", Sec_Fetch_Mode=mode, **headers)
+            self.assertEqual(response.status == 303, is_tab, mode)
         self.assertEqual(self.get("other=1", "?user=z%C3%A9", **self.TAB).status, 200, "an older page's link")
 
     def test_refusal_is_a_page_for_a_tab_and_json_for_a_program(self):

@@ -2,14 +2,13 @@
 
 from bulletin.monitoring.metrics import render_metrics
 from tests.support.fake_browser import WebTestCase
+from tests.support.metric_samples import values_of
 
 
 class ResponseMetricsTests(WebTestCase):
     def values(self, name):
         return {
-            tuple(each.labels.values()): each.value
-            for each in self.web.samples()
-            if each.name == name and each.value
+            key[1:]: value for key, value in values_of(self.web.samples()).items() if key[0] == name and value
         }
 
     def test_each_response_counts_once_and_paths_create_no_series(self):

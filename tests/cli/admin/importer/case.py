@@ -95,7 +95,11 @@ class ImportCase(AccountsTestCase):
         admin = Admin(options, show, sockets=NO_SOCKETS, reactor=clock)
 
         async def without_thread(work):
-            return work(lambda *_: None)
+            def check_progress(label, done, total):
+                assert label
+                assert 0 <= done <= total
+
+            return work(check_progress)
 
         admin.run_in_thread, admin.now = without_thread, lambda: self.cluster.now
         admin.done.addCallback(statuses.append)
