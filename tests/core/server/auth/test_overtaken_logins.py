@@ -67,6 +67,19 @@ class OvertakenLoginTests(SsoTestCase):
         self.assertEqual(self.account(calls[0].data), "bia")
         self.assertEqual(read_refusal(calls[1].data), Refusal(Code.NAME_IN_USE, "user"))
 
+    def test_crowd_of_logins_leaves_room_for_a_known_device_and_a_new_account(self):
+        self.patch(key_derivation, "PENDING_DERIVATIONS_MAX", 1)
+        self.patch(key_derivation, "DERIVATION_THREADS", 1)
+        ana = {"user": "ana", "password": "segredo"}
+        known_device = ana | {"device_key": self.done("login", **ana)["device_key"]}
+        self.cluster.run(0.3)
+        self.cluster.derive = lambda *derivation: self.cluster.after(0.1, derive_at_once, *derivation)
+        crowd = [{"user": "root", "password": f"palpite {number}"} for number in range(3)]
+        calls = [self.cluster.send("login", **fields) for fields in (*crowd, known_device, NEWCOMER)]
+        self.cluster.until(lambda: all(call.reply for call in calls))
+        codes = [None if call.ok else read_refusal(call.data).code for call in calls]
+        self.assertEqual(codes, [Code.WRONG_PASSWORD] * 2 + [Code.OVERLOADED, None, None])
+
     def test_refusals_that_need_no_password_hash(self):
         self.cluster.derive = derive = Mock()
         for fields, refusal in (
