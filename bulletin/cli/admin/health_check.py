@@ -39,6 +39,7 @@ class HealthReport:
     version: str | None = None
     page_url: str | None = None
     failing_workers: tuple[str, ...] = ()
+    is_certificate_expiring: bool = False
 
 
 async def check_roles(admin: Admin, extra_addresses: Iterable[HostPort]) -> list[HealthReport]:
@@ -73,5 +74,6 @@ async def _check_role(admin: Admin, name: str, address: HostPort) -> HealthRepor
         problem=problem,
         version=None if version is None else version[1],
         failing_workers=tuple(_FAILING_WORKER.findall(metrics.body)),
+        is_certificate_expiring="\nbulletin_web_certificate_expiring 1" in metrics.body,
         page_url=None if web is None else f"{web[1]}://{HostPort(address.host, int(web[2]))}/",
     )

@@ -1,4 +1,4 @@
-"""Warns before the web role's own certificate expires: in its log, and on administrators' Home.
+"""Warns before the web role's own certificate expires: in its log, its metrics and administrators' Home.
 
 The servers find the board's other warnings, but they don't know this certificate.
 """

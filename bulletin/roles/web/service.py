@@ -94,6 +94,7 @@ class Web(Role):
         self._listen, self._origin_check, self._tls, self._reference = listen, origin_check, tls, reference
         self._scheme = "http" if tls is None else "https"
         self._port: Any = None
+        self._certificate: CertificateExpiry | None = None
         self.link = VisitorConnection(self, reach)
         self._poll_link = BoardConnection(self, reach)
         self._worker = WorkerProcess(lambda: self.reactor)
@@ -123,6 +124,7 @@ class Web(Role):
         self.streams.build_event = encode_event("build", str(page.build))
         workers = Workers(self.reactor, THREADS_MAX)
         self._sso = SingleSignOn(self.link, self._sso_secret, workers.run, lambda: self.now().monotonic)
+        self._certificate = self._watch_certificate()
         root = RootResource(
             self._origin_check,
             self.link,
@@ -133,7 +135,7 @@ class Web(Role):
             sso=self._sso,
             renderer=self._renderer,
             downloads=self.downloads,
-            certificate=self._watch_certificate(),
+            certificate=self._certificate,
             now=self.now,
         )
         self._responses = root.metrics
@@ -220,6 +222,9 @@ class Web(Role):
         yield gauge("web_listeners", "Open event streams.", len(self.streams.streams))
         if self._port is not None:
             yield gauge("web_port", "The port of the web UI.", self._port.getHost().port, scheme=self._scheme)
+        if self._certificate is not None:
+            is_near = int(self._certificate.is_near)
+            yield gauge("web_certificate_expiring", "Whether the certificate ends within two weeks.", is_near)
         yield from self._responses.samples()
         for outcome, count in self._renderer.outcomes.items():
             yield counter("web_renderings_total", "Jobs of the rendering worker.", count, outcome=outcome)

@@ -235,6 +235,10 @@ class FindingTests(SynchronousTestCase):
         reports = [HealthReport("web", HostPort("h", 1), answers=True, problem="The board does not answer.")]
         self.assertEqual(self.findings(reports=reports), [("role_not_ready", "web")])
 
+    def test_expiring_certificate_is_reported(self):
+        reports = [HealthReport("web", HostPort("h", 1), answers=True, is_certificate_expiring=True)]
+        self.assertEqual(self.findings(reports=reports), [("certificate_expiring", "web")])
+
     def test_failing_worker_is_reported(self):
         reports = [HealthReport("web", HostPort("h", 1), answers=True, failing_workers=("previews",))]
         self.assertEqual(self.findings(reports=reports), [("worker_failing", "web")])

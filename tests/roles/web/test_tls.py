@@ -1,19 +1,24 @@
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from types import SimpleNamespace
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from twisted.internet import reactor
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, succeed
 from twisted.internet.endpoints import SSL4ClientEndpoint, connectProtocol
 from twisted.internet.protocol import Factory, Protocol
 from twisted.logger import capturedLogs
 from twisted.protocols.policies import WrappingFactory
 from twisted.trial.unittest import TestCase
 
+from bulletin.cli.admin.health_check import check_roles
+from bulletin.monitoring import http_client
+from bulletin.monitoring.metrics import render_metrics
 from bulletin.roles.web.tls import context_factory
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import HostPort
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_browser import WALL_TIME, WebTestCase
 from tests.support.optional import TLS, skip_reason
@@ -100,13 +105,22 @@ class ExpiryTests(WebTestCase):
     def reminders(self):
         return [event for event in self.log if "certificate" in (event.get("log_format") or "")]
 
-    def test_administrators_and_the_log_are_warned_for_the_last_two_weeks(self):
+    def doctor_is_told(self):
+        page = http_client.Response(200, (), render_metrics(self.web.samples()).decode())
+        self.patch(http_client, "send_request", lambda *_, **__: succeed(page))
+        admin = SimpleNamespace(reactor=None, options={"data": Path(self.mktemp()), "timeout": 1})
+        (report,) = self.successResultOf(check_roles(admin, [HostPort("127.0.0.1", 9104)]))
+        return report.is_certificate_expiring
+
+    def test_administrators_doctor_and_the_log_are_warned_for_the_last_two_weeks(self):
         root, bia = ({"user": user, "token": self.board.account(user)} for user in ("root", "bia"))
         self.board.configure("administrador", True, "root")
         self.assertEqual(
             (self.request("/api/warnings", body=root).json["warnings"], self.reminders()), ([], [])
         )
+        self.assertFalse(self.doctor_is_told())
         self.pass_time(4)
+        self.assertTrue(self.doctor_is_told())
         warnings = self.request("/api/warnings", body=root).json["warnings"]
         self.assertEqual(warnings, [{"code": "certificate_expiring", "servers": []}])
         self.assertNotIn("warnings", self.request("/api/warnings", body=bia).json)

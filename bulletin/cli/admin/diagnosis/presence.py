@@ -266,6 +266,9 @@ def _check_roles(cluster: ClusterView, reports: Iterable[HealthReport]) -> Itera
             yield Finding("role_silent", report.name, template, {"address": report.address})
         elif report.problem is not None:
             yield Finding("role_not_ready", report.name, N_("{role}: {problem}"), {"problem": report.problem})
+        if report.is_certificate_expiring:
+            template = N_("The certificate of {role} ends within two weeks. Renew it, and restart that role.")
+            yield Finding("certificate_expiring", report.name, template)
         for worker in report.failing_workers:
             template = N_(
                 "{role} cannot show formulas or highlight code, because its worker keeps failing. Its log has the cause."
