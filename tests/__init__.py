@@ -13,6 +13,7 @@ gc.set_threshold(100_000, 50, 50)
 if trial := sys.modules.get("twisted.trial._synctest"):
     # Before each test, trial resets every module's cache of warnings. Its change of the filters does that too.
     trial._setWarningRegistryToNone = lambda _modules: None
+    import_module("tests.support.message_check").check_messages()
     if "TEST_TIMES" in os.environ:
         import_module("tests.support.timing").record_times(Path(os.environ["TEST_TIMES"]))
     if "TEST_CONTEXTS" in os.environ:
