@@ -1,6 +1,7 @@
 """Tests what the store's workers do in batches, later, or after an error. Disk and clock are simulated."""
 
 import errno
+from collections import Counter
 from hashlib import sha256
 
 import apsw
@@ -213,13 +214,13 @@ class WritingTests(StoreTestCase):
 
     def test_close_completes_the_pending_reads_and_blob_operations(self):
         results = []
-        self.disk.store.blobs.run(lambda _: "blobs", results.append)
+        for _ in range(50):  # So many don't finish by chance while the other workers stop.
+            self.disk.store.blobs.run(lambda _: "blobs", results.append)
         self.disk.store.list_blobs(b"", 1, lambda _: results.append("list"))
         self.disk.store.read_snapshot_chunk(0, lambda _: results.append("snapshot"))
         self.disk.stop()
-        self.assertEqual(
-            (sorted(results), self.exists("copy.sqlite")), (["blobs", "list", "snapshot"], False)
-        )
+        self.assertEqual(Counter(results), {"blobs": 50, "list": 1, "snapshot": 1})
+        self.assertFalse(self.exists("copy.sqlite"))
 
 
 class FailureTests(StoreTestCase):
