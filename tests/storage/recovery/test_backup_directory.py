@@ -318,6 +318,14 @@ class IncrementalBackupTests(SynchronousTestCase):
             os.truncate(file, file.stat().st_size - 1)
             self.assertEqual(compare_backups(self.target).newest_may_be_unreadable, is_newest)
 
+    def test_truncated_old_backup_of_another_board_is_judged_by_its_files_time(self):
+        file = self.back_up(board=BoardWithFiles.restored(self, self.first)).file
+        remove_provenance(file)
+        os.truncate(file, file.stat().st_size - 1)
+        for offset in (-60, 60):
+            os.utime(file, (0, self.first.stat().st_mtime + offset))
+            self.assertEqual(compare_backups(self.target).newest_may_be_unreadable, offset > 0)
+
     def test_renamed_backup_with_a_conflicting_history_leaves_the_choice_to_the_operator(self):
         clone = BoardWithFiles.new(self, "a.pdf", "b.pdf")  # the harness gives all new boards the same id
         elsewhere = Path(self.mktemp()).absolute()
