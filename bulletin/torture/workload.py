@@ -20,7 +20,7 @@ from bulletin.torture.subscriber import Subscriber
 from bulletin.torture.workload_client import WorkloadClient
 from bulletin.torture.writer import Writer
 
-CHANNELS: Final = ("geral", "noticias", "avisos")
+CHANNELS: Final = ("geral", "geral 2", "Notícias")
 
 SETUP_RETRY_SECONDS: Final = 1.0
 """The retry interval for setup requests."""

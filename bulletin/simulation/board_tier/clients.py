@@ -76,25 +76,27 @@ from bulletin.simulation.board_tier.report_workload import report_request
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine
 
-USERS: Final = ("ana", "bia", "caio", "duda")
-PASSWORD_USERS: Final = ("eva", "rui")
+USERS: Final = ("Ana", "Ana Lúcia", "caio", "duda 2")
+"""The users without a password. As with the channels, a name that is cut at a blank may be another's."""
+
+PASSWORD_USERS: Final = ("Eva", "Eva de Sá")
 """The users that have passwords. Every client knows these passwords. The first user is made an admin."""
 
-GROUP_USERS: Final = (*PASSWORD_USERS, "ivo", "gil")
+GROUP_USERS: Final = (*PASSWORD_USERS, "ivo", "Gil Araújo")
 """The users that have passwords in a run with conversations, since a group conversation needs three."""
 
-CHANNELS: Final = ("geral", "geral2", "noite")
-OWNED_CHANNEL: Final = "sala"
+CHANNELS: Final = ("geral", "geral 2", "À noite")
+OWNED_CHANNEL: Final = "Sala 7º B"
 """A channel owned by a user with a password."""
 
-EPHEMERAL_CHANNEL: Final = "breve"
+EPHEMERAL_CHANNEL: Final = "Sala"
 """A channel with short retention that is also deleted occasionally."""
 
 ALL_USERS: Final = (*USERS, *PASSWORD_USERS)
 CONTESTED_NAME: Final = "tanto"
 """A name that some clients use for a user, and some for a channel."""
 
-WEBHOOK_NAME: Final = "robo"
+WEBHOOK_NAME: Final = "Robô do CPD"
 """The name under which webhooks post. Some clients try to register it as a user."""
 
 SHARED_SESSION: Final = "5a4ed"
@@ -109,7 +111,7 @@ FILE_SIZES_BYTES: Final = (0, 10, 10, 10, PIECE_BYTES + 10, 2 * PIECE_BYTES + 10
 
 def _webhook_key(channel: str) -> str:
     """Return the key of a channel's webhook, which all clients know."""
-    return f"bib_{channel:_<32}"
+    return f"bib_{channel.encode().hex():_<32}"
 
 
 @attrs.define(eq=False)
@@ -437,7 +439,7 @@ class SimulatedClient(Machine):
             ), None
         if roll < 0.33:
             return rng.choice((ListUsers, ListChannels))(
-                self._level(), rng.choice((None, None, "geral", "ana"))
+                self._level(), rng.choice((None, None, CHANNELS[0], USERS[0]))
             ), None
         if roll < 0.48:
             return History(self._level(), self._query()), None

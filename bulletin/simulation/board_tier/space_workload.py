@@ -40,7 +40,7 @@ from bulletin.core.operations.trash import DeleteTrashed, MoveToTrash, RestoreFr
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.simulation.board_tier.clients import GROUP_USERS, Call, SimulatedClient
 
-SPACES: Final = ("turma", "curso")
+SPACES: Final = ("Turma 7º", "Turma 7º B")
 TEACHER: Final = GROUP_USERS[-1]
 
 _CONTACT_REFUSALS: Final = (Reason.NEEDS_TEACHER, Reason.TEACHERS_ONLY)
@@ -62,7 +62,8 @@ class SpaceClient(SimulatedClient):
         user = TEACHER if manages and rng.random() < 0.7 else rng.choice(GROUP_USERS)
         space = rng.choice(SPACES)
         channel = space + rng.choice(("", "-canal", "-canal", "-canal-2"))
-        key = f"{rng.choice((*SPACES, *[space] * 8)):_<22}{rng.randrange(2)}"  # at times the other space's
+        invited_to = rng.choice((*SPACES, *[space] * 8))  # at times the other space
+        key = f"{SPACES.index(invited_to):_<22}{rng.randrange(2)}"
         if user not in self._tokens or rng.random() < 0.03:
             name = f"aluno{rng.randrange(5)}" if user in self._tokens else user
             self.ask(PasswordLogin(name, f"senha de {name}", invite=key), None, self._schedule_request)
