@@ -6,6 +6,7 @@ example and from the declarations; see ``docs/internals/testing.md``.
 ::
 
     script       one successful example of every operation and setting
+    cast         awkward names for the script's people and channels, which `test_names` compares with short ones
     full_lists   requests that fill lists to their real limits
     generator    varies the examples: their senders, and their targets on the current board
     values       awkward values and exact limits, found by asking a field's own validation

@@ -22,6 +22,7 @@ from bulletin.core.wire import publications
 from bulletin.storage.sql.log_replay import load_state_machine
 from bulletin.storage.sql.tables import read_posts, verify_tables
 from tests.core.server.push.test_push import ScriptedGateway
+from tests.generated.cast import with_awkward_names
 from tests.generated.comparison import assert_same_state
 from tests.generated.invariants import find_violations
 from tests.generated.restoring import use_real_schema
@@ -99,6 +100,10 @@ class CheckedBoard:
     @property
     def state(self):
         return self.server.replica.board
+
+    def name(self, short_name):
+        """Return the name that one of the script's people or channels has on this board."""
+        return short_name
 
     def post(self, stream, seq):
         """Return a post as the tables have it, or None."""
@@ -268,3 +273,20 @@ class CheckedBoard:
         if self.state.level < NEWEST_LEVEL:  # Released rules can't be corrected.
             self._old_violations |= violations
         assert violations <= self._old_violations, sorted(violations - self._old_violations)
+
+
+class AwkwardBoard(CheckedBoard):
+    """Gives the script's people and channels their `AWKWARD_NAMES`, in every request."""
+
+    def name(self, short_name):
+        return with_awkward_names(short_name)
+
+    def send(self, *requests, interval=0.0):
+        return super().send(*map(self._renamed, requests), interval=interval)
+
+    def _renamed(self, request):
+        fields = {  # Two fields name a setting, and "avisos" is one too.
+            field: value if field in ("setting", "cursor") else with_awkward_names(value)
+            for field, value in request.fields.items()
+        }
+        return Request(self.name(request.sender), request.operation, fields)

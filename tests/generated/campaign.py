@@ -8,7 +8,7 @@ from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import BANNED, RULES
 from bulletin.core.levels import NEWEST_LEVEL, SUPPORTED_LEVELS
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
-from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard, Refused, Request
+from tests.generated.board import OPERATOR, PASSWORD, AwkwardBoard, Refused, Request
 from tests.generated.generator import Focus, Generator
 from tests.generated.races import random_removal
 from tests.generated.restoring import check_restore
@@ -38,7 +38,7 @@ def play_script(board):
 @cache
 def scripted_board():
     """Return a board that was upgraded to the newest level, and has then played the script."""
-    with CheckedBoard(level=NEWEST_LEVEL - 1).explaining_failure() as board:
+    with AwkwardBoard(level=NEWEST_LEVEL - 1).explaining_failure() as board:
         board.restart(NEWEST_LEVEL)
         play_script(board)
     return board
@@ -52,7 +52,7 @@ def run_seed(seed):
     rng = Random(seed)
     generator = Generator(scripted_board().succeeded, rng)
     level = NEWEST_LEVEL if seed % 3 else rng.choice(SUPPORTED_LEVELS[:-1])
-    with CheckedBoard(seed, level, rng.choice([64, DEDUP_WINDOW_OPERATIONS])).explaining_failure() as board:
+    with AwkwardBoard(seed, level, rng.choice([64, DEDUP_WINDOW_OPERATIONS])).explaining_failure() as board:
         play_script(board)
         for _ in range(ROUNDS):
             for _ in range(STEPS_PER_ROUND):

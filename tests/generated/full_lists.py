@@ -28,7 +28,7 @@ def filler(function):
 
 
 def _long_name(number, size=limits.NAME_BYTES_MAX):
-    return f"{number:x>{size}}"
+    return f"É {number:x>{size - 3}}"
 
 
 def _do_all(board, requests):
@@ -72,7 +72,7 @@ def largest_posts(board):
     board.do("caio", "report", channel="forum", seq=seq)
     board.do("bia", "check_mentions", channel="forum", text=text)
     board.check()
-    assert len(board.post("forum", seq).mentions) == limits.MENTIONS_MAX
+    assert len(board.post(board.name("forum"), seq).mentions) == limits.MENTIONS_MAX
 
 
 @filler
@@ -108,7 +108,7 @@ def marks_on_posts(board):
         seqs = range(POLL, POLL + THREADS_PER_USER_MAX + 1)
         marks = [{"channel": "forum", "thread": seq, "seq": seq} for seq in seqs]
         _do_all(board, [Request("ana", operation, mark) for mark in marks])
-    assert len(board.state.settings.get_all(FOLLOWING, "ana")) == THREADS_PER_USER_MAX
+    assert len(board.state.settings.get_all(FOLLOWING, board.name("ana"))) == THREADS_PER_USER_MAX
 
 
 @filler
@@ -116,7 +116,7 @@ def ranges_of_deleted_posts(board):
     _publish(board, ["bia", "caio"] * (RANGES_MAX + 1))
     while board.do("root", "delete_recent", which="caio").get("more"):
         board.check()
-    assert len(board.state.settings.get(BULK_DELETED, "forum")) == RANGES_MAX
+    assert len(board.state.settings.get(BULK_DELETED, board.name("forum"))) == RANGES_MAX
 
 
 @filler
@@ -132,7 +132,7 @@ def grants(board):
     room = limits.SPACE_CHANNELS_MAX - 1
     _fill(board, room, "ana", "add_space_channel", lambda n: {"space": "turma", "title": _long_name(n)})
     board.register(*["ana"] * TOKENS_MAX)
-    assert len(board.state.settings.get_all(TOKEN, "ana")) == TOKENS_MAX
+    assert len(board.state.settings.get_all(TOKEN, board.name("ana"))) == TOKENS_MAX
 
 
 @filler

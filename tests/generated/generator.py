@@ -35,7 +35,7 @@ class Focus:
         state = board.state
         channels = [head.name for head in state.heads()]
         busy = [name for name in channels if state.last_seq(name) > self.settings.posts.purged_seq(name)]
-        self.channel = self.mostly(busy + ["forum"] * 2, channels)
+        self.channel = self.mostly(busy + [board.name("forum")] * 2, channels)
         self.seq = self.seq_in(self.channel)
         post = board.post(self.channel, self.seq) if self.channel in channels else None
         self._users = [head.name for head in state.heads(StreamKind.INBOX)]
@@ -57,7 +57,8 @@ class Focus:
 
     def user_to_erase(self):
         """Mostly spare the senders of the examples, since an erasure is final."""
-        return self.mostly(set(self._users) - {"root", "ana", "bia", "caio"}, self._users)
+        senders = map(self.board.name, ("root", "ana", "bia", "caio"))
+        return self.mostly(set(self._users).difference(senders), self._users)
 
     def some_users(self):
         return [self.user, *(self.any_user() for _ in range(self.rng.randrange(3)))]
@@ -202,7 +203,7 @@ class Generator:
         return (
             focus.pick([*NAMES, *usual * 5])
             if is_login
-            else focus.mostly(usual, [*focus.board.tokens, "davi", OPERATOR])
+            else focus.mostly(usual, [*focus.board.tokens, focus.board.name("davi"), OPERATOR])
         )
 
     def _value(self, request, name, field):

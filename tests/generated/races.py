@@ -33,9 +33,10 @@ def random_removal(focus):
 
 def race_with_removals(board, examples):
     """Send each example that changes a post of the forum with each removal of that post, in both orders."""
+    forum = board.name("forum")
     for number, (sender, operation, fields) in enumerate(examples):
         seq = fields.get("seq") or fields.get("reply") or 0
-        if operation.encode() not in WRITE_NAMES or fields.get("channel") != "forum" or not 0 < seq <= POLL:
+        if operation.encode() not in WRITE_NAMES or fields.get("channel") != forum or not 0 < seq <= POLL:
             continue
         for removed, way, order in product(dict.fromkeys((seq, QUESTION)), range(3), (1, -1)):
             channel = f"race {number} {removed} {way} {order}"

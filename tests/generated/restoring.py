@@ -85,7 +85,7 @@ def save_disk(disk, directory):
 
 def _compare_searches(board, store):
     channels, pages = frozenset(head.name for head in board.state.heads()), []
-    queries = [SearchQuery(word, None, channels, "", None, 500) for word in ("oi", "prova", "ana")]
+    queries = [SearchQuery(word, None, channels, "", None, 500) for word in ("oi", "prova", "joao")]
     for query in queries:
         board.server.store.search(query, pages.append)
     board.cluster.until(lambda: len(pages) == len(queries))

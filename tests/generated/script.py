@@ -4,7 +4,7 @@ The scenes run in order on one board, which is reloaded after each. Random runs 
 vary these requests. So use the fields' English names, and undo whatever would make most requests fail.
 
 ``root`` is the administrator. ``ana`` owns the channels, and ``bia`` and ``caio`` are members. ``davi`` has
-no password.
+no password. An `AwkwardBoard` replaces most of these short names, as `tests.generated.cast` lists.
 """
 
 from unittest.mock import patch
@@ -138,10 +138,11 @@ def channel_settings(board):
     board.set("ana", "papel", "moderador", channel="avisos", which="bia")
     board.set("ana", "papel", "dono", channel="geral", which="bia")
     board.set("ana", "papel", "membro", channel="avisos", which="caio")
-    board.set("ana", "silenciado", 60, channel="avisos", which="caio")
     board.set("ana", "guardar_dias", 30, channel="avisos")
     board.set("ana", "guardar_posts", 2, channel="avisos")
     seq = board.do("ana", "publish", channel="avisos", message="três")["seq"]
+    board.do("caio", "react", channel="avisos", seq=seq, emoji="👍")
+    board.set("ana", "silenciado", 60, channel="avisos", which="caio")
     board.do("ana", "channel", channel="velho")
     board.set("ana", "arquivado", channel="velho")
     board.check()
@@ -158,8 +159,9 @@ def own_settings(board):
     board.set("bia", "conversa_silenciada", which="davi")
     board.set("bia", "sossego", "22:00-07:00 UTC")
     board.set("bia", "pausa", 3600)
-    board.do("bia", "find_people", matching="a")
+    board.do("bia", "find_people", matching="davi")
     board.do("bia", "read_class_list", text="Beatriz Souza\ncaio")
+    board.do("ana", "search", text='from:"caio" in:"forum"')
     board.do("bia", "left_posts")
 
 
@@ -223,7 +225,7 @@ def logins(board):
     board.do("bia", "subscribe_push", subscription={"endpoint": f"{SERVICE}/a", "keys": KEYS}, page=PAGE)
     board.do("bia", "test_push")
     board.register("eva")
-    board.set("eva", "ficha", None, which=token_id(board.tokens["eva"]))
+    board.set("eva", "ficha", None, which=token_id(board.tokens[board.name("eva")]))
     board.set("root", "senha", None, which="eva")
     board.do("eva", "login", password=PASSWORD, shared=True)
     board.do("eva", "extend_login")
@@ -373,6 +375,10 @@ def removal_and_erasure(board):
     board.register("spam")
     board.do("spam", "channel", channel="ofertas")
     board.do("spam", "publish", channel="geral", message="Compre")
+    board.do("spam", "react", channel="forum", seq=ANSWER, emoji="👍")
+    board.do("spam", "vote", channel="forum", seq=POLL, options=[2])
+    board.set("spam", "apelido", "Loja Ótima")
+    board.do("caio", "publish", channel="forum", message="@spam, pare. @ana, veja")
     board.do("root", "delete_recent", which="spam")
     for operation in "user_posts", "audit_export", "user_data":
         board.do(OPERATOR, operation, which="spam")

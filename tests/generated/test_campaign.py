@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.errors import Refusal
 from bulletin.core.operations.table import WRITE_NAMES
 from tests.generated import bugs
-from tests.generated.board import CheckedBoard
+from tests.generated.board import AwkwardBoard
 from tests.generated.campaign import play_script, run_seed, scripted_board
 from tests.generated.full_lists import FILLERS, anonymous_question_that_grows
 from tests.generated.races import race_with_removals
@@ -16,7 +16,7 @@ SEEDS = range(4)
 
 
 def run_races(examples):
-    with CheckedBoard().explaining_failure() as board:
+    with AwkwardBoard().explaining_failure() as board:
         founding(board)
         race_with_removals(board, examples)
 
@@ -27,7 +27,7 @@ class CampaignTests(SynchronousTestCase):
         self.assertGreater(len(board.succeeded), board.request_count / 4, "too many requests are refused")
 
     def check_full_lists(self, fill):
-        with CheckedBoard().explaining_failure() as board:
+        with AwkwardBoard().explaining_failure() as board:
             founding(board)
             fill(board)
             for example in scripted_board().succeeded:
@@ -49,13 +49,13 @@ for _fill in FILLERS:
 
 class PlantedBugTests(SynchronousTestCase):
     def test_unreadable_report_of_a_webhooks_post_is_found(self):
-        board = CheckedBoard()
+        board = AwkwardBoard()
         with bugs.webhook_report(), self.assertRaisesRegex(AssertionError, "can't be read.*denuncia"):
             play_script(board)
         self.assertEqual(board.succeeded[-1].operation, "report")
 
     def test_oversized_anonymous_question_is_found(self):
-        founding(board := CheckedBoard())
+        founding(board := AwkwardBoard())
         with bugs.growing_question(), self.assertRaises(Refusal):
             anonymous_question_that_grows(board)
 
@@ -66,4 +66,4 @@ class PlantedBugTests(SynchronousTestCase):
 
     def test_stale_index_is_found(self):
         with bugs.stale_index(), self.assertRaisesRegex(AssertionError, "differs from the reloaded"):
-            play_script(CheckedBoard())
+            play_script(AwkwardBoard())

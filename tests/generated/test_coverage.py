@@ -6,7 +6,7 @@ from bulletin.core.board.command_rules import COMMAND_RULES
 from bulletin.core.board.settings import FROZEN_NAME, FROZEN_REMOVAL, RULES
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
-from tests.generated.board import CheckedBoard
+from tests.generated.board import AwkwardBoard
 from tests.generated.campaign import play_script, scripted_board
 
 EXEMPT_SETTINGS = {
@@ -26,7 +26,7 @@ class CoverageTests(SynchronousTestCase):
 
     def test_every_released_operation_succeeds_while_the_upgrade_is_held(self):
         """A scene ends at its first new feature there, so put a new example at the end of its scene."""
-        play_script(board := CheckedBoard(level=NEWEST_LEVEL - 1))
+        play_script(board := AwkwardBoard(level=NEWEST_LEVEL - 1))
         released = {each.names[1] for each in OPERATIONS_BY_NAME.values() if each.first_level < NEWEST_LEVEL}
         missing = released - {request.operation for request in board.succeeded}
         self.assertFalse(missing, "Move each example of a new feature to the end of its scene.")
