@@ -16,6 +16,7 @@ test('a bare @ offers those who wrote last, and @all to those who may use it', (
     suggest(before, { people: () => people, recent: () => ['ana maria', 'hook'], mayMentionAll: () => mayMentionAll }).suggestions.map(({ text }) => text);
   assert.deepEqual(offered('hi @', ['ana', 'ana maria']), ['@ana maria', '@ana', '@all']);
   assert.deepEqual(offered('@ana', ['ana', 'ana maria']), ['@ana', '@ana maria']);
+  assert.deepEqual(offered('@Zé sim', ['Zé', 'Zé Simões']), []);
   assert.deepEqual(offered('@', ['ana'], false), ['@ana']);
   assert.deepEqual(offered('@', [...'bcdefghi']).at(-1), '@all');
   assert.deepEqual(offered('@all', ['allan']), ['@all', '@allan']);
@@ -29,6 +30,7 @@ test('a writer is told of each kind of mention that reaches nobody', () => {
   assert.deepEqual(sentences.map((sentence) => sentence.match(/@bai|caio|@all|@todos/g).length), [1, 1, 1]);
   assert.deepEqual(missedInPrivate('@bia, `@caio`', ['ana', 'bia'], PEOPLE), []);
   assert.match(missedInPrivate('@bia, ask @Caio', ['ana', 'bia'], PEOPLE).join(), /caio/);
+  assert.match(missedInPrivate('ask @zé sá', ['Zé'], new Set(['Zé', 'Zé Sá'])).join(), /Zé Sá/);
 });
 
 test('the favicon shows a number up to nine, a dot for other posts, or nothing', () => {

@@ -8,19 +8,22 @@ import { load } from './page.js';
 
 const { Renderings } = await load('api/renderings');
 
+const USER = 'Zé Sá & Cia';
+
 function setUp(t) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const renderings = new Renderings();
   const page = {
     requests: [],
     shown: [],
-    receive: (kind, data) => renderings.follow({ kind, data }, 'ana'),
+    receive: (kind, data) => renderings.follow({ kind, data }, USER),
     want: (source, isConnected = true) =>
       renderings.want('', source, { isConnected }, (result) => page.shown.push(result)),
     wait: (ms) => settled(t.mock.timers.tick(ms)),
   };
   t.mock.method(globalThis, 'fetch', async (url, { body }) => {
     if (page.isOffline) throw new TypeError('offline');
+    assert.equal(new URL(url, 'http://board/').searchParams.get('user'), USER);
     const sources = JSON.parse(body).sources.map(([, source]) => source);
     page.requests.push(sources);
     const results = sources.map((source) => ['', source, source === 'bad' ? null : source]);

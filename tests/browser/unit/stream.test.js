@@ -20,8 +20,9 @@ Object.assign(globalThis, {
   },
   EventSource: class extends EventTarget {
     isOpen = true;
-    constructor() {
+    constructor(url) {
       super();
+      this.user = new URL(url, location).searchParams.get('user');
       sources.push(this);
     }
     close() {
@@ -36,10 +37,13 @@ const [{ Loader }, { Store }, { Stream }, { setKnownBoard }] = await Promise.all
   ),
 );
 
+const USER = 'Zé Sá & Cia';
+
 function openTab(receive = () => {}) {
   globalThis.document = new EventTarget();
   sources.length = shared.length = 0;
-  const stream = new Stream('bia', receive);
+  const stream = new Stream(USER, receive);
+  assert.equal(sources[0].user, USER);
   sources[0].onopen();
   return stream;
 }
