@@ -23,6 +23,7 @@ class SuggestionTests(SynchronousTestCase):
     def test_only_a_similar_name_is_suggested(self):
         self.assertEqual(closest_match("geal", ["avisos", "geral"]), "geral")
         self.assertEqual(closest_match("#geral", ["avisos", "Geral"]), "Geral")
+        self.assertEqual(closest_match("ZÉ SA", ["zeca", "zÉ SÁ"]), "zÉ SÁ")
         self.assertIsNone(closest_match("xyzzy", ["avisos", "geral"]))
         self.assertIsNone(closest_match("x", []))
 

@@ -311,13 +311,13 @@ class RecipientTests(AuthenticatedTestCase):
     def test_ambiguous_recipient_sends_nothing_and_shows_a_command_for_each_user(self):
         for user in ("bia", "Bia Maria"):
             self.board.do("login", user=user)
-        self.type("/users", "/msg bia maria chegou?", seconds=1)
+        self.type("/users", "/msg bia mAria chegou?", seconds=1)
         first, second = re.findall('/msg [@"].*', "\n".join(self.errors))
         for name in ("bia", "Bia Maria"):
             self.assertEqual(self.inbox(name), [])
         self.type(first, second, "/msg bia mariana chegou", seconds=1)
         texts = {name: [post["message"] for post in self.inbox(name)] for name in ("bia", "Bia Maria")}
-        self.assertEqual(texts, {"bia": ["maria chegou?", "mariana chegou"], "Bia Maria": ["chegou?"]})
+        self.assertEqual(texts, {"bia": ["mAria chegou?", "mariana chegou"], "Bia Maria": ["chegou?"]})
 
 
 class ModerationTests(AuthenticatedTestCase):

@@ -14,6 +14,9 @@ from tests.support.memory_cluster import MemoryCluster
 PHOTO, PLAN = "a" * 32, "0123456789abcdef" * 2
 BYTES = bytes(range(256)) * 600  # This takes two pieces.
 
+AWKWARD_USER, AWKWARD_CHANNEL = "ana Lúcia", "geral 1º Ciências"
+"""Every `AccountsTestCase` has these. Cut at a blank, they name ana, geral, or the first post in geral."""
+
 
 class BoardTestCase(SynchronousTestCase):
     retained = 65_536
@@ -56,9 +59,10 @@ class AccountsTestCase(SynchronousTestCase):
         self.cluster = MemoryCluster(7, size=server_count(self))
         self.cluster.form()
         self.addCleanup(self.check_that_the_board_loads)
-        for user in ("ana", "bia", "caio"):
+        for user in ("ana", "bia", "caio", AWKWARD_USER):
             self.ask("login", user=user)
-        self.ask("channel", channel="geral")
+        for channel in ("geral", AWKWARD_CHANNEL):
+            self.ask("channel", channel=channel)
 
     def check_that_the_board_loads(self):
         """A row that can be written but not read would otherwise show only at a real board's next start."""

@@ -148,7 +148,7 @@ class PostTests(SynchronousTestCase):
             self.assertEqual(read(*frames), published(post(), message=None))
 
     def test_topic_is_the_stream_name_in_utf_8(self):
-        for name in ("geral", "são paulo", "日本"):
+        for name in ("geral", "São Paulo", "日本"):
             self.assertEqual(write_post(post(stream=name))[0], name.encode())
 
     def test_largest_post_fits_into_a_publication(self):

@@ -5,6 +5,7 @@ import re
 from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.feed import ListChanges
 from bulletin.core.server.feed import query
+from tests.core.server.case import AWKWARD_CHANNEL
 from tests.roles.web.test_feed import FeedTestCase
 
 
@@ -31,7 +32,9 @@ class BotStreamTests(FeedTestCase):
 
     def test_streams_have_what_the_user_may_read_until_access_ends(self):
         events, _ = streams = self.both()
-        self.assertEqual(events.events[0], ("heads", {"channels": {"geral": 0, "nosso": 1}, "user": 0}))
+        self.assertEqual(
+            events.events[0], ("heads", {"channels": {"geral": 0, AWKWARD_CHANNEL: 0, "nosso": 1}, "user": 0})
+        )
         self.done("channel", **self.ana, channel="novo")
         for channel in ("geral", "alheio", "nosso", "novo"):
             self.say(self.ana, channel, channel)

@@ -14,7 +14,7 @@ from tests.roles.web.test_feed import FeedTestCase
 class LargeBoardTests(FeedTestCase):
     def setUp(self):
         super().setUp()
-        self.patch(people, "SMALL_BOARD_PEOPLE", 3)
+        self.patch(people, "SMALL_BOARD_PEOPLE", 4)
 
     def described(self, page, kind="people"):
         return [person["name"] for event in self.events(page, kind) for person in event["people"]]
@@ -111,7 +111,7 @@ class ErasureTests(FeedTestCase):
         self.assertEqual(
             self.events(page, "erased"), [{"event": "erased", "fingerprints": [fingerprint("caio")]}]
         )
-        self.assertEqual(fingerprint("a"), 0xE40C292C)  # the page computes the same
+        self.assertEqual(fingerprint("Zé Sá"), 0x8CFDFF80)  # the page computes the same
         self.assertNotIn(b"caio", page.body)
         self.assertFalse(self.done("changes", **self.bia, cursor=cursor)["complete"])
 

@@ -5,6 +5,7 @@ import json
 from bulletin.core.operations.people import ListPeople
 from bulletin.roles.web import people_list
 from bulletin.roles.web.people_list import BATCH_SECONDS
+from tests.core.server.case import AWKWARD_USER
 from tests.roles.web.test_feed import FeedTestCase
 
 
@@ -27,7 +28,9 @@ class SharedReadTests(FeedTestCase):
         self.change(self.ana, "apelido", "Profa")
         responses.append(self.ask_for_people(self.ana))
         self.pass_time(BATCH_SECONDS + 0.1)
-        self.assertEqual([self.names(each) for each in responses], [["Profa", "bia", "caio"]] * 5)
+        self.assertEqual(
+            [self.names(each) for each in responses], [["Profa", "bia", "caio", AWKWARD_USER]] * 5
+        )
         self.assertEqual(self.board.operations.count(ListPeople), 5 + 1)
 
     def test_stranger_gets_no_share(self):
@@ -45,4 +48,7 @@ class SharedReadTests(FeedTestCase):
     def test_different_pages_of_the_list_are_not_mixed_up(self):
         whole, rest = self.ask_for_people(self.bia), self.ask_for_people(self.bia, "&since=bia")
         self.pass_time(BATCH_SECONDS + 0.1)
-        self.assertEqual((self.names(whole), self.names(rest)), (["ana", "bia", "caio"], ["caio"]))
+        self.assertEqual(
+            (self.names(whole), self.names(rest)),
+            (["ana", "bia", "caio", AWKWARD_USER], ["caio", AWKWARD_USER]),
+        )

@@ -19,6 +19,7 @@ from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat
 from bulletin.i18n import Language, UserError
 from tests.cli.admin.importer.case import START, USERS, ImportCase, said, ts, workspace
+from tests.core.server.case import AWKWARD_CHANNEL, AWKWARD_USER
 from tests.support.board_size import on_three_servers
 
 NUMBERS = [str(number) for number in range(30)]
@@ -77,8 +78,8 @@ class WritingTests(ImportCase):
         self.patch(foreground_job, "can_prompt", lambda: False)
         self.assertEqual(self.run_import(export, json_output=False), 1)
         self.assertIn("dora.lima", self.out)
-        self.assertEqual(self.done("channels")["channels"], ["geral"])
-        self.assertEqual(self.done("users")["users"], ["ana", "bia", "caio"])
+        self.assertEqual(self.done("channels")["channels"], ["geral", AWKWARD_CHANNEL])
+        self.assertEqual(self.done("users")["users"], ["ana", "bia", "caio", AWKWARD_USER])
 
     def test_interrupted_import_resumes_from_a_repacked_export_and_keeps_the_channel_closed(self):
         self.at_post(15, self.interrupt)
@@ -276,7 +277,7 @@ class NameTests(ImportCase):
         self.imports(export, "--names", self.write("names.txt", "edu = -"))
         self.assertEqual(self.lines(), ["dora.lima: @[…] b", "dora.lima: c"])
         self.assertEqual(self.omitted(), {"skipped_messages": 1, "thread_links": 1})
-        self.assertEqual(self.done("users")["users"], ["ana", "bia", "caio", "dora.lima"])
+        self.assertEqual(self.done("users")["users"], ["ana", "bia", "caio", AWKWARD_USER, "dora.lima"])
 
     def test_author_of_another_export_is_not_merged_unasked(self):
         self.imports(self.chat("Dora"))

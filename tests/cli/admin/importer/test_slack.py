@@ -4,6 +4,7 @@ import json
 import unicodedata
 
 from tests.cli.admin.importer.case import USERS, ImportCase, said, ts, workspace
+from tests.core.server.case import AWKWARD_CHANNEL
 from tests.support.board_size import on_three_servers
 
 
@@ -153,7 +154,7 @@ class SlackTests(ImportCase):
         }
         self.imports(self.zip(files))
         self.assertEqual(self.omitted(), {"private_conversations": 3, "unlisted_folders": 1})
-        self.assertEqual(self.done("channels")["channels"], ["geral", "turma", "vazio"])
+        self.assertEqual(self.done("channels")["channels"], ["geral", AWKWARD_CHANNEL, "turma", "vazio"])
         self.assertNotIn("edu", self.done("users")["users"])
 
     def test_addresses_of_files_are_never_posted(self):

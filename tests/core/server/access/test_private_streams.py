@@ -1,6 +1,6 @@
 """Tests of access to private messages and private channels."""
 
-from tests.core.server.case import AccountsTestCase
+from tests.core.server.case import AWKWARD_CHANNEL, AccountsTestCase
 from tests.support.board_size import on_three_servers
 
 
@@ -49,9 +49,10 @@ class PrivacyTests(AccountsTestCase):
             self.assertEqual((settings["canais"], settings["privados"]), (shown, ["chefia"]))
             numbers = self.done("channels", user=user, token=token)
             self.assertEqual(
-                (numbers["channels"], numbers["seqs"]), (["geral", "chefia"], [0, shown.get("chefia")])
+                (numbers["channels"], numbers["seqs"]),
+                (["geral", AWKWARD_CHANNEL, "chefia"], [0, 0, shown.get("chefia")]),
             )
-        self.assertEqual(self.done("channels")["seqs"], [0, None])
+        self.assertEqual(self.done("channels")["seqs"], [0, 0, None])
         self.done("set", user="bia", channel="chefia", setting="papel", which="bia", token=bia)
         self.refused("sem_permissao", "history", channel="chefia", token=bia)
         self.refused("sem_permissao", "edit", user="bia", channel="chefia", seq=1, message="x", token=bia)
@@ -71,7 +72,7 @@ class PrivacyTests(AccountsTestCase):
         def new(user, token):
             return sorted(self.done("settings", user=user, token=token)["settings"]["novos"])
 
-        self.assertEqual(new("bia", bia), ["chefia", "geral", "prova"])
+        self.assertEqual(new("bia", bia), ["chefia", "geral", AWKWARD_CHANNEL, "prova"])
         self.assertEqual(new("dora", dora), ["prova"])
         self.done("set", user="bia", setting="lido", which="prova", value=0, token=bia)
-        self.assertEqual(new("bia", bia), ["chefia", "geral"])
+        self.assertEqual(new("bia", bia), ["chefia", "geral", AWKWARD_CHANNEL])

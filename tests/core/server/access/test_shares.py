@@ -16,7 +16,7 @@ from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.settings import REACTION, REMOVED
 from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.command_builders import Driver, create
-from tests.core.server.case import AccountsTestCase
+from tests.core.server.case import AWKWARD_USER, AccountsTestCase
 from tests.core.server.set_up_case import OTHER_KEY, THIRD_KEY, SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
 
@@ -203,12 +203,14 @@ class ReactionTests(SetUpBoardTestCase):
         self.first = {"channel": "geral", "seq": self.say(self.ana, "aviso")}
 
     def test_one_user_cannot_take_all_emojis_of_a_post(self):
+        lucia = {"user": AWKWARD_USER, "token": self.token(AWKWARD_USER)}
         for emoji in EMOJIS[:EMOJIS_PER_USER_MAX]:
-            self.done("react", **self.bia, **self.first, emoji=emoji)
-        for who in (self.bia, self.caio):
+            self.done("react", **lucia, **self.first, emoji=emoji)
+        for who in (lucia, self.caio):
             self.refused("cheio", "react", **who, **self.first, emoji="👍")
         self.done("react", **self.ana, **self.first, emoji="👍")
-        self.done("react", **self.caio, **self.first, emoji="👍")
+        for emoji in "👍", EMOJIS[0]:
+            self.done("react", **self.caio, **self.first, emoji=emoji)
 
     def test_invented_names_leave_room_for_accounts(self):
         self.patch(marks, "REACTIONS_WITHOUT_PASSWORD_MAX", 1)

@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.admission.capacity import measure_limits
-from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
+from tests.core.server.case import AWKWARD_USER, PHOTO, PLAN, AttachmentTestCase
 from tests.generated.board import CheckedBoard
 from tests.support.board_size import on_three_servers
 
@@ -29,34 +29,35 @@ class BoardLimitTests(AttachmentTestCase):
         return measure_limits(self.cluster.leader.replica.board, 9)[name]
 
     def test_archiving_makes_room_and_unarchiving_needs_it(self):
-        self.change("limite_canais", 1)
+        self.change("limite_canais", 2)
         self.assert_full("canais_demais", "channel", channel="novo")
         self.change("arquivado", True, channel="geral")
         self.done("channel", channel="novo")
         self.assertEqual(self.change("arquivado", None, channel="geral"), "canais_demais")
-        self.change("limite_canais", 2)
+        self.change("limite_canais", 3)
         self.change("arquivado", None, channel="geral")
-        self.assertEqual(self.usage("channels"), (2, 2))
+        self.assertEqual(self.usage("channels"), (3, 3))
         self.change("arquivado", True, channel="novo")
         self.change("removido", True, channel="novo")
-        self.assertEqual(self.usage("channels"), (1, 2))
+        self.assertEqual(self.usage("channels"), (2, 3))
 
     def test_largest_use_of_a_lifetime_share_is_measured_unless_the_share_was_lowered(self):
-        for user, channel in (("ana", "um"), ("ana", "dois"), ("bia", "tres")):
+        for user, channel in ((AWKWARD_USER, "um"), (AWKWARD_USER, "dois"), ("ana", "tres")):
             self.done("channel", user=user, token=self.token(user), channel=channel)
+        self.change("banido", True, which="ana")
         self.assertEqual(self.usage("account_channels"), (2, 1000))
         self.change("cota_canais", 2)
         self.assertRaises(KeyError, self.usage, "account_channels")
 
     def test_groups_have_a_limit_of_their_own(self):
         token, *_ = map(self.token, ("ana", "bia", "caio", "dora"))
-        self.change("limite_canais", 1)
+        self.change("limite_canais", 2)
         self.change("limite_grupos", 1)
         self.done("group", token=token, members=["bia", "caio"])
         self.assert_full("grupos_demais", "group", token=token, members=["bia", "dora"])
         self.change("limite_grupos", 2)
         self.done("group", token=token, members=["bia", "dora"])
-        self.assertEqual((self.usage("groups"), self.usage("channels")), ((2, 2), (1, 1)))
+        self.assertEqual((self.usage("groups"), self.usage("channels")), ((2, 2), (2, 2)))
 
     def test_files(self):
         self.change("limite_arquivos", 1)
@@ -75,9 +76,9 @@ class BoardLimitTests(AttachmentTestCase):
 
     @on_three_servers
     def test_retry_gets_the_original_reason_after_a_restart(self):
-        self.change("limite_canais", 1)
-        self.assert_full("canais_demais", "channel", channel="novo", id="first")
         self.change("limite_canais", 2)
+        self.assert_full("canais_demais", "channel", channel="novo", id="first")
+        self.change("limite_canais", 3)
         self.cluster.run(1)
         for server in self.cluster.servers:
             server.kill()

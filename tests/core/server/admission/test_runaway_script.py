@@ -10,7 +10,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.server.admission import rate_limit
 from bulletin.storage.sql import author_scans
 from tests.core.server.auth.test_bots import BotCase, key
-from tests.core.server.case import CatchUpCase
+from tests.core.server.case import AWKWARD_CHANNEL, CatchUpCase
 from tests.support.board_size import on_three_servers
 
 LONG = "enchente " * 100
@@ -143,7 +143,9 @@ class CleanupTests(BotCase):
         self.assertEqual(
             (self.texts(**conversation), self.texts(**conversation, since=0)), (["pare"], ["pare"])
         )
-        self.assertEqual(self.done("channels", **self.ana)["channels"], ["geral", "usado", "alheio"])
+        self.assertEqual(
+            self.done("channels", **self.ana)["channels"], ["geral", AWKWARD_CHANNEL, "usado", "alheio"]
+        )
         self.assertEqual(
             self.audited()[-2:],
             [("ana", "apagar_recentes", "bia", 2), ("ana", "apagar_tudo_recente", "bia", 4)],

@@ -10,7 +10,7 @@ from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.auth.passwords import derive_at_once, token_of
-from tests.core.server.case import AccountsTestCase
+from tests.core.server.case import AWKWARD_CHANNEL, AccountsTestCase
 from tests.support.board_size import on_three_servers
 from tests.support.memory_cluster import MemoryCluster
 
@@ -258,7 +258,10 @@ class PolicyTests(AccountsTestCase):
         token = self.token("bia", invite="abacaxi")
         self.done("publish", user="bia", channel="geral", message="oi", token=token)
         self.assertEqual(self.texts(channel="geral", token=token), ["oi"])
-        self.assertEqual(self.done("settings", user="bia", token=token)["settings"]["canais"], {"geral": 1})
+        self.assertEqual(
+            self.done("settings", user="bia", token=token)["settings"]["canais"],
+            {"geral": 1, AWKWARD_CHANNEL: 0},
+        )
         self.assertEqual(self.published(), [])
 
     def test_invitation_code_matches_across_unicode_forms(self):

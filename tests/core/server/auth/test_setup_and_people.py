@@ -3,7 +3,7 @@
 from bulletin.core.board.access.links import find_link
 from bulletin.core.board.commands import token_id
 from bulletin.core.wire import publications
-from tests.core.server.case import AccountsTestCase
+from tests.core.server.case import AWKWARD_USER, AccountsTestCase
 from tests.core.server.set_up_case import OTHER_KEY, SETUP, SETUP_KEY, THIRD_KEY, SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
 
@@ -213,7 +213,10 @@ class NameTests(SetUpBoardTestCase):
             (each["name"], each["has_password"], each["administrator"])
             for each in self.done("people")["people"]
         ]
-        self.assertEqual(people, [("ana", True, True), ("bia", True, False), ("caio", False, False)])
+        self.assertEqual(
+            people,
+            [("ana", True, True), ("bia", True, False), ("caio", False, False), (AWKWARD_USER, False, False)],
+        )
         self.assertIs(self.page()[0]["bot"], True)
 
 

@@ -383,9 +383,11 @@ class FixedNameTests(SsoTestCase):
 
     def test_collision_names_the_account_as_it_is_spelled(self):
         self.assertEqual(self.sso("1", {"uid": "ANA"})["user"], "ana")
-        self.link("ana", "a100")
-        offer = self.sso("1", {"uid": "A100"})
+        self.link("ana", "Ab100")
+        offer = self.sso("1", {"uid": "aB100"})
         self.assertEqual((offer["obstacle"], offer["user"]), ("name_taken", "ana"))
+        self.sso("ana", {"uid": "Ab200"})
+        self.assertEqual(self.holder(self.join("1", "x", {"uid": "aB100"})), "aB100")
 
     def test_squatter_neither_blocks_nor_replaces_the_holder_of_a_name(self):
         self.link("ana", "eve")

@@ -97,22 +97,23 @@ class DecisionTests(PushCase):
         self.assertEqual(self.bodies("other"), [])
 
     def test_push_names_the_space_and_follows_its_roster(self):
-        self.done("create_space", space="calc", members=["ana"], **self.bia)
-        self.post("@ana", "calc-conversa")
+        self.done("create_space", space="Cálculo 1", members=["ana"], **self.bia)
+        self.post("@ana", "Cálculo 1-conversa")
         (notification,) = self.notifications()
-        self.assertRegex(notification["title"], "#Conversa.*calc")
-        self.done("set_roles", space="calc", remove=["ana"], **self.bia)
-        self.post("@ana de novo", "calc-conversa")
+        self.assertRegex(notification["title"], "#Conversa.*Cálculo 1")
+        self.assertEqual(notification["navigate"], f"{PAGE}#C%C3%A1lculo%201-conversa/1")
+        self.done("set_roles", space="Cálculo 1", remove=["ana"], **self.bia)
+        self.post("@ana de novo", "Cálculo 1-conversa")
         self.assertEqual(self.bodies(), ["@ana"])
 
     def test_private_messages_from_two_people_are_both_pushed(self):
-        self.done("login", user="caio")
-        for login in (self.bia, {"user": "caio"}):
+        self.done("login", user="Zé Sá")
+        for login in (self.bia, {"user": "Zé Sá"}):
             self.done("message", dst="ana", message="psiu", **login)
         clocks = [post["clock"] for post in self.done("history", **self.ana)["messages"]]
         self.assertEqual(
             {notification["navigate"] for notification in self.notifications()},
-            {f"{PAGE}#@bia/{clocks[0]}", f"{PAGE}#@caio/{clocks[1]}"},
+            {f"{PAGE}#@bia/{clocks[0]}", f"{PAGE}#@Z%C3%A9%20S%C3%A1/{clocks[1]}"},
         )
 
     def test_reply_is_pushed_to_the_author_of_its_parent(self):

@@ -2,7 +2,7 @@
 
 from bulletin.core.board.text import lookalikes
 from bulletin.storage.sql import people
-from tests.core.server.case import AccountsTestCase
+from tests.core.server.case import AWKWARD_USER, AccountsTestCase
 
 
 class DirectoryTests(AccountsTestCase):
@@ -25,11 +25,11 @@ class DirectoryTests(AccountsTestCase):
         self.assertEqual(self.found(matching="kasz"), [])
 
     def test_members_come_first_but_only_for_those_who_can_see_them(self):
-        self.assertEqual(self.found(matching="l", channel="turma"), ["zl", "lu", "lk"])
-        self.assertEqual(self.found(matching="lu", channel="turma"), ["lu", "zl", "lk"])
+        self.assertEqual(self.found(matching="l", channel="turma"), ["zl", "lu", "lk", AWKWARD_USER])
+        self.assertEqual(self.found(matching="lu", channel="turma"), ["lu", "zl", "lk", AWKWARD_USER])
         reply = self.done("find_people", **self.prof, matching="l", channel="turma", limit=2)
         self.assertEqual((reply["outsiders"], reply["more"]), (["lu"], True))
-        self.assertEqual(self.found("lk", matching="l", channel="turma"), ["lu", "lk", "zl"])
+        self.assertEqual(self.found("lk", matching="l", channel="turma"), ["lu", "lk", AWKWARD_USER, "zl"])
         self.assertNotIn("outsiders", self.done("find_people", matching="l", channel="turma"))
 
     def test_near_is_everybody_if_they_fit(self):
@@ -56,8 +56,8 @@ class DirectoryTests(AccountsTestCase):
         self.administer("set", setting="banido", which="lu", value=True)
         self.administer("erase_user", which="lk")
         self.done("login", user="visita")
-        self.assertEqual((self.found(matching="l"), self.found(matching="nov")), ([], ["zl"]))
-        self.assertEqual(self.found(matching="l", manage=True), ["lu"])
+        self.assertEqual((self.found(matching="l"), self.found(matching="nov")), ([AWKWARD_USER], ["zl"]))
+        self.assertEqual(self.found(matching="l", manage=True), ["lu", AWKWARD_USER])
         self.assertEqual(self.found(names=["lk", "lu"]), ["lu"])
         after = self.done("find_people", manage=True)
         self.assertEqual([after[n] - before[n] for n in ("total", "removed", "without_password")], [0, 1, 1])

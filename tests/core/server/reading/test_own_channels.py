@@ -1,7 +1,10 @@
 """``mine`` and ``which`` answer without listing other people's channels."""
 
 from bulletin.core.server.reading import queries
+from tests.core.server.case import AWKWARD_CHANNEL
 from tests.core.server.set_up_case import SetUpBoardTestCase
+
+PUBLIC = "geral", AWKWARD_CHANNEL
 
 
 class OwnChannelTests(SetUpBoardTestCase):
@@ -15,22 +18,22 @@ class OwnChannelTests(SetUpBoardTestCase):
         return self.done("channels", **who, mine=True, **fields)["channels"]
 
     def test_mine_follows_every_change_of_access(self):
-        self.assertEqual(self.mine(self.bia), ["geral", "turma", "livre"])
+        self.assertEqual(self.mine(self.bia), [*PUBLIC, "turma", "livre"])
         for channel, setting, value, expected in (
-            ("Notas", "privado", None, "geral turma Notas livre"),
-            ("livre", "privado", True, "geral turma Notas"),
-            ("livre", "papel", "membro", "geral turma Notas livre"),
-            ("turma", "papel", None, "geral Notas livre"),
-            ("livre", "removido", True, "geral Notas"),
-            ("Notas", "removido", True, "geral"),
+            ("Notas", "privado", None, "turma Notas livre"),
+            ("livre", "privado", True, "turma Notas"),
+            ("livre", "papel", "membro", "turma Notas livre"),
+            ("turma", "papel", None, "Notas livre"),
+            ("livre", "removido", True, "Notas"),
+            ("Notas", "removido", True, ""),
         ):
             self.change(self.ana, setting, value, channel=channel, which="bia")
-            self.assertEqual(self.mine(self.bia), expected.split())
+            self.assertEqual(self.mine(self.bia), [*PUBLIC, *expected.split()])
         self.done("channel", **self.caio, channel="livre")
-        self.assertEqual(self.mine(self.bia), ["geral", "livre"])
+        self.assertEqual(self.mine(self.bia), [*PUBLIC, "livre"])
 
     def test_a_name_without_its_token_gets_only_public_channels(self):
-        self.assertEqual(self.mine({"user": "bia"}), ["geral", "livre"])
+        self.assertEqual(self.mine({"user": "bia"}), [*PUBLIC, "livre"])
 
     def test_pages(self):
         self.patch(queries, "LIST_BYTES_MAX", 1)

@@ -3,6 +3,7 @@
 from itertools import permutations
 
 from bulletin.storage.indexes import unread_queries
+from tests.core.server.case import AWKWARD_CHANNEL
 from tests.core.server.set_up_case import SetUpBoardTestCase
 
 
@@ -54,8 +55,11 @@ class PositionTests(UnreadTestCase):
             self.say(self.ana, "@bia", reply=1)
         self.done("mark_thread", **self.bia, channel="geral", thread=4, seq=4)
         self.assertEqual((self.unread(self.bia), self.state(self.bia)["mentions"]), ([1, 2, 3], [3]))
+        elsewhere = self.say(self.ana, "@bia", AWKWARD_CHANNEL)
+        self.done("mark_thread", **self.bia, channel=AWKWARD_CHANNEL, thread=elsewhere, seq=elsewhere)
         self.save(0, generation=1)
         self.assertEqual(self.state(self.bia)["mentions"], [3, 4])
+        self.assertEqual(self.unread(self.bia, AWKWARD_CHANNEL), [])
 
     def test_unsaved_mark_lowers_a_position_in_a_thread(self):
         self.fill(2)
@@ -81,6 +85,8 @@ class PositionTests(UnreadTestCase):
         self.assertEqual(
             self.unread(self.caio, positions=f"- 0 {10**13 - 1} geral\n1 0 {10**13 - 1} geral"), []
         )
+        self.fill(2, AWKWARD_CHANNEL)
+        self.assertEqual(self.unread(self.caio, AWKWARD_CHANNEL, positions=f"- 0 1 {AWKWARD_CHANNEL}"), [2])
         for wrong in ("geral 2", "- 0 -1 geral", "- 0 1 geral\n" * 2001):
             self.refused("campo_invalido", "unread", **self.caio, final=True, positions=wrong)
 

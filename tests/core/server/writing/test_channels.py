@@ -1,7 +1,7 @@
 """Tests of channel titles, archiving and deletion."""
 
 from bulletin.core.server.config import SCAN_INTERVAL_SECONDS
-from tests.core.server.case import PHOTO, AttachmentTestCase
+from tests.core.server.case import AWKWARD_CHANNEL, PHOTO, AttachmentTestCase
 
 
 class ChannelTests(AttachmentTestCase):
@@ -41,7 +41,7 @@ class ChannelTests(AttachmentTestCase):
         self.post(PHOTO, channel="turma", token=self.ana)
         self.set("titulo", "Turma")
         self.set("removido", True)
-        self.assertEqual(self.done("channels")["channels"], ["geral"])
+        self.assertEqual(self.done("channels")["channels"], ["geral", AWKWARD_CHANNEL])
         for service, fields in (("publish", {"message": "oi"}), ("history", {}), ("settings", {})):
             self.refused("canal_inexistente", service, user="bia", channel="turma", **fields)
         self.refused("arquivo_inexistente", "download", file=PHOTO)
@@ -82,4 +82,4 @@ class ChannelTests(AttachmentTestCase):
         self.cluster.run(2 * SCAN_INTERVAL_SECONDS)
         self.set("removido", True)
         self.cluster.run(2 * SCAN_INTERVAL_SECONDS)
-        self.assertEqual(self.done("channels")["channels"], ["geral"])
+        self.assertEqual(self.done("channels")["channels"], ["geral", AWKWARD_CHANNEL])

@@ -5,12 +5,15 @@ from bulletin.core.board.handlers import threads
 from bulletin.core.server.writing import post_inspection
 from bulletin.simulation.store import SimulatedStore
 from bulletin.storage.indexes import thread_index
+from tests.core.server.case import AWKWARD_CHANNEL
 from tests.core.server.push.test_push import PushCase
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
 
 
 class ThreadCase(SetUpBoardTestCase):
+    channel = "geral"
+
     def setUp(self):
         super().setUp()
         self.dora = {"user": "dora", "token": self.token("dora")}
@@ -22,7 +25,7 @@ class ThreadCase(SetUpBoardTestCase):
         return [(one["unread"], one["mentions"]) for one in self.done("unread", **who)["channels"]]
 
     def read(self, who, root, seq, **fields):
-        self.done("mark_thread", **who, channel="geral", thread=root, seq=seq, **fields)
+        self.done("mark_thread", **who, channel=self.channel, thread=root, seq=seq, **fields)
 
     def settings(self, who, **fields):
         return self.done("settings", **who, **fields)["settings"]
@@ -282,15 +285,20 @@ class FollowTests(ThreadCase):
 
 
 class PositionTests(ThreadCase):
+    channel = AWKWARD_CHANNEL
+
+    def say(self, who, message, **fields):
+        return super().say(who, message, self.channel, **fields)
+
     def setUp(self):
         super().setUp()
-        self.change(self.ana, "fios", True, channel="geral")
+        self.change(self.ana, "fios", True, channel=self.channel)
 
     def test_position_in_the_list_ends_when_the_channel_becomes_a_discussion(self):
         reply = self.say(self.ana, "resposta", reply=self.say(self.dora, "pergunta"))
         self.read(self.bia, 0, reply)
         self.assertEqual(self.unread(self.bia), [])
-        self.change(self.ana, "fios", None, channel="geral")
+        self.change(self.ana, "fios", None, channel=self.channel)
         self.assertEqual(self.unread(self.bia), [(reply, [])])
 
     def test_reading_the_list_leaves_the_mentions_unread(self):
@@ -306,7 +314,8 @@ class PositionTests(ThreadCase):
         self.assertEqual(self.unread(self.bia), [(1, replies[1:])])
         self.read(self.bia, root, 1000)
         self.assertEqual(
-            (self.unread(self.bia), self.settings(self.bia)["lido_fios"]), ([], {"geral 0": 3, "geral 1": 3})
+            (self.unread(self.bia), self.settings(self.bia)["lido_fios"]),
+            ([], {f"{self.channel} 0": 3, f"{self.channel} 1": 3}),
         )
 
     def test_positions_and_followed_threads_are_bounded_and_nothing_becomes_unread(self):
@@ -317,9 +326,9 @@ class PositionTests(ThreadCase):
         shown = self.settings(self.bia)
         self.assertEqual(
             [sorted(shown[name]) for name in ("seguindo", "lido_fios")],
-            [["geral 5", "geral 7", "geral 9"]] * 2,
+            [[f"{self.channel} 5", f"{self.channel} 7", f"{self.channel} 9"]] * 2,
         )
-        self.assertEqual((shown["lido"], self.unread(self.bia)), ({"geral": 4}, [(6, [])]))
+        self.assertEqual((shown["lido"], self.unread(self.bia)), ({self.channel: 4}, [(6, [])]))
 
     def read_new_mentions(self, count):
         for _ in range(count):
@@ -343,7 +352,7 @@ class PositionTests(ThreadCase):
         unopened = self.say(self.dora, "@bia obrigada")
         self.read_new_mentions(5)
         shown = self.settings(self.bia)
-        self.assertEqual((shown["lido"], len(shown["lido_fios"])), ({"geral": unopened - 1}, 4))
+        self.assertEqual((shown["lido"], len(shown["lido_fios"])), ({self.channel: unopened - 1}, 4))
         self.assertEqual(self.unread(self.bia)[0][1], [unopened, unopened + 1])
 
 

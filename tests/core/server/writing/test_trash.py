@@ -154,9 +154,9 @@ class TrashTests(ClassTestCase):
         self.done("trash", **WHOLE_SPACE, **self.ana)
         self.administer("set", setting="administrador", which="root")
         self.done("create_space", space="outra", **self.ana)  # A new role has Ana's links checked.
-        self.administer("set", setting="limite_canais", value=6)
-        self.refused("cheio", "restore", channel=SPACE, **self.ana)
         self.administer("set", setting="limite_canais", value=7)
+        self.refused("cheio", "restore", channel=SPACE, **self.ana)
+        self.administer("set", setting="limite_canais", value=8)
         self.done("restore", channel=SPACE, **self.ana)
         self.assertEqual(self.done("space_members", space=SPACE, **self.ana)["bots"], [])
         self.done("join_space", key=JOIN_KEY, **self.root)
