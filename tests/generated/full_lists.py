@@ -57,7 +57,7 @@ def _publish(board, authors):
 @filler
 def largest_posts(board):
     users = _register(board, limits.MENTIONS_MAX)
-    text = "".join(f"@{user} " for user in users).ljust(limits.MESSAGE_BYTES_MAX, '"')
+    text = "".join(f"@{user} " for user in users).encode().ljust(limits.MESSAGE_BYTES_MAX, b'"').decode()
     names = [_long_name(number, limits.FILE_NAME_BYTES_MAX) for number in range(limits.FILES_PER_POST)]
     files = [file for name in names for file in upload(board, "bia", name)]
     seq = board.do("bia", "publish", channel="forum", message=text, files=files)["seq"]
