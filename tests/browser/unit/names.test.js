@@ -51,8 +51,8 @@ test("a file's address or the cookie has the whole name", () => {
   noteBoardLevel(0);
   for (const user of PEOPLE) {
     local.set('name', user);
-    const { searchParams } = new URL(fileAddress({ id: 'a'.repeat(32), nome: 'a.txt' }, user), location);
+    const { searchParams } = new URL(fileAddress({ id: 'a'.repeat(32), nome: 'a.txt' }, user), globalThis.location);
     assert.equal(searchParams.get('user'), user);
-    assert.equal(decodeURIComponent(document.cookie.split(';')[0].split('=')[1]), user);
+    assert.equal(decodeURIComponent(globalThis.document.cookie.split(';')[0].split('=')[1]), user);
   }
 });

@@ -22,7 +22,7 @@ Object.assign(globalThis, {
     isOpen = true;
     constructor(url) {
       super();
-      this.user = new URL(url, location).searchParams.get('user');
+      this.user = new URL(url, globalThis.location).searchParams.get('user');
       sources.push(this);
     }
     close() {
