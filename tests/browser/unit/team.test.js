@@ -73,3 +73,14 @@ test('twelve colleagues have twelve colours, and more share them evenly', () => 
   const hues = [...shareHues(users.slice(0, 18)).values()];
   assert.ok(hues.length === 18 && hues.every((each) => hues.filter((other) => other === each).length <= 2));
 });
+
+test('only a team\'s board gives a space\'s threaded channel another title', async () => {
+  const { say } = await load('features/spaces/sentences');
+  const [team, school, plain] = ['equipe', 'escola', undefined].map((finalidade) => {
+    findTeachersIn(newStore(0, { settings: { finalidade } }));
+    return [say('threads'), say('discussion')];
+  });
+  assert.deepEqual(school, plain);
+  assert.notEqual(team[0], plain[0]);
+  assert.equal(team[1], plain[1]);
+});

@@ -71,7 +71,9 @@ export const say = teamSentenceTable({
 }, {
   needsTitle: 'The thread has no title. Write it in one line.',
   similar: 'Similar threads',
+  anonymousHelp: 'Colleagues won’t see your name. Administrators and moderators, even future ones, can look it up.',
 }, {
   needsTitle: 'O tópico não tem título. Escreva-o em uma linha.',
   similar: 'Tópicos parecidos',
+  anonymousHelp: 'Os colegas não verão seu nome. Administradores e moderadores, até futuros, podem consultá-lo.',
 });

@@ -1,8 +1,8 @@
 // @ts-check
 
-import { spaceSentenceTable } from '../../model/names/teachers.js';
+import { spaceSentenceTable, withTeamWording } from '../../model/names/teachers.js';
 
-export const say = spaceSentenceTable({
+export const say = withTeamWording(spaceSentenceTable({
   help: 'Private channels for a class or a team, with one list of members and one link to join.',
   name: 'Name',
   nameHint: 'Physics 7B {year}',
@@ -130,4 +130,12 @@ export const say = spaceSentenceTable({
     + 'As próximas mudanças da turma não valem nele.',
   delete: 'Apagar turma',
   deleteHelp: 'A turma e todos os seus canais ficam na lixeira por 30 dias.',
+}), {
+  help: 'Private channels with one list of members and one link to join.',
+  nameHint: 'Website {year}', threads: 'Threads', endOfTerm: 'When the work is done',
+  nameTaken: 'This name is in use on the board. Choose another.',
+}, {
+  help: 'Canais privados com uma só lista de membros e um só link de entrada.',
+  nameHint: 'Site {year}', threads: 'Tópicos', endOfTerm: 'Ao fim do trabalho',
+  nameTaken: 'Este nome já está em uso no mural. Escolha outro.',
 });

@@ -96,8 +96,10 @@ export const say = teamSentenceTable({
   toAnswer: 'Ir para a resposta',
 }, {
   start: 'New thread',
+  threadsHelp: 'Each request or incident has its own replies',
   noneHelp: 'Write a subject below. Its replies stay together.',
 }, {
   start: 'Novo tópico',
+  threadsHelp: 'Cada pedido ou incidente tem suas respostas',
   noneHelp: 'Escreva um assunto abaixo. As respostas ficam juntas.',
 });

@@ -28,21 +28,32 @@ export const hasClasses = () => hasTeachers() || (board?.settings.contato ?? 'to
  * @param {Record<NoInfer<Key>, string>} portuguese
  * @param {Partial<Record<NoInfer<Key>, string>>} englishForClasses
  * @param {Partial<Record<NoInfer<Key>, string>>} portugueseForClasses
- * @param {() => boolean} applies Whether the other wordings do.
  * @returns {(key: Key, values?: Record<string, string | number>) => string}
  */
-export function spaceSentenceTable(
-  english, portuguese, englishForClasses, portugueseForClasses, applies = hasClasses,
-) {
+export function spaceSentenceTable(english, portuguese, englishForClasses, portugueseForClasses) {
   const forSpaces = sentenceTable(english, portuguese);
   const forClasses = /** @type {typeof forSpaces} */ (
     sentenceTable({ ...english, ...englishForClasses }, { ...portuguese, ...portugueseForClasses }));
-  return (key, values) => (applies() ? forClasses : forSpaces)(key, values);
+  return (key, values) => (hasClasses() ? forClasses : forSpaces)(key, values);
+}
+
+/**
+ * Gives some of a table's sentences other wordings on a team's board.
+ * @template {string} Key
+ * @param {(key: Key, values?: Record<string, string | number>) => string} say
+ * @param {Partial<Record<NoInfer<Key>, string>>} english
+ * @param {Partial<Record<NoInfer<Key>, string>>} portuguese
+ * @returns {(key: Key, values?: Record<string, string | number>) => string}
+ */
+export function withTeamWording(say, english, portuguese) {
+  const tables = /** @type {[Record<Key, string>, Record<Key, string>]} */ ([english, portuguese]);
+  const forTeams = sentenceTable(...tables);
+  return (key, values) => (isTeam() && key in english ? forTeams : say)(key, values);
 }
 
 /** @type {typeof spaceSentenceTable} The last two tables have the wordings for a team's board. */
 export const teamSentenceTable = (english, portuguese, englishForTeams, portugueseForTeams) =>
-  spaceSentenceTable(english, portuguese, englishForTeams, portugueseForTeams, isTeam);
+  withTeamWording(sentenceTable(english, portuguese), englishForTeams, portugueseForTeams);
 
 /** @param {Replies.Profile} [person] */
 export const isTeacher = (person) => hasTeachers() && Boolean(person?.may_invite && !person.owner);
