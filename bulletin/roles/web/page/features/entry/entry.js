@@ -41,11 +41,11 @@ export async function identify(known, refused, arrived) {
   const link = takeLink();
   if (arrived) return continueWithLink(arrived, link);
   if (!link) return withoutLink();
-  if (await namesChannel(link, known)) {
+  const valid = await checkLink(link);
+  if (!valid && (await namesChannel(link, known))) {
     openAsChannel(link);
     return withoutLink();
   }
-  const valid = await checkLink(link);
   if (valid?.teacher) return (await import('./teacher.js')).joinAsTeacher(link.key, known, refused);
   // Members open the invitation again to get to the board. It stays pending, in case the board refuses the known name.
   if (link.kind === 'invite' && known) return withoutLink();

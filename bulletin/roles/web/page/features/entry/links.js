@@ -9,7 +9,7 @@ import { session } from '../../basics/storage.js';
  * @typedef {object} Link
  * @property {'setup' | 'invite' | 'join' | 'reset'} kind
  * @property {string} key
- * @property {string} channel The channel that the same address would name. If it exists, it wins.
+ * @property {string} channel The channel that the same address would name. It opens if the link doesn't work.
  */
 
 const PENDING = 'link'; // the tab keeps the link until it has been used, so that it survives a reload
