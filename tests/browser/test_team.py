@@ -70,6 +70,12 @@ class TeamTests(BrowserCase):
         self.expect_lines(ana, 3, 3, 1)
         self.expect_place(ana, "#geral")
 
+        ana.find(".thread-line").click()
+        ana.expect_text(".found .text").to_equal("reply 0")
+        ana.find("#text:focus")
+        ana.press(Keys.ESCAPE)
+        self.expect_lines(ana, 3, 3, 1)
+
         ana.press_action(ana.find("[data-key='post 2']"), "reply")
         ana.wait_for_posts(["reply 1"])
         ana.press("At noon", Keys.ENTER)
@@ -83,6 +89,16 @@ class TeamTests(BrowserCase):
         ana.find("#chain-back").click()
         ana.find(".found .thread-line")
         self.check_screen(ana, "team-channel")
+
+        ana.set_viewport(*ana.size)
+        late = self.say("bia", "@ana tomorrow?", reply=roots[0])
+        ana.wait_for_posts(["@ana tomorrow?"])
+        ana.open(f"/#geral/{late}/replies")
+        ana.press_action(ana.find(".found:not(.collapsed)"), "markUnread")
+        ana.find("#newest.held")
+        ana.wait_until_idle()
+        ana.driver.refresh()
+        ana.expect_text("#channels .calls").to_equal("1")
 
     def test_home_and_a_key_lead_through_the_unread_channels(self):
         for channel in ("design", "noise", "quiet", "sales"):
@@ -99,8 +115,11 @@ class TeamTests(BrowserCase):
         ana.expect_text("#muted-channels .calls").to_equal("2")
         self.check_screen(ana, "team-home")
         for place in ("#design", "#geral", "#sales", "#noise", "#@"):
-            keys = ActionChains(ana.driver).key_down(Keys.ALT).key_down(Keys.SHIFT).send_keys(Keys.ARROW_DOWN)
-            keys.key_up(Keys.SHIFT).key_up(Keys.ALT).perform()
+            if place == "#geral":
+                ana.find("#newest.next").click()
+            else:
+                keys = ActionChains(ana.driver).key_down(Keys.ALT).key_down(Keys.SHIFT)
+                keys.send_keys(Keys.ARROW_DOWN).key_up(Keys.SHIFT).key_up(Keys.ALT).perform()
             self.expect_place(ana, place)
             ana.wait_until_gone("#side [aria-current] .count" if place != "#@" else "#side .count")
         ana.expect_all(UNREAD_CHANNELS).to_be_absent()

@@ -38,6 +38,7 @@ import { ThreadButtons } from '../features/threads/buttons.js';
 import { Overview } from '../features/threads/overview.js';
 import { ThreadPane } from '../features/threads/pane.js';
 import { splitMention, withoutMention } from '../model/formatting/mention.js';
+import { isTeam } from '../model/names/teachers.js';
 import { isSamePost, setsState, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
@@ -122,6 +123,7 @@ export class Chat {
     this.askedIn = null; // the list of threads in which a question was just sent
     this.problem = '';
     this.offline = false;
+    this.next = ''; // the unread conversation to which the button above the field leads
     this.postHash = null; // the address that was opened last, if it is a post's
     this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved(), this.outbox.changes);
     this.sidebar = new Sidebar(this.board, this.account, {
@@ -188,7 +190,7 @@ export class Chat {
       this.show();
     });
     document.addEventListener('keydown', (event) => this.#key(event));
-    find('newest').onclick = () => (this.conversation.reading.hasSkipped() && !this.conversation.reading.isHeld ? this.#start() : this.conversation.toNewest());
+    find('newest').onclick = () => (this.next ? this.go(this.next) : this.conversation.reading.hasSkipped() && !this.conversation.reading.isHeld ? this.#start() : this.conversation.toNewest());
     find('home-open').onclick = (event) => {
       if (opensElsewhere(event)) return;
       event.preventDefault(); // as for the sidebar's other links
@@ -488,6 +490,11 @@ export class Chat {
     try {
       await conversation.start(post);
       if (conversation.open) this.composer.chainLoaded();
+      // A team opens threads all day, and on a phone the buttons of a focused reply cover its text.
+      if (isTeam() && document.querySelector('.found:focus:not(:focus-visible)')) {
+        find('scroller').focus({ preventScroll: true });
+        this.composer.focus();
+      }
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       if (!conversation.open) return;
@@ -566,9 +573,16 @@ export class Chat {
       const held = !isThreaded && conversation.reading.isHeld;
       const skipped = !held && conversation.reading.hasSkipped();
       find('newest').classList.toggle('held', held);
-      find('newest').hidden = !held && !skipped && (!items.length || (atEnd && this.log.below() < this.log.height()));
+      const isNearEnd = !held && !skipped && (!items.length || (atEnd && this.log.below() < this.log.height()));
+      // A phone has no key for the next unread conversation. Writing removes the line, and so the button.
+      const hasCaughtUp = isNearEnd && isTeam() && !chain && !below && (isThreaded || conversation.reading.line !== null);
+      const next = hasCaughtUp ? nextUnread(this.board, this.sidebar.names(), conversation.name, 1) : HOME;
+      this.next = next === HOME ? '' : next;
+      find('newest').hidden = isNearEnd && !this.next;
+      find('newest').classList.toggle('next', Boolean(this.next));
       find('newest').classList.toggle('up', skipped);
-      find('newest').lastElementChild.textContent = held ? sayOfCatchUp('markRead') : skipped ? say('firstUnread') : below ? `${say('newPosts')}: ${below}` : say('newest');
+      find('newest').lastElementChild.textContent = this.next ? sayOfCatchUp('nextUnread', { name: this.board.shown(next) })
+        : held ? sayOfCatchUp('markRead') : skipped ? say('firstUnread') : below ? `${say('newPosts')}: ${below}` : say('newest');
     }, 50); // a busy board changes something all the time
   }
 }

@@ -60,7 +60,7 @@ export class PostActions {
       !archived &&
       !board.isMuted(post.channel ?? '');
     // In a thread of questions, the mark is on the first post. Below level 21, only that post offers it.
-    const marksThread = asked && (board.hasLevel21 || !post.responde);
+    const marksThread = board.isThreaded(name) ? asked && (board.hasLevel21 || !post.responde) : isTeam();
     const link = (isChain = false) =>
       postAddress({ name, post: place(post), chain: isChain }, (each) => board.exists(each));
     const react = (/** @type {string} */ emoji, remove = false) => this.react(post, emoji, remove);
@@ -180,11 +180,10 @@ export class PostActions {
 
   /** @type {(post: Post, conversation: Conversation) => void} */
   #markUnread = (post, { name, posts, chain }) => {
-    if (chain) {
-      replacePlace(address(name)); // an open thread would be read again at once
-      if (this.board.hasLevel21) this.sender.setThreadUnread(name, post.seq, true);
-      else this.board.unread.markThreadUnread(name, post);
-    } else this.board.unread.markUnread(name, post.seq, posts.items);
+    if (chain) replacePlace(address(name)); // an open thread would be read again at once
+    if (!this.board.isThreaded(name)) this.board.unread.markUnread(name, post.seq, posts.items);
+    else if (this.board.hasLevel21) this.sender.setThreadUnread(name, post.seq, true);
+    else this.board.unread.markThreadUnread(name, post);
     savePositions(this.board);
   };
 

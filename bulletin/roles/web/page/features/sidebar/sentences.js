@@ -4,6 +4,7 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 
 export const say = sentenceTable({
   markAllRead: 'Mark everything as read',
+  nextUnread: 'Next unread: {name}',
   notes: 'Notes to yourself',
   allReadQuestion: 'Mark everything as read?',
   allReadHelp: 'Unread posts: {count}. Private messages and mentions among them: {calls}.',
@@ -19,6 +20,7 @@ export const say = sentenceTable({
   hasUnread: '(unread posts)',
 }, {
   markAllRead: 'Marcar tudo como lido',
+  nextUnread: 'Próxima não lida: {name}',
   notes: 'Suas anotações',
   allReadQuestion: 'Marcar tudo como lido?',
   allReadHelp: 'Mensagens não lidas: {count}. Mensagens privadas e menções entre elas: {calls}.',
