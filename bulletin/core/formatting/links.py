@@ -84,7 +84,9 @@ _LIKE_HOST: Final = re.compile(r"[^\W_]\.[^\W\d_][^\W_]|\d\.\d{1,3}\.\d{1,3}\.\d
 
 def may_have_url(text: str) -> bool:
     """Rule out most texts without a URL, much faster than :func:`url_starts`."""
-    return "://" in text or "w." in text or "W." in text or _DOMAIN_END.search(text) is not None
+    if "w." in text or "W." in text:
+        return True
+    return "/" in text and ("://" in text or _DOMAIN_END.search(text) is not None)
 
 
 def url_starts(text: str, *, bare: bool = True) -> list[int]:

@@ -15,7 +15,6 @@ from bulletin.core.formatting.links import (
     host_of,
     is_honest_label,
     label_start,
-    may_have_url,
     url_at,
     url_starts,
     with_scheme,
@@ -62,9 +61,8 @@ def spans(block: Block) -> list[Span]:
 
 
 def link_targets(text: str) -> Iterator[str]:
-    """Yield the URLs to which a post's text links. Blocks and emphasis don't matter, and are slow to parse."""
-    if may_have_url(text):  # Every server asks this about every post.
-        yield from (span.href for span in _with_code(text, keeps_marks=True) if span.href)
+    """Return the URLs to which a post's text links. Blocks and emphasis don't matter, and are slow to parse."""
+    return (span.href for span in _with_code(text, keeps_marks=True) if span.href)
 
 
 def _with_formulas(found: Iterable[Span]) -> Iterator[Span]:

@@ -58,6 +58,7 @@ from bulletin.core.board.reading.selections import (
 )
 from bulletin.core.board.reading.seq_ranges import gaps
 from bulletin.core.close_matches import ranking
+from bulletin.core.formatting.links import may_have_url
 from bulletin.core.formatting.spans import link_targets
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
@@ -92,7 +93,9 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
         text = read_searchable_text(tables, post) if (post.stream, post.seq) in attaching else own_text
         has_files = text != own_text
         # The URL of an attachment is shown as the attachment.
-        has_link = any(not (has_files and "/api/file/" in url) for url in link_targets(post.message))
+        has_link = may_have_url(post.message) and any(
+            not (has_files and "/api/file/" in url) for url in link_targets(post.message)
+        )
         terms = index_terms(post, has_files=has_files, has_link=has_link)
         parent = _parent_key(key, post)
         replied_to = "" if parent is None else _replied_to(tables, key, post)

@@ -187,6 +187,8 @@ _LATIN_1_FOLDING: Final = bytes(
 """The same table for bytes. It has 0 for characters that don't fold to one ASCII character, such as ``ß``."""
 
 _LONG_WORD: Final = re.compile(f"( [^ ]{{{WORD_LETTERS_MAX}}})[^ ]+")
+_LETTERS_TO_X: Final = bytes(byte if byte == ord(" ") else ord("x") for byte in range(256))
+_TOO_MANY_LETTERS: Final = b"x" * (WORD_LETTERS_MAX + 1)
 
 
 def normalise_words(text: str) -> str:
@@ -195,6 +197,8 @@ def normalise_words(text: str) -> str:
     folded = text.encode("latin-1", "ignore").translate(_LATIN_1_FOLDING)
     is_complete = len(folded) == len(text) and 0 not in folded
     words = folded.decode() if is_complete else text.translate(_FOLDING_TABLE)
+    if is_complete and _TOO_MANY_LETTERS not in folded.translate(_LETTERS_TO_X):  # faster than the pattern
+        return f" {words}"
     return _LONG_WORD.sub(lambda word: word[1], f" {words}")
 
 
