@@ -43,6 +43,12 @@ class WordsTests(SynchronousTestCase):
         """Normalising this text as a whole would take seconds."""
         self.assertEqual(split_words("a" + "\u0301\u0316" * 16_000), ["a"])
 
+    def test_only_an_overlong_word_is_truncated(self):
+        for letter in "aж":
+            longest = letter * 64
+            for word in (longest, longest + letter):
+                self.assertEqual(split_words(f"{word} {word}."), [longest, longest])
+
     @given(some.text())
     def test_words_contain_only_characters_that_sqlite_treats_as_letters(self, text):
         words = split_words(text)
