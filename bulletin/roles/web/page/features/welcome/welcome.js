@@ -14,6 +14,7 @@ const say = sentenceTable({
   space: 'Create a class', spaceHelp: 'Announcements, questions and a chat, with one link to join.',
   channel: 'Create a channel', channelHelp: 'For announcements, questions or a private group.',
   post: 'Write a welcome', postHelp: 'It is the first thing that people will read.',
+  importFirst: 'If you come from Slack, import your history first.',
   offer: 'Get notified of announcements, mentions and private messages?',
   accept: 'Turn on', decline: 'Not now',
   install: 'To get notifications, tap Share, then “Add to Home Screen”, and open the board from there.',
@@ -23,6 +24,7 @@ const say = sentenceTable({
   space: 'Criar uma turma', spaceHelp: 'Avisos, dúvidas e conversa, com um só link de entrada.',
   channel: 'Criar um canal', channelHelp: 'Para avisos, dúvidas ou um grupo privado.',
   post: 'Escrever as boas-vindas', postHelp: 'É a primeira coisa que as pessoas vão ler.',
+  importFirst: 'Se vocês vêm do Slack, importe o histórico antes.',
   offer: 'Receber notificações de avisos, menções e mensagens privadas?',
   accept: 'Ativar', decline: 'Agora não',
   install: 'Para receber notificações, toque em Compartilhar, depois em “Adicionar à Tela de Início”, '
@@ -121,6 +123,8 @@ export function startWelcome(board) {
       steps[index].firstChild.hidden = !isDone;
       steps[index].hidden = !(index === 0 ? hasClasses : isNewAdministrator);
     });
+    // After a post, the first channel can't take an import's history.
+    steps[2].lastChild.textContent = say(hasClasses ? 'postHelp' : 'importFirst');
     list.hidden = !(isNewAdministrator || isNewTeacher) || local.get(STEPS_DISMISSED) !== null;
     offer.hidden = !list.hidden || local.get(offered) !== null || !(needsHomeScreen || notificationSwitch());
   }
