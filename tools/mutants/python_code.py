@@ -5,6 +5,7 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
 from functools import cache, partial
+from pathlib import Path
 
 from coverage import CoverageData
 from mutmut.mutation.file_mutation import create_mutations
@@ -49,14 +50,16 @@ def _related_tests(path: str, source: str, line: int, seconds_max: float) -> lis
     """Return the test classes that run a line, as many as fit into the time.
 
     Those that run most of its file come first. If the best one doesn't fit, it comes last.
-    For a line that runs at import, all that use the file count.
+    For a line that runs at import, all that use the file count, after those that are named after it.
     """
     by_line, seconds = _classes_by_line(path), _seconds_by_class()
     lines_run = Counter(name for names in by_line.values() for name in names)
     classes = by_line.get(line) or by_line.get(_first_line_of_statement(source, line), [])
+    namesakes = []
     if _runs_at_import(source, line):
-        classes = list(lines_run)
-    ranked = sorted(classes, key=lambda name: (-lines_run[name], seconds[name], name))
+        namesakes = [name for name in seconds if f".test_{Path(path).stem}." in name]
+        classes = [name for name in lines_run if name not in namesakes]
+    ranked = namesakes + sorted(classes, key=lambda name: (-lines_run[name], seconds[name], name))
     chosen, total = [], 0.0
     for name in ranked:
         if total + seconds[name] <= seconds_max:
