@@ -81,7 +81,7 @@ function picture(file, href, alone, waiting) {
     event.preventDefault();
     enlarge(link);
   };
-  return stoppable(link, file.tipo);
+  return stoppable(link, file);
 }
 
 const retries = new WeakMap(); // a chip that stands for a picture or a player: {tag, create, source, attempts}

@@ -15,6 +15,7 @@ import { writtenAt } from '../../model/posts.js';
 import { fileAddress } from '../../state/file-address.js';
 import { avatar, botTag } from '../people/avatar.js';
 import { badgeOf } from '../people/badge.js';
+import { firstFrame } from './animation.js';
 import { importedTag } from './imported.js';
 import { queuePicture } from './load-queue.js';
 import { kindOf } from './pictures.js';
@@ -51,6 +52,11 @@ export function thumbnail(file, me) {
   const image = element('img', { className: 'thumbnail', alt: '', decoding: 'async' });
   queuePicture(image, scaled(file, fileAddress(file, me), THUMBNAIL));
   image.onerror = () => image.replaceWith(symbol);
+  image.onload = () => {
+    if (image.src.startsWith('data:') || /jpeg|png/.test(file.tipo ?? '')) return;
+    // It may be animated, and has no room for a button that stops it.
+    image.replaceWith(Object.assign(firstFrame(image, THUMBNAIL), { className: image.className }));
+  };
   return image;
 }
 
