@@ -9,6 +9,14 @@ from selenium.webdriver.common.keys import Keys
 from tests.browser.base import IS_DOWNLOADED, BrowserCase
 
 GIF = base64.b64decode("R0lGODlhAQABAIAAAP8AAAAAACwAAAAAAQABAAACAkQBADs=")
+STILL_WEBP = base64.b64decode("UklGRhwAAABXRUJQVlA4TA8AAAAvAAAAAAcQ/Y/+ByKi/wEA")
+ANIMATED_WEBP = base64.b64decode(
+    "UklGRoQAAABXRUJQVlA4WAoAAAACAAAAAAAAAAAAQU5JTQYAAAAAAAAAAABBTk1GKAAAAAAAAAAAAAAAAAAAAAAAAAJWUDhMDwAA"
+    "AC8AAAAABxD9j/4HIqL/AQBBTk1GKAAAAAAAAAAAAAAAAAAAAAAAAABWUDhMDwAAAC8AAAAABxDR//4HIqL/AQA="
+)
+PNG = base64.b64decode(
+    "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAIAAACQd1PeAAAADElEQVR4nGP4z8AAAAMBAQDJ/pLvAAAAAElFTkSuQmCC"
+)
 SPOKEN = "return document.getElementById('spoken').textContent"
 STYLE = "return getComputedStyle(document.querySelector(arguments[0]), arguments[1])[arguments[2]]"
 PASSWORD = "segredo1"
@@ -37,10 +45,10 @@ class AccessibilityTests(BrowserCase):
     def press_backwards(self):
         self.ana.driver.switch_to.active_element.send_keys(Keys.SHIFT, Keys.TAB)
 
-    def focused_for_screen_reader(self):
-        """Return the name and the description that the browser computes for the focused element."""
+    def for_screen_reader(self, element="document.activeElement"):
+        """Return the name and the description that the browser computes for an element."""
         command = self.ana.driver.execute_cdp_cmd
-        focused = command("Runtime.evaluate", {"expression": "document.activeElement"})["result"]
+        focused = command("Runtime.evaluate", {"expression": element})["result"]
         query = {"objectId": focused["objectId"], "fetchRelatives": False}
         (node,) = command("Accessibility.getPartialAXTree", query)["nodes"]
         return node["name"]["value"], node.get("description", {}).get("value", "")
@@ -62,9 +70,14 @@ class AccessibilityTests(BrowserCase):
         self.press_backwards()
         self.expect_focus("[data-key='post 20']")
         ana.press(Keys.ARROW_UP)
-        name, description = self.focused_for_screen_reader()
+        name, description = self.for_screen_reader()
         self.assertIn("marta", name)
         self.assertIn("post 18", description)
+        caret = "return document.activeElement.contains(getSelection().anchorNode)"
+        ana.expect(lambda: ana.run(caret)).to_equal(True)
+        # Orca skips a post whose caret arrives together with its focus.
+        self.assertFalse(ana.run(f"document.activeElement.previousSibling.focus(); {caret}"))
+        ana.press(Keys.ARROW_DOWN)
         for control in (".text a", ".reactions button", ".actions button"):
             ana.press(Keys.TAB)
             self.expect_focus(f"[data-key='post 19'] {control}")
@@ -88,6 +101,9 @@ class AccessibilityTests(BrowserCase):
         self.expect_focus(f"[data-key='post {seq}']")
         ana.run("location.hash = 'geral'")
         self.expect_focus("#text")
+        ana.run("location.hash = '@marta'")  # the focus stays, so a screen reader would say nothing
+        self.expect_spoken().to_contain("marta")
+        ana.run("location.hash = 'geral'")
         self.publish("linha\n" * 30)
         ana.find(".post .text")
         ana.expect(lambda: ana.run("return usabilityProblems()")).to_equal([])
@@ -110,13 +126,21 @@ class AccessibilityTests(BrowserCase):
         self.assertEqual(len(ana.find_all(".text > ol > li")), 2)
         roles = [ana.find(f".text {part}").aria_role for part in (".heading", "ol", "table", "th")]
         self.assertEqual(roles, ["heading", "list", "table", "columnheader"])
+        self.publish(r"$\frac{1}{4}$")
+        ana.find(".text math")
+        self.assertIn("frac", self.for_screen_reader("document.querySelector('.post:last-child')")[1])
         ana.send_posts("mine")
         ana.wait_for_posts(["mine"])
         ana.press(Keys.ARROW_UP)
         editing = ana.find("#editing-state").text
-        self.assertEqual(self.focused_for_screen_reader()[1], editing)
+        self.assertEqual(self.for_screen_reader()[1], editing)
         ana.press(Keys.ESCAPE)
-        self.assertEqual(self.focused_for_screen_reader()[1], "")
+        self.assertEqual(self.for_screen_reader()[1], "")
+        ana.press_action(ana.find(".post:last-child"), "delete")
+        self.assertEqual(self.for_screen_reader("document.getElementById('question')")[1], "mine")
+        announced = "return document.querySelector('#question > [aria-live]').textContent"
+        ana.expect(lambda: ana.run(announced)).to_contain(ana.find("#question-title").text)
+        ana.press(Keys.ESCAPE)
         self.attach("notes.txt", b"x")
         self.expect_spoken().to_contain("notes.txt")
         ana.find("#search-open").click()
@@ -129,6 +153,7 @@ class AccessibilityTests(BrowserCase):
         opened, other = (self.publish(title, "duvidas") for title in ("Opened?", "Other?"))
         self.ana.log_in(f"/#duvidas/{opened}/replies")
         self.expect_spoken().to_contain("Opened?")
+        self.expect_spoken().to_contain("#duvidas")
         self.publish("unrelated", "duvidas", reply=other)
         self.publish("@ana look", "duvidas", reply=other)
         self.publish("the answer", "duvidas", reply=opened)
@@ -151,11 +176,23 @@ class AccessibilityTests(BrowserCase):
         ana.find(".animation > button").click()
         ana.find(".picture canvas")
         self.check_screen(ana, "stopped-gif")
+        for name, content in (("still.webp", STILL_WEBP), ("sticker.webp", ANIMATED_WEBP), ("any.png", PNG)):
+            self.attach(name, content)
+            ana.expect_text("#attached").to_contain(name)
+            ana.send_posts("")
+            ana.find(f".picture[title='{name}'] canvas")
+        ana.find("[title='sticker.webp'] + button")
+        ana.expect_all("[title='still.webp'] + button:not([hidden])").to_equal([])
+        ana.find("#search-open").click()
+        ana.press("cat.gif", Keys.ENTER)
+        ana.find("#found canvas.thumbnail")
+        ana.press(Keys.ESCAPE, Keys.ESCAPE)
 
         forced = {"features": [{"name": "forced-colors", "value": "active"}]}
         ana.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", forced)
         ana.find(".option").click()
         ana.find(".option[aria-pressed=true]")
+        self.assertRegex(self.for_screen_reader("document.querySelector('.post')")[1], "Lunch.*yes.*1.*no")
         ana.find("#text").send_keys(":ca")
         ana.find("#names [aria-selected=true]")
         for chosen, other in (

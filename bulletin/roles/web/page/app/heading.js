@@ -4,6 +4,7 @@
 import { find } from '../basics/dom.js';
 import { say } from '../basics/sentences.js';
 import { say as sayOfQuestions } from '../features/questions/sentences.js';
+import { speak } from '../widgets/attention.js';
 import { showBackArrow } from './back-arrow.js';
 
 /**
@@ -17,6 +18,10 @@ export function showHeading(board, { name, chain, isThreaded }, composer) {
   const heading = /** @type {HTMLElement} */ (find('title'));
   const [title, fullTitle] = [board.title(name), board.shown(name)];
   if (heading.textContent === title && heading.title === fullTitle) return;
+  if (heading.title !== fullTitle) {
+    find('spoken')?.replaceChildren(); // it may have the name of a person who was just erased
+    speak(fullTitle); // the focus may stay in the message field, or go to one whose name has no channel
+  }
   Object.assign(heading, { textContent: title, title: fullTitle });
   const values = { name: fullTitle };
   find('scroller')?.setAttribute('aria-label', say('posts', values));

@@ -3,6 +3,9 @@
 //
 // Browsers drop it to <body>. A screen reader then says nothing, and the keys of a list or a dialog stop working.
 
+import { element, find } from '../basics/dom.js';
+
+const ANNOUNCEMENT_DELAY = 400; // milliseconds; a screen reader ignores the text with which a live region appears
 /** The focus goes to a container, because a second Enter would press a neighbouring button. */
 const CONTAINERS = '[tabindex], dialog, form:not(#composer), section, li, nav';
 const MAIN_AREAS = ['#scroller', '#home', '#threads .card[tabindex="0"]', '#threads .scroller', 'main'];
@@ -44,6 +47,24 @@ function keepFieldInView() {
   for (const bar of column.children) observer.observe(bar);
 }
 
+/**
+ * Orca says nothing when a modal dialog opens with the focus on a button, not even "Delete this post?".
+ * @param {Element} dialog
+ */
+function announceDialog(dialog) {
+  if (!dialog.matches('dialog:modal') || dialog.querySelector(':is(input, textarea):focus')) return;
+  const line = element('div', { className: 'spoken', 'aria-live': 'polite' });
+  dialog.append(line);
+  setTimeout(() => {
+    const ids = ['aria-labelledby', 'aria-describedby'].flatMap((name) => dialog.getAttribute(name)?.split(' ') ?? []);
+    const parts = [dialog, ...ids.map(find), dialog.querySelector('button:focus')];
+    const texts = parts.map((part) => part?.getAttribute('aria-label') ?? (part !== dialog && part?.textContent));
+    line.textContent = texts.filter(Boolean).join('. ');
+  }, ANNOUNCEMENT_DELAY);
+  dialog.addEventListener('close', () => line.remove(), { once: true });
+  dialog.addEventListener('focusin', () => line.remove(), { once: true });
+}
+
 export function keepFocus() {
   /** @type {HTMLElement[]} The element that had the focus last, and its ancestors at that time. */
   let path = [];
@@ -79,6 +100,8 @@ export function keepFocus() {
   });
   addEventListener('focusout', rescueSoon);
   keepFieldInView();
+  new MutationObserver((changes) => new Set(changes.map(({ target }) => /** @type {Element} */ (target))).forEach(announceDialog))
+    .observe(document.body, { subtree: true, attributeFilter: ['open'] });
   // Firefox and Safari send no event when the focused element goes.
   new MutationObserver(rescueSoon).observe(document.body, {
     subtree: true,

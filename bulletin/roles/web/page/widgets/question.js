@@ -51,6 +51,9 @@ export function question({ title, help = /** @type {string | Node} */ (''), user
       cancel.textContent = say('cancel');
     }
   };
+  // The focus skips these texts, which say what the answer will cause.
+  const texts = [...form.querySelectorAll(':scope > :is(p, ul):not(.error)')];
+  dialog.setAttribute('aria-describedby', texts.map((text, index) => (text.id ||= `question-text-${index}`)).join(' '));
   dialog.replaceChildren(form);
   dialog.onclose = () => dialog.open || dialog.replaceChildren(); // passwords don't stay in the page
   dialog.showModal();

@@ -232,7 +232,7 @@ let lastId = 0;
 
 /** A screen reader says the header of a post that gets the focus, and then its content. */
 function namePost(post) {
-  const parts = post.querySelectorAll(':scope > :not(.face, .actions)');
+  const parts = post.querySelectorAll(':scope > :not(.face, .actions, .poll), .poll > .option');
   const [name, ...content] = [...parts].map((part) => (part.id ||= `part-${++lastId}`));
   post.setAttribute('aria-labelledby', name);
   post.setAttribute('aria-describedby', content.join(' '));

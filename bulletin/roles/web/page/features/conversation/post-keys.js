@@ -2,6 +2,15 @@
 // The keyboard in a list of posts. The list is one stop for Tab, and the arrows move between its posts.
 
 const CONTROLS = 'a[href], button, input, video, [tabindex]';
+/** Milliseconds. If Orca hears of the caret before the focus, it says nothing about the post. */
+const CARET_DELAY = 300;
+
+/** @param {HTMLElement} post A caret that is already in it belongs to a screen reader's browse mode. */
+function bringCaretTo(post) {
+  const selection = getSelection();
+  if (post !== document.activeElement || !selection?.isCollapsed) return;
+  if (!post.contains(selection.anchorNode)) selection.collapse(post);
+}
 
 /**
  * @param {HTMLElement} list
@@ -21,8 +30,7 @@ export function startPostKeys(list, posts, entry) {
   // Orca reads on from the caret, which Chromium would leave in the message field.
   list.addEventListener('focusin', (event) => {
     const target = /** @type {HTMLElement} */ (event.target);
-    const selection = getSelection();
-    if (target.matches('.post:focus-visible') && selection?.isCollapsed) selection.collapse(target);
+    if (target.matches('.post:focus-visible')) setTimeout(() => bringCaretTo(target), CARET_DELAY);
   });
   const scroller = /** @type {HTMLElement} */ (list.parentElement);
   scroller.addEventListener('keydown', (event) => {

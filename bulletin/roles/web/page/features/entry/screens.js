@@ -25,15 +25,17 @@ export function showScreen({ id, title, help, fields = [], action, mayCancel = f
   const [main, loginForm] = /** @type {HTMLElement[]} */ (['login', 'login-form'].map(find));
   const problem = element('p', { className: 'error', role: 'alert' });
   const button = element('button', {}, action);
-  const form = element('form', { id, className: 'entry' },
-    element('img', { src: 'icon.svg', alt: '', width: 56, height: 56 }), element('h1', {}, title), element('p', { className: 'muted' }, help), ...fields, problem, button);
+  const form = element('form', { id, className: 'entry', 'aria-label': title },
+    element('img', { src: 'icon.svg', alt: '', width: 56, height: 56 }), element('h1', {}, title), element('p', { id: `${id}-help`, className: 'muted' }, help), ...fields, problem, button);
   const cancel = { type: 'button', className: 'plain', onclick: declineLink };
   if (mayCancel) form.append(element('button', cancel, sayCommon('cancel')));
   document.title = title;
   loginForm.hidden = true;
   main.hidden = false;
   main.append(form);
-  form.querySelector('input:not([readonly]), button').focus();
+  const first = form.querySelector('input:not([readonly]), button');
+  first.setAttribute('aria-describedby', `${id}-help ${first.getAttribute('aria-describedby') ?? ''}`.trim());
+  first.focus();
   return new Promise((resolve) => {
     form.onsubmit = async (/** @type {Event} */ event) => {
       event.preventDefault();

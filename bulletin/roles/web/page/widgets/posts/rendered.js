@@ -92,6 +92,8 @@ export function render(root) {
       node.classList.add(tree[1].display ? 'tex-display' : 'tex-inline');
       node.title = source;
       node.replaceChildren(build(tree));
+      // In the description of a post or the name of a link, ¼ would otherwise become "1 4".
+      node.firstChild.setAttribute('aria-label', source.replace(/^\$+|\$+$/g, ''));
       document.addEventListener('copy', copySources);
       sizes ??= new ResizeObserver((entries) => requestAnimationFrame(() => fit(entries)));
       for (const each of [node, node.firstChild]) sizes.observe(each); // the font may come later
