@@ -101,7 +101,10 @@ class AdminCase(SynchronousTestCase):
         )
 
     def run_command(self, *words, status=0):
-        """Run a command, check its exit status, and return all that it printed. ``seconds`` is its duration."""
+        """Run a command, and return all that it printed. ``seconds`` is its duration.
+
+        :param status: the expected exit status, or None for any.
+        """
         options, self.screen, statuses, clock = Options({}), CapturedConsole(), [], Clock()
         options.parseOptions(["--data", str(self.data), *words])
         admin = Admin(
@@ -119,7 +122,8 @@ class AdminCase(SynchronousTestCase):
             clock.advance(POLL_INTERVAL_SECONDS)
         self.seconds = self.cluster.time - began
         printed = "\n".join(self.screen.lines + self.screen.stderr_lines)
-        self.assertEqual(statuses, [status], printed)
+        (self.status,) = statuses
+        self.assertIn(status, (self.status, None), printed)
         self.assertNotIn("None", printed)
         return printed
 
