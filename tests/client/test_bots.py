@@ -229,6 +229,17 @@ class PostTests(BotCase):
             self.assertEqual(self.stored(first).text, "42")
             self.assertEqual(self.now(self.bot.reply(post, "lembrete", key="2")).seq, first.seq + 1)
 
+    def test_repeated_reply_without_a_key_is_a_warning_and_an_unreadable_file_takes_no_turn(self):
+        self.say("a")
+        (post,) = self.next_run()
+        self.failureResultOf(self.bot.reply(post, files=[self.folder / "missing"]), OSError)
+        self.now(self.bot.reply(post, "sorry"))
+        self.restart()
+        with self.assertLogs("bulletin.client") as logs:
+            self.assertIsNone(self.now(self.bot.reply(post, "other")))
+        self.assertIn("geral", logs.output[0])
+        self.assertEqual(self.core.texts()[-2:], ["a", "sorry"])
+
     def test_refused_content_is_a_warning(self):
         self.core.configure(FILE_SIZE_LIMIT, 1024)
         for files in ([("a", bytes(2000))], [("a\0", b"")], [("a", b"")] * 30):

@@ -4,6 +4,8 @@ from bulletin.transport.bounds import QueueFull, SocketCounters
 
 
 class Socket:
+    is_fully_connected, locked_out = True, False
+
     def __init__(
         self,
         transport,

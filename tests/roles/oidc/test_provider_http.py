@@ -5,14 +5,20 @@ import socket
 import ssl
 import subprocess
 from base64 import b64encode
+from functools import partial
 from pathlib import Path
+from queue import Queue
+from types import SimpleNamespace
+from unittest.mock import Mock
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Reason
 from bulletin.roles import outgoing_http
+from bulletin.roles.oidc import id_tokens, provider_http
 from bulletin.roles.oidc.provider_http import discover, exchange_code
 from bulletin.roles.oidc.workers import ProviderError
+from bulletin.roles.server import key_fetcher
 from bulletin.runtime.option_types import HostPort
 from tests.deployment.push_probe import HOST, MAKE_CERTIFICATE
 from tests.support.http_provider import DISCOVERY, HttpProvider
@@ -27,6 +33,29 @@ class ProviderTests(SynchronousTestCase):
         issuer = self.provider.discovery["issuer"] = f"{self.provider.issuer}/"
         self.assertEqual(discover(issuer).jwks_uri, f"{issuer}keys")
         self.assertIn(issuer, str(self.assertRaises(ProviderError, discover, self.provider.issuer)))
+
+    def test_document_of_several_chunks_is_read_whole_up_to_the_limit(self):
+        self.provider.discovery["padding"] = "x" * 70_000
+        self.assertEqual(discover(self.provider.issuer).jwks_uri, self.provider.discovery["jwks_uri"])
+        self.patch(provider_http, "RESPONSE_BYTES_MAX", 70_000)
+        self.assertRaises(ProviderError, discover, self.provider.issuer)
+
+    def test_servers_fetch_keys_in_a_thread_and_get_a_text_for_any_failure(self):
+        results = Queue()
+        fetch = key_fetcher.KeyFetcher(
+            SimpleNamespace(callFromThread=lambda *call: results.put(partial(*call))), "relay"
+        )
+        self.patch(
+            id_tokens,
+            "fetch_verifier",
+            verify := Mock(side_effect=["keys", ProviderError("down"), KeyError()]),
+        )
+        for expected in ("keys", "down", "Internal error."):
+            fetch("issuer", done := Mock())
+            results.get(timeout=60)()
+            done.assert_called_once_with(expected)
+        verify.assert_called_with("issuer", "relay")
+        self.assertEqual(len(self.flushLoggedErrors(KeyError)), 1)
 
     def test_unusable_documents_are_explained(self):
         for status, change, hint in (

@@ -9,7 +9,7 @@ from twisted.internet.process import ProcessReader, ProcessWriter
 from twisted.internet.task import deferLater
 from twisted.trial.unittest import TestCase
 
-from bulletin.roles.rendering import process
+from bulletin.roles.rendering import pictures, process
 from tests.support.pictures import picture
 
 IMPORT = "from bulletin.roles.rendering import picture_worker as worker\n"
@@ -73,6 +73,21 @@ class PictureTests(TestCase):
         }.items():
             self.assertIsNone(await self.preview(original, (960, 720)), name)
         self.assertEqual((await self.preview(picture((100, 800), "PNG"))).size, (16, 128))
+
+    def test_size_of_a_preview_at_the_limits(self):
+        pictures.check_pillow()
+        self.patch(pictures, "PIXELS_MAX", 100 * 400)
+        for size, box, expected in (
+            ((100, 300), (129, 30), (10, 30)),
+            ((100, 301), (129, 30), None),
+            ((100, 400), (128, 40), (10, 40)),
+            ((101, 400), (128, 40), None),
+            ((40, 30), (128, 128), (40, 30)),
+            ((400, 1), (10, 10), (10, 1)),
+            ((1, 400), (10, 10), (1, 10)),
+        ):
+            content = pictures.make_preview(picture(size, "PNG"), box)
+            self.assertEqual(Image.open(BytesIO(content)).size if content else None, expected, size)
 
     async def test_limits_end_one_job_and_the_next_one_works(self):
         program = (

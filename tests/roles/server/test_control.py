@@ -1,13 +1,16 @@
 """Tests for a server's control socket, and for how ``bulletin-admin`` finds it."""
 
+import json
 import shutil
 import socket
 import stat
 import tempfile
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import AsyncMock, Mock
 
 from twisted.internet import reactor
+from twisted.logger import capturedLogs, formatEvent
 from twisted.trial.unittest import TestCase
 
 from bulletin.cli.admin.command_runner import UnavailableError
@@ -15,6 +18,7 @@ from bulletin.cli.admin.control_client import NoServerError, ask_leader, fetch_l
 from bulletin.core.board.settings import TOPIC
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.etcd.requests import RequestFailed
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.operations.replies import Noted, write
@@ -22,7 +26,10 @@ from bulletin.core.operations.request_codec import read
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.server.cluster.membership_messages import (
     ChangeVoter,
+    FinishUpgrade,
     ListServers,
+    NumberReserved,
+    ReserveNumber,
     ServerList,
     ServerRow,
     VoterChangeOutcome,
@@ -33,6 +40,7 @@ from bulletin.i18n import Language, UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.monitoring.health import Health
+from bulletin.roles.server import control
 from bulletin.roles.server.control import ControlService
 
 UNIX_PATH_MAX = 107
@@ -82,6 +90,8 @@ def fake_server(name, *, has_leader=True, refusal=None):
         administer=administer,
         handle_request=handle_request,
         links=None,
+        etcd=None,
+        warning_checks=None,
         bucket=None,
         keys=None,
     )
@@ -94,10 +104,14 @@ class ControlTests(TestCase):
 
     def listen(self, directory, server):
         directory.mkdir(exist_ok=True)
-        control = ControlService(server, directory)
-        control.startService()
-        self.addCleanup(lambda: control.running and control.stopService())
-        return control
+        service = ControlService(server, directory)
+        service.startService()
+        self.addCleanup(lambda: service.running and service.stopService())
+        return service
+
+    async def ask(self, request, body=b""):
+        response = await http_client.send_request(reactor, self.data, request, 30.0, body=body)
+        return json.loads(response.body) if response.status == 200 else response.status
 
     async def names(self, data=None, seconds=30.0):
         admin = SimpleNamespace(reactor=reactor, options={"data": data or self.data, "timeout": seconds})
@@ -111,10 +125,10 @@ class ControlTests(TestCase):
         self.fail("somebody answered")
 
     async def test_running_server_is_found_by_its_data_directory(self):
-        control = self.listen(self.data, fake_server("alfa"))
+        service = self.listen(self.data, fake_server("alfa"))
         self.assertEqual(stat.S_IMODE((self.data / CONTROL_SOCKET_NAME).stat().st_mode), 0o600)
         self.assertEqual(await self.names(), ["alfa"])
-        await control.stopService()
+        await service.stopService()
         self.assertEqual(list(self.data.iterdir()), [])
         await self.assert_lookup_fails(UserError)
 
@@ -129,6 +143,60 @@ class ControlTests(TestCase):
         for votes, outcome in (("yes", "done"), ("no", "unknown")):
             reply = await ask_leader(admin, f"POST /vote?member={(b'm' * 16).hex()}&votes={votes}")
             self.assertEqual(reply, {"outcome": outcome})
+
+    async def test_routes_pass_their_arguments_to_the_leader(self):
+        server, id_ = fake_server("alfa"), b"i" * 16
+        server.administer = Mock(side_effect=lambda _question, done: done(NumberReserved(8)))
+        self.listen(self.data, server)
+        for route, question in (
+            (f"vote?member={id_.hex()}", ChangeVoter(id_, votes=False, pins=False)),
+            (f"vote?member={id_.hex()}&votes=yes&pins=yes", ChangeVoter(id_, votes=True, pins=True)),
+            (f"number?request={id_.hex()}&above=7", ReserveNumber(id_, 7)),
+            ("finish", FinishUpgrade()),
+        ):
+            self.assertEqual(await self.ask(f"POST /{route}"), {"number": 8})
+            self.assertEqual(server.administer.call_args.args[0], question)
+        for request in ("GET /finish", "GET /watch", "POST /forget?name=beta", "POST /"):
+            self.assertEqual(await self.ask(request), 404)
+
+    async def test_other_routes_return_what_their_work_returns(self):
+        server = fake_server("alfa")
+        server.etcd = AsyncMock(forget_server=AsyncMock(side_effect=RequestFailed("it is down")))
+        server.etcd.reserve_number.side_effect = lambda above: above + 1
+        server.warning_checks = AsyncMock(for_supervisor=AsyncMock(return_value="warnings"))
+        server.summary_at_start, server.await_tables = lambda: "summary", lambda done: done(True)
+        server.bucket = "bucket"
+        self.patch(control, "probe", AsyncMock(return_value="probed"))
+        self.patch(control, "find_leftovers", AsyncMock(return_value="found"))
+        self.listen(self.data, server)
+        for request, reply in (
+            ("GET /summary", "summary"),
+            ("GET /watch", "warnings"),
+            ("POST /number?above=7", 8),
+            ("POST /forget?name=S%C3%A9+1", {"outcome": "no leader", "etcd": "it is down"}),
+            ("POST /barrier", {"current": True}),
+            ("POST /probe", "probed"),
+        ):
+            self.assertEqual(await self.ask(request), reply)
+        self.assertEqual(await self.ask("POST /leftovers", b'{"age": 3}'), "found")
+        server.etcd.forget_server.assert_called_once_with("Sé 1")
+        control.probe.assert_called_once_with(server.core, server.etcd, "bucket")
+        control.find_leftovers.assert_called_once_with(server, age=3)
+
+    async def test_replies_of_a_batch_keep_the_order_of_its_requests(self):
+        server, delays = fake_server("alfa"), {b"slow one": 0.001, b"fast one": 0}
+        server.handle_request = lambda body, done: reactor.callLater(delays[body], done, body.upper())
+        self.listen(self.data, server)
+        response = await http_client.send_request(
+            reactor, self.data, "POST /requests", 30.0, body=b"\n".join(delays)
+        )
+        self.assertEqual(response.body, "SLOW ONE\nFAST ONE")
+
+    async def test_server_without_a_socket_is_warned_and_stops_cleanly(self):
+        (self.data / CONTROL_SOCKET_NAME).mkdir()
+        with capturedLogs() as events:
+            await self.listen(self.data, fake_server("alfa")).stopService()
+        self.assertIn(str(self.data / CONTROL_SOCKET_NAME), formatEvent(events[0]))
 
     async def test_admin_request_is_retried_on_the_next_server_only_after_a_temporary_error(self):
         admin = SimpleNamespace(
@@ -187,9 +255,9 @@ class ControlTests(TestCase):
         self.assertEqual(await self.names(), ["alfa"])
 
     async def test_service_stops_cleanly_after_its_directory_is_removed(self):
-        control = self.listen(self.data, fake_server("alfa"))
+        service = self.listen(self.data, fake_server("alfa"))
         shutil.rmtree(self.data)
-        await control.stopService()
+        await service.stopService()
         await self.assert_lookup_fails(UserError)
 
     async def test_responsive_server_is_found_although_another_one_hangs(self):

@@ -1,10 +1,15 @@
 import hashlib
+import json
+import shutil
 import tempfile
 import weakref
 from concurrent.futures import Executor, Future
 from pathlib import Path
 from random import Random
+from types import SimpleNamespace
+from unittest.mock import ANY, Mock
 
+import attrs
 import msgpack
 from cryptography.exceptions import UnsupportedAlgorithm
 from twisted.internet.task import Clock
@@ -12,9 +17,13 @@ from twisted.logger import capturedLogs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
+from bulletin.core.cluster_fence import SIGHTING_SECONDS
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.node import TICK_SECONDS
+from bulletin.core.server.cluster.membership_messages import ListServers
+from bulletin.core.server.config import ServerConfig
 from bulletin.core.server.server import INTERNAL_ERROR
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.wire import peers as peer_wire, publications, reference as reference_wire
@@ -42,9 +51,11 @@ from bulletin.monitoring.health import Health
 from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, save_topology
 from bulletin.roles.server import Options, password_hashing, service
+from bulletin.roles.server.control import describe_server
 from bulletin.roles.server.service import DISK_CHECK_INTERVAL_SECONDS, ServerRole
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
+from bulletin.runtime.version import installed_version, version
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from tests.support.memory_sockets import Sockets
 from tests.support.metric_samples import values_of
@@ -80,7 +91,7 @@ class SynchronousExecutor(Executor):
         return future
 
 
-class ServiceTests(SynchronousTestCase):
+class ServiceCase(SynchronousTestCase):
     def setUp(self):
         self.disk = SimulatedDisk(ME)
         self.reactor = Clock()
@@ -110,8 +121,8 @@ class ServiceTests(SynchronousTestCase):
             instant=lambda: Instant(self.reactor.seconds() + 100, self.reactor.seconds() + 1e9),
         )
 
-    def start(self, name="alfa", own=OWN):
-        self.server = self.make_server(name, own)
+    def start(self, name="alfa", own=OWN, *words):
+        self.server = self.make_server(name, own, *words)
         self.server.startService()
         self.broker = self.sockets.connected_to(BROKER)
         self.reference = self.sockets.connected_to(REFERENCE)
@@ -135,8 +146,8 @@ class ServiceTests(SynchronousTestCase):
         )
         self.reference.deliver(reference_wire.encode(reply))
 
-    def become_ready(self):
-        self.start()
+    def become_ready(self, *words):
+        self.start("alfa", OWN, *words)
         self.bootstrap()
         self.pass_time(2.5)
         self.session = self.current_session()
@@ -155,8 +166,8 @@ class ServiceTests(SynchronousTestCase):
         """Return the latest session in which the server accepts requests."""
         return [*filter(None, self.accepting_sessions())][-1]
 
-    def send_broker_heartbeat(self):
-        self.broker.deliver(TO_SERVER.encode(BrokerHeartbeat(b"broker 1", 1, 1.0)))
+    def send_broker_heartbeat(self, **fields):
+        self.broker.deliver(TO_SERVER.encode(BrokerHeartbeat(b"broker 1", 1, 1.0, **fields)))
 
     def request(self, service, **data):
         self.number += 1
@@ -177,6 +188,8 @@ class ServiceTests(SynchronousTestCase):
         self.successResultOf(stopping)
         self.assertEqual(self.reactor.getDelayedCalls(), [])
 
+
+class ServiceTests(ServiceCase):
     def test_connections_follow_the_machines_of_the_board(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         machines = Machine("1", 1, "one", 5555, (1,)), Machine("2", 2, "two", 6000, (2,))
@@ -190,7 +203,7 @@ class ServiceTests(SynchronousTestCase):
             self.pass_time(0.5)
             connected = [each for each in self.sockets.transport.sockets if each.connect and each.open]
             for socket in connected:
-                socket.is_fully_connected, socket.locked_out = True, socket.connect == (PROXY,)
+                socket.locked_out = socket.connect == (PROXY,)
             self.assertCountEqual([socket.connect[0] for socket in connected], expected)
             rows = server.links.connections()
             self.assertEqual({row["address"]: row["role"] for row in rows}, expected)
@@ -267,7 +280,7 @@ class ServiceTests(SynchronousTestCase):
 
     def test_requests_are_answered_and_posts_are_published(self):
         self.become_ready()
-        self.assertEqual(self.request("channel", canal="geral"), (SUCCESS, self._any))
+        self.assertEqual(self.request("channel", canal="geral"), (SUCCESS, ANY))
         result, posted = self.request("publish", user="ana", canal="geral", message="oi")
         self.assertEqual((result, posted["seq"]), (SUCCESS, 1))
         published = [publications.read(*frames) for frames in self.sockets.connected_to(PROXY).take()]
@@ -282,14 +295,6 @@ class ServiceTests(SynchronousTestCase):
         _, page = self.request("history", canal="geral")
         self.assertEqual([post["message"] for post in page["messages"]], ["oi"])
         self.stop()
-
-    class _Any:
-        def __eq__(self, other):
-            return True
-
-        __hash__ = None
-
-    _any = _Any()
 
     def test_data_survives_a_restart(self):
         self.become_ready()
@@ -477,3 +482,165 @@ class ServiceTests(SynchronousTestCase):
         self.assertIn("'alfa'", str(error))
         self.assertEqual(self.stderr, [str(error)])
         self.reactor.pump([0, 0])
+
+
+class OptionTests(ServiceCase):
+    def setUp(self):
+        super().setUp()
+        self.data = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_each_option_changes_only_its_part_of_the_configuration(self):
+        plain = ServerConfig("alfa", OWN, expect=1, version=version(), admin_command=ANY)
+        for words, changes in (
+            ("", {}),
+            ("--advertise=tcp://alfa:7 --expect=5", {"endpoint": "tcp://alfa:7", "expect": 5}),
+            (f"--broker={BROKER},tcp://127.0.0.1:7", {"brokers": 2}),
+            ("--publications=flat --one-machine", {"flat_publications": True, "has_one_machine": True}),
+            ("--clock-offset=-2 --clock-drift=30", {"clock_offset": -2, "clock_drift_ppm": 30}),
+            ("--retain=7 --retain-seconds=9", {"retained": 7, "retain_seconds": 9}),
+            ("--ballast=3 --trace", {"free_bytes_min": 24 * MIB, "trace": True}),
+            ("--closed-until-setup", {"requires_policy": True}),
+            ("--refuse-commands=set:topico", {"refused_commands": {"set:topico"}}),
+            ("--hold-upgrade", {"holds_upgrade": True}),
+            ("", {"holds_upgrade": True}),  # the directory remembers it
+        ):
+            self.start("alfa", OWN, f"--data={self.data}", *words.split())
+            self.assertEqual(self.server.core.config, attrs.evolve(plain, **changes))
+            self.assertIn(f"--data {self.data}", self.server.core.config.admin_command)
+            self.stop()
+
+    def test_address_and_closed_policy_are_stored(self):
+        self.become_ready("--address=https://board.example.org", "--closed-until-setup")
+        about = self.request("about")[1]
+        self.assertLessEqual({"https://board.example.org", "convite"}, {*map(str, about.values())})
+        self.stop()
+
+    def test_push_and_keys_of_login_providers_go_through_the_relay(self):
+        self.patch(service, "WebPushGateway", gateway := Mock())
+        self.patch(service, "KeyFetcher", fetcher := Mock())
+        for words in (["--no-push"], ["--push-origins=https://push.example.org"]):
+            self.start("alfa", OWN, "--push-relay=127.0.0.1:7", *words)
+            self.stop()
+        options = self.server.options
+        gateway.assert_called_once_with(self.reactor, options["push-origins"], options["push-relay"])
+        gateway.return_value.close.assert_called_once_with()
+        fetcher.assert_called_with(self.reactor, options["push-relay"])
+
+    def test_free_and_used_space_of_the_directory_are_measured(self):
+        (self.data / "file").write_bytes(bytes(7))
+        self.patch(shutil, "disk_usage", {self.data: SimpleNamespace(free=999 * MIB)}.get)
+        self.start("alfa", OWN, f"--data={self.data}")
+        self.assertEqual((self.server.core.disk.free, self.server.core.disk.used), (999 * MIB, 7))
+        self.stop()
+
+
+class ReportTests(ServiceCase):
+    """What a server tells the administration commands and the terminal."""
+
+    def answer_to(self, method, *arguments):
+        answers = []
+        method(*arguments, answers.append)
+        self.pass_time(0.2 if self.server.core and self.server.core.leader else 5)
+        (answer,) = answers
+        return answer
+
+    def state(self):
+        return describe_server(self.server, self.answer_to(self.server.administer, ListServers()))
+
+    def error_of_request(self):
+        reply = self.answer_to(self.server.handle_request, b'{"service": "users", "data": {}}')
+        return json.loads(reply)["data"].get("erro")
+
+    def test_state_of_a_ready_server(self):
+        self.become_ready()
+        row = {"member": ME.hex(), "name": "alfa", "address": OWN, "votes": True, "leads": True}
+        roles = {"broker": BROKER, "proxy": PROXY, "reference": REFERENCE}
+        self.assertEqual(
+            self.state(),
+            {
+                "name": "alfa",
+                "version": version(),
+                "installed": installed_version(),
+                "level": NEWEST_LEVEL,
+                "holds_upgrade": False,
+                "board_level": self.server.core.replica.board.level,
+                "ready": True,
+                "reason": self.server.health().reason,
+                "servers": [row | {"behind": 0, "silent": 0.0}],
+                "files_missing": {ME.hex(): 0},
+                "files_locations": {"alfa": ""},
+                "foreign_claim": "",
+                "files_failure": None,
+                "files_at_risk": 0,
+                "examples_at_risk": [],
+                "roles": [
+                    {"role": role, "address": address, "connected": True, "wrong_key": False}
+                    for role, address in roles.items()
+                ],
+                "cluster": ONE_MEMBER.cluster.hex(),
+                "other_boards": [],
+                "unreachable": (),
+                "placed": (),
+                "pinned": (),
+                "push_failures": {},
+                "keys": None,
+            },
+        )
+        self.assertEqual((self.error_of_request(), self.answer_to(self.server.await_tables)), (None, True))
+        self.stop()
+        self.assertEqual(self.error_of_request(), "sem_servidores")
+        self.assertIs(self.answer_to(self.server.await_tables), False)
+
+    def test_without_a_leader_the_members_are_listed_without_their_progress(self):
+        self.start()
+        self.bootstrap(TWO_MEMBERS)
+        self.pass_time(0.5)
+        unknown = {"votes": True, "leads": False, "behind": None, "silent": None}
+        self.assertEqual(
+            self.state()["servers"],
+            [
+                {"member": ME.hex(), "name": "alfa", "address": OWN} | unknown,
+                {"member": PEER.hex(), "name": "beta", "address": OTHER} | unknown,
+            ],
+        )
+        self.assertIn("quorum", [*self.server.missing_roles()][-1])
+        self.stop()
+
+    def test_server_that_waits_for_disk_space_still_answers(self):
+        self.patch(SimulatedStore, "open", ServiceTests.raise_disk_full)
+        self.server = self.make_server()
+        self.server.startService()
+        state = self.state()
+        self.assertEqual(
+            [state[key] for key in ("ready", "servers", "roles", "cluster", "board_level", "other_boards")],
+            [False, [], [], None, None, []],
+        )
+        self.assertEqual(self.error_of_request(), "disco_cheio")
+        self.assertEqual(values_of(self.server.samples()), {("server_disk_full",): 1})
+        self.assertEqual([*self.server.missing_roles()], [])
+        self.stop()
+
+    def test_each_missing_role_is_named_with_its_option(self):
+        self.become_ready()
+        self.assertEqual([*self.server.missing_roles()], [])
+        for role, endpoint in (("proxy", PROXY), ("broker", BROKER), ("reference", REFERENCE)):
+            self.sockets.connected_to(endpoint).is_fully_connected = False
+            self.assertRegex(next(self.server.missing_roles()), f"a {role}.*--{role}.*{role}")
+        self.stop()
+
+    def test_other_board_at_a_broker_is_reported_while_it_is_seen(self):
+        self.become_ready()
+        other = b"o" * 16
+        for fields, server in (
+            ({"cluster": ONE_MEMBER.cluster, "foreign_cluster": other, "foreign_server": "zeta"}, "zeta"),
+            ({"cluster": other}, ""),
+        ):
+            self.send_broker_heartbeat(**fields)
+            state = self.state()
+            self.assertEqual(
+                state["other_boards"], [{"board": other.hex(), "address": BROKER, "server": server}]
+            )
+            self.assertEqual([row["connected"] for row in state["roles"]], [bool(server), bool(server), True])
+        self.reactor.advance(SIGHTING_SECONDS)
+        self.assertEqual(self.server.links.other_boards(), [])
+        self.stop()

@@ -4,6 +4,7 @@ import socket
 from contextlib import closing
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 from twisted.application.service import MultiService, Service
 from twisted.internet.defer import Deferred, maybeDeferred
@@ -12,6 +13,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.core.log.membership import Membership
+from bulletin.core.server.server import INTERNAL_ERROR
 from bulletin.roles.server import Options, takeover
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
@@ -116,3 +118,21 @@ class TakeoverTests(SynchronousTestCase):
         self.learner.stopped.callback(None)
         self.pass_grace_period()
         self.assertEqual(self.failures, ["port in use"])
+
+    def test_unreadable_pool_is_tried_again_but_an_internal_error_ends_the_process(self):
+        self.learner.rate_limited_log, self.learner.log_exception = Mock(), Mock()
+        self.patch(takeover.Vacancies, "acquire_voter", Mock(side_effect=[OSError(), ZeroDivisionError()]))
+        for failures in ([], [INTERNAL_ERROR]):
+            self.clock.advance(takeover.CHECK_INTERVAL_SECONDS)
+            self.assertEqual(self.failures, failures)
+        self.learner.rate_limited_log.warn.assert_called_once()
+        self.learner.log_exception.assert_called_once()
+
+    def test_learner_waits_longer_while_the_board_has_a_leader(self):
+        self.learner.core.leader = "servidor-3"
+        self.learner.stopped.callback(None)
+        self.clock.pump([takeover.OUTAGE_GRACE_SECONDS] * 2)
+        self.assertEqual(self.started, [])
+        self.learner.core.leader = None
+        self.clock.advance(takeover.CHECK_INTERVAL_SECONDS)
+        self.assertEqual(self.started, [VOTER])
