@@ -30,11 +30,10 @@ class ReadinessPrinter:
         is_loading = any(each.process is not None and now < each.loading_deadline for each in children)
         self._report_roles(children, 0.0 if is_loading else elapsed)
         # Right after an election, two servers may claim to be the leader. The newer claim counts.
-        before, self._claiming = (
-            self._claiming,
-            {each.role.name for each in children if each.health.is_leader},
-        )
-        leading = [*(self._claiming - before or self._claiming)]
+        claiming = {each.role.name for each in children if each.health.is_leader}
+        leading = [*(claiming - self._claiming or claiming)]
+        unready = {each.role.name for each in children if not each.health.ready}
+        self._claiming = claiming | (self._claiming & unready)  # A paused leader resumes with its old claim.
         if len(leading) == 1 and leading[0] != self._leader:
             self._leader = leading[0]
             if not is_starting and now - self._woke_at > UNREADY_WARNING_SECONDS:

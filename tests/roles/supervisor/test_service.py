@@ -176,6 +176,19 @@ class SupervisorTests(SynchronousTestCase):
         self.report(SERVER1, is_leader=True)
         self.assertEqual(self.lines, ["server1 is the leader now."])
 
+    def test_paused_leader_is_not_printed_for_its_outdated_claim_when_it_resumes(self):
+        self.become_ready()
+        self.output_during(1)
+        self.become_ready(SERVER1)
+        del self.healths[SERVER2]
+        self.assertEqual(self.output_during(2 * CHECK_INTERVAL_SECONDS), "server1 is the leader now.")
+        self.lines.clear()
+        for is_leader in (True, False):
+            self.report(SERVER2, is_leader)
+        self.assertEqual(self.lines, [])
+        self.report(SERVER2, is_leader=True)
+        self.assertEqual(self.lines, ["server2 is the leader now."])
+
     def test_role_is_asked_only_once_its_reports_have_ceased(self):
         self.become_ready()
         self.output_during(1)
