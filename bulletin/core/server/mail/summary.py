@@ -52,6 +52,7 @@ def _is_teachers_announcement(settings: BoardSettings, post: Post) -> bool:
 
 def _quote(settings: BoardSettings, post: Post) -> Quote:
     caption, _ = split_attachment_lines(post.message, post.files)  # An attachment's link gives access to it.
-    lines = (plain_excerpt(caption, QUOTE_LENGTH_MAX), *(f"[{file.name}]" for file in post.files))
+    labels = (": ".join(filter(None, (file.name, file.description))) for file in post.files)
+    lines = (plain_excerpt(caption, QUOTE_LENGTH_MAX), *(f"[{label}]" for label in labels))
     posted_at = datetime.fromtimestamp(post.time, load_zone(settings.mail.config.zone or "UTC"))
     return Quote(settings.users.display_name(post.user), "\n".join(filter(None, lines)), posted_at)

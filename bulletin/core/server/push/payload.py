@@ -105,10 +105,10 @@ def _with_slash(page: str) -> str:
 
 
 def _preview(post: Post) -> str:
-    """Return the beginning of a post as plain text, or the names of its files if it has no text."""
+    """Return the beginning of a post as plain text, or else its files' descriptions or names."""
     caption, _ = split_attachment_lines(post.message, post.files)
     return plain_preview(caption).strip() or LAYOUT_CONTROLS.sub(
-        "", ", ".join(file.name for file in post.files)
+        "", ", ".join(file.description or file.name for file in post.files)
     )
 
 

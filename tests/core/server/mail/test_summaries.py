@@ -46,6 +46,12 @@ class SummaryCase(MailCase):
 
 
 class ContentTests(SummaryCase):
+    def test_attachment_is_quoted_with_its_description_and_without_its_link(self):
+        photo = {"id": "ab" * 16, "name": "1.jpg", "description": "The exam\nis on Friday"}
+        self.done("upload", token=self.root, file=photo["id"], size=1, part=1, data="eA==")
+        self.post(f"Look\n1.jpg https://board.invalid/api/file/{photo['id']}/1.jpg", files=[photo])
+        self.assertEqual(self.quoted(self.round()), ["Look\n[1.jpg: The exam\nis on Friday]"])
+
     def test_teachers_announcements_are_quoted_and_other_notifying_posts_are_counted(self):
         bia, caio = self.token("bia"), self.token("caio")
         self.done("channel", token=bia, channel="festa", announcements=True)

@@ -82,6 +82,16 @@ class PushCase(AccountsTestCase):
 
 
 class DecisionTests(PushCase):
+    def test_message_without_text_shows_the_descriptions_or_else_the_names_of_its_files(self):
+        files = [
+            {"id": "ab" * 16, "name": "1.jpg", "description": "O mapa"},
+            {"id": "cd" * 16, "name": "2.jpg"},
+        ]
+        for file in files:
+            self.done("upload", **self.bia, file=file["id"], size=1, part=1, data="eA==")
+        self.done("message", **self.bia, dst="ana", message="1.jpg\n2.jpg", files=files)
+        self.assertEqual(self.bodies(), ["O mapa, 2.jpg"])
+
     def test_mention_reaches_each_device_once_with_a_link_to_the_post(self):
         self.subscribe("ana", "laptop")
         self.subscribe("caio", "other")
