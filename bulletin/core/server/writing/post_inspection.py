@@ -210,12 +210,12 @@ async def _find_unread_mentions(context: RequestContext, draft: Draft) -> Findin
         return NO_FINDINGS
     if sum(len(unread.mentions) for unread in page.conversations) >= query.limit:
         return NO_FINDINGS  # The oldest mentions are missing.
-    return Findings(
-        posts=tuple(
-            (unread.name, min(unread.mentions) - 1 if unread.mentions else last[unread.name])
-            for unread in page.conversations
-        )
-    )
+    for unread in page.conversations:
+        # Passing an announcement would also give its author a false read receipt.
+        announcements = unread.ranges if board.settings.channels.is_for_announcements(unread.name) else ()
+        important = (*unread.mentions, *(first for first, _ in announcements))
+        last[unread.name] = min(important, default=last[unread.name] + 1) - 1
+    return Findings(posts=tuple((unread.name, last[unread.name]) for unread in page.conversations))
 
 
 class ReactionInspector:

@@ -346,6 +346,16 @@ class PositionTests(ThreadCase):
             self.read_new_mentions(1)
         self.assertEqual(len(self.settings(self.bia)["lido_fios"]), 3)
 
+    def test_eviction_passes_no_unread_announcement(self):
+        self.patch(threads, "THREADS_PER_USER_MAX", 2)
+        self.done("channel", **self.ana, channel="avisos", announcements=True)
+        for text in ("lido", "pulado", "lido"):
+            seq = self.done("publish", **self.ana, channel="avisos", message=text)["seq"]
+            if text == "lido":
+                self.done("mark_thread", **self.bia, channel="avisos", thread=seq, seq=seq)
+        self.read_new_mentions(5)
+        self.assertEqual(self.settings(self.bia)["lido"]["avisos"], 1)
+
     def test_eviction_that_cannot_wait_stops_before_an_unread_mention(self):
         self.patch(threads, "THREADS_PER_USER_MAX", 2)
         self.read_new_mentions(1)
