@@ -8,6 +8,7 @@ from selenium.webdriver.common.keys import Keys
 
 from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.browser.test_accessibility import SPOKEN
 from tests.browser.test_channel import wait_for_texts
 from tests.browser.test_home import PASSWORD, PHONE, REQUESTS
 
@@ -60,6 +61,7 @@ class TeamTests(BrowserCase):
         requests = Counter(ana.run(REQUESTS))
         self.say("bia", "a nested reply", reply=4)
         self.expect_lines(ana, 3, 3, 1)
+        ana.expect(lambda: ana.run(SPOKEN)).to_match("bia.* replied in a thread$")
         ana.wait_until_gone("#channels .count")
         self.assertEqual(Counter(ana.run(REQUESTS)) - requests - Counter(set=9, mark_thread=9), {})
         self.check_screen(ana, "team-channel")

@@ -11,15 +11,18 @@ const say = sentenceTable({
   opened: 'Thread by {author}',
   began: 'New thread by {author}',
   replied: '{author} replied',
+  folded: '{author} replied in a thread',
   elsewhere: '{author}, outside this thread',
 }, {
   opened: 'Tópico de {author}',
   began: 'Novo tópico de {author}',
   replied: '{author} respondeu',
+  folded: '{author} respondeu em um tópico',
   elsewhere: '{author}, fora deste tópico',
 });
 
-/** @typedef {{isThreaded: boolean, chain?: {first: number}, posts: {items: Post[]}}} Shown */
+/** @typedef {{items: Post[], staysInThread: (post: Post) => boolean}} Posts */
+/** @typedef {{isThreaded: boolean, chain?: {first: number}, posts: Posts}} Shown */
 
 /** @param {Post} post Returns its text, followed by the descriptions of its attachments. */
 const spokenText = (post) =>
@@ -35,11 +38,12 @@ export function speakPost(post, { isThreaded, chain, posts }, notifies) {
   const author = spokenAuthor(post);
   const isShown = chain
     ? post.thread === chain.first || posts.items.some(({ seq }) => seq === post.responde)
-    : !isThreaded;
+    : !isThreaded && !posts.staysInThread(post);
   const tell = (/** @type {string} */ source) => speak(`${source}: ${spokenText(post)}`);
   if (isShown) tell(author);
   else if (isThreaded && !post.responde && (!chain || notifies)) tell(say('began', { author }));
   else if (notifies) tell(say(chain ? 'elsewhere' : 'replied', { author }));
+  else if (posts.staysInThread(post)) speak(say('folded', { author })); // its line counts as read
 }
 
 /** @type {WeakSet<Shown>} */
