@@ -133,6 +133,13 @@ class ExportTests(CommandTestCase):
         lines = Path(result["jsonl"]).read_text().splitlines()
         self.assertEqual([json.loads(line).get("mencoes") for line in lines], [None, ["ana"], ["ana maria"]])
 
+    def test_index_ignores_case_and_a_post_has_two_initials(self):
+        for channel in ("Provas", "avisos"):
+            self.board.write(channel, "oi", user="bia de Lima")
+        page = Path(self.export("Provas", "avisos", "geral")["Provas"]["html"])
+        self.assertIn('data-initials="BD"', page.read_text())
+        self.assertRegex(Page(self.to / "index.html").text, "(?s)avisos.*geral.*Provas")
+
     def test_description_is_exported_as_text(self):
         (picture := self.folder / "map.png").write_bytes(b"x")
         self.run_command("publish", "--file", str(picture), "--description", MARKUP, "geral", "see")

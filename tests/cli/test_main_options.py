@@ -10,7 +10,10 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.program import Options, broker_address
 from bulletin.client.web.address import parse_board_addresses
+from bulletin.core.errors import Code, Refusal
 from bulletin.i18n import UserError
+from tests.support import command_test_case
+from tests.support.command_test_case import CoreCommandTestCase
 
 
 class SavedConfigTests(SynchronousTestCase):
@@ -94,6 +97,54 @@ class SavedConfigTests(SynchronousTestCase):
             self.assertIn(str(self.path), str(self.assertRaises(usage.UsageError, self.parse, "users")))
             self.assertRaises(UserError, options.save_board)
             self.assertEqual(self.path.read_text(), damaged)
+
+
+class ConnectTests(CoreCommandTestCase):
+    def setUp(self):
+        super().setUp()
+        self.patch(command_test_case, "Options", Options)
+        folder = str(Path(self.mktemp()).absolute())
+        self.environment = {"XDG_CONFIG_HOME": folder, "XDG_STATE_HOME": folder, "BULLETIN_USER": ""}
+        self.config = Options(self.environment).config
+
+    def connect(self, *words):
+        (saved,) = map(json.loads, self.run_command("--json", "connect", *words))
+        self.assertEqual(saved["file"], str(self.config.path))
+        return saved["broker"], saved["user"]
+
+    def test_board_and_then_the_user_are_saved(self):
+        self.assertEqual((self.connect(), self.board.seen), ((None, None), []))
+        self.assertIn("tcp://127.0.0.1:1", self.run_command("connect")[0])
+        self.assertEqual(self.connect("127.0.0.1:2"), ("tcp://127.0.0.1:2", None))
+        self.assertEqual(self.connect("--user", "Bia"), ("tcp://127.0.0.1:1", "Bia"))
+        self.assertRegex(" ".join(self.run_command("connect")), f"127.0.0.1:1.*Bia.*{self.config.path}")
+
+    def test_only_a_board_that_answers_is_saved_even_if_it_admits_only_members(self):
+        for code, status in (Code.FORBIDDEN, 1), (Code.NOT_AUTHORIZED, 0):
+            self.board.refuses = lambda _request, code=code: Refusal(code)
+            self.run_command("connect", "127.0.0.1:2", status=status)
+            self.assertEqual("broker" in self.config.load(), status == 0)
+
+    def test_link_of_a_space_joins_it_and_the_token_is_saved(self):
+        self.board.with_page()
+        ana = ("--user", "ana", "--token", self.board.account("ana"))
+        self.run_command(*ana, "space", "create", "7A")
+        link = self.run_command(*ana, "space", "link", "7A")[0]
+        token = self.board.account("bia")
+        self.run_command(
+            "connect", "--user", "bia", "--token", token, f"tcp://127.0.0.1:1/#{link.partition('#')[2]}"
+        )
+        self.assertEqual(self.config.token("bia", ("tcp://127.0.0.1:1",)), token)
+        self.assertIn("7A", self.run_command("space", "list")[0])
+
+    def test_token_in_the_environment_acts_as_its_owner_and_keeps_the_saved_name(self):
+        self.board.write("geral")
+        self.run_command("--token", "bib_" + "x" * 32, "publish", "geral", "oi", status=1)
+        self.connect("--user", "Bia")
+        self.log_in()
+        self.run_command("publish", "geral", "oi")
+        self.run_command("connect", "127.0.0.1:1")
+        self.assertEqual(([each["user"] for each in self.board.posts()], self.connect()[1]), (["ana"], "Bia"))
 
 
 class AddressTests(SynchronousTestCase):

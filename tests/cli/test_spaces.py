@@ -1,6 +1,7 @@
 """The ``space`` command, and how the other commands and the chat name a space's channels."""
 
 import json
+import re
 from functools import partial
 from pathlib import Path
 
@@ -453,6 +454,13 @@ class SyncTests(SpaceCase):
             is_listed = {"type": "skipped", "reason": "bot", "users": ["robo"]} in self.sync(rows)
             self.assertEqual((self.roster("7A").get("robo"), is_listed), (role, role != "owner"), rows)
 
+    def test_the_plan_demotes_a_bot_with_its_owner(self):
+        self.run_as("bia", "bot add robo")
+        self.sync("7A,ana,owner 7A,bia,owner 7A,robo,moderator")
+        for role, expected in ("moderator", None), ("member", "member"):
+            plan = self.sync(f"7A,ana,owner 7A,bia,{role}", "--dry-run")[0]
+            self.assertEqual(plan["change"].get("robo"), expected)
+
     def test_only_the_option_resets_an_adopted_space(self):
         bia, caio = ({"user": user, "token": self.tokens[user]} for user in ("bia", "caio"))
         for space, options, resets in (("7A", "--yes --reset", True), ("7B", "--yes", False)):
@@ -519,10 +527,11 @@ class SyncTests(SpaceCase):
             self.assertEqual(self.roster("7A"), {"bia": "member", "caio": "moderator"})
 
     def test_preview_shows_whose_claim_makes_an_owner(self):
-        self.link(bia="p900")
-        file = Path(self.mktemp())
-        file.write_text("space,user,role\n7A,p900,owner")
-        self.assertIn("p900 -> bia", " ".join(self.run_as("ana", "space sync --dry-run", str(file))))
+        self.board.account("Dora")
+        self.link(bia="p900", Dora="dora")
+        self.set_stdin("space,user,role\n7A,p900,owner\n7A,DORA,owner")
+        preview = " ".join(self.run_as("ana", "space sync --dry-run -"))
+        self.assertEqual(re.findall(r"\w+ -> \w+", preview), ["p900 -> bia"])
 
     def test_argument_that_is_also_a_claim_chooses_nobody(self):
         for bot in ("a200", "p900"):

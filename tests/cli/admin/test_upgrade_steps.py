@@ -1,16 +1,20 @@
 from io import BytesIO
+from types import SimpleNamespace
 from unittest import mock
 
 import attrs
+from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options, upgrade
 from bulletin.cli.admin.cluster_view import ClusterView
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.upgrade_steps import Step, next_step
+from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
 from bulletin.cli.output import Console, Printer
+from bulletin.core.clocks import Instant
 from bulletin.i18n import Language
 from tests.cli.admin.test_doctor import CLOCKS, SERVERS
+from tests.runtime.test_process import NO_SOCKETS
 
 OLD = {"version": "0.9", "level": 18}
 NEW = {"version": "0.10", "installed": "0.10", "level": 19}
@@ -41,6 +45,8 @@ class NextStepTests(SynchronousTestCase):
             cluster = ClusterView([{"board_level": level}], "", CLOCKS, servers, reference_knows_levels=knows)
             step, server = next_step(cluster)
             self.assertEqual((step, server and server.name), expected, states)
+            admin = SimpleNamespace(command=lambda *words: words[0], show=Printer(None, Language("pt")))
+            self.assertNotIn("{", describe_step(admin, cluster))
 
     def test_mixed_builds_are_reported_before_the_finish_and_do_not_fail_a_repeated_one(self):
         servers = [
@@ -55,6 +61,37 @@ class NextStepTests(SynchronousTestCase):
             admin = Admin(options, Printer(Console(output, output), Language(), False))
             self.assertEqual(self.successResultOf(admin.run()), 0)
             self.assertIn(Step.MIXED.value.encode(), output.getvalue())
+
+    def test_finish_is_requested_until_the_level_rises_but_only_once_all_servers_are_new(self):
+        for last, levels, status, requests in (
+            (NEW, [18, 18, 19], 0, 2),
+            (NEW, [18] * 99, 3, 3),
+            (OLD, [18], 1, 0),
+        ):
+            servers = [
+                attrs.evolve(each, **state) for each, state in zip(SERVERS, (NEW, NEW, last), strict=True)
+            ]
+            views = [
+                ClusterView([{"board_level": each}], "", CLOCKS, servers, reference_knows_levels=True)
+                for each in levels
+            ]
+            self.patch(upgrade, "inspect_cluster", mock.AsyncMock(side_effect=views))
+            self.patch(upgrade, "ask_leader", ask := mock.AsyncMock())
+            options, output, clock = Options({}), BytesIO(), Clock()
+            options.parseOptions(["--timeout", "1", "upgrade", "--finish"])
+            show = Printer(Console(output, output), Language())
+            admin = Admin(
+                options,
+                show,
+                sockets=NO_SOCKETS,
+                reactor=clock,
+                instant=lambda clock=clock: Instant(clock.seconds(), 0),
+            )
+            admin.startService()
+            clock.pump([0.5] * 4)
+            self.assertEqual(self.successResultOf(admin.done), status)
+            self.assertEqual(ask.call_args_list, [mock.call(admin, "POST /finish")] * requests)
+            self.assertEqual(b" 19" in output.getvalue(), status == 0)
 
     def test_only_comparable_builds_are_ranked(self):
         clone, later_clone = "1.0.0+99.gbbbbbbbb", "1.0.0+100.gaaaaaaaa"

@@ -2,6 +2,7 @@
 
 from bulletin.cli.chat import people
 from bulletin.core.operations.basics import ListUsers
+from bulletin.core.operations.directory import FindPeople
 from bulletin.core.operations.people import ListPeople
 from bulletin.core.wire.publications import ChangeNotice, write
 from tests.cli.chat.test_unread import UnreadTestCase
@@ -32,6 +33,10 @@ class ChangeNoticeTests(UnreadTestCase):
         self.pass_time(6)
         self.assertEqual(self.session.board.names.display_names["bia"], "Beatriz")
         self.assertLess(len(requests), 15)
+
+    def test_start_fetches_only_the_people_near_the_user(self):
+        requests = [each.request for each in self.board.seen if isinstance(each.request, FindPeople)]
+        self.assertEqual([each.limit for each in requests if each.near], [people.NEAR_MAX])
 
     def test_change_after_a_quiet_time_applies_at_once(self):
         for name in ("Beatriz", "Bia Lima"):
