@@ -202,13 +202,14 @@ test("a question's title becomes a heading", () => {
 
 test("a board's purpose decides who is a teacher, and which wordings apply", () => {
   const tables = [{ a: 'plain', b: 'same' }, { a: 'plain', b: 'same' }, { a: 'special' }, { a: 'special' }];
-  const [forClasses, forTeams] = [spaceSentenceTable(...tables), teamSentenceTable(...tables)];
+  const [forClasses, forTeams] = [spaceSentenceTable(...tables, { a: 'team' }, { a: 'team' }), teamSentenceTable(...tables)];
   const posts = [post(1), message(1), ...[{ bot: true }, { imported: true }, { anonymous: true }, { user: 'Bot' }, { user: ME }]
     .map((fields) => post(1, fields))];
   for (const [settings, ...expected] of [
     [{ finalidade: 'escola' }, 2, true, 'special', 'plain'],
     [{ finalidade: 'universidade' }, 2, true, 'special', 'plain'],
-    [{ finalidade: 'equipe', contato: 'todos' }, 0, false, 'plain', 'special'],
+    [{ finalidade: 'equipe', contato: 'todos' }, 0, false, 'team', 'special'],
+    [{ finalidade: 'equipe', contato: 'colegas' }, 0, true, 'special', 'special'],
     [{ contato: 'turmas' }, 0, true, 'special', 'plain'],
     [{}, 0, false, 'plain', 'plain'],
   ]) {

@@ -2,9 +2,9 @@
 // The buttons that lead to the dialogs of spaces. Several features show them.
 
 import { element, find } from '../basics/dom.js';
-import { hasClasses, spaceSentenceTable, withTeamWording } from '../model/names/teachers.js';
+import { hasClasses, spaceSentenceTable } from '../model/names/teachers.js';
 
-export const say = withTeamWording(spaceSentenceTable({
+export const say = spaceSentenceTable({
   space: 'Space', newSpace: 'New space', spaceInstead: 'For a class or a team, create a space',
   about: 'Members and settings of {name}', moveIn: 'Move into a space', moveOut: 'Move out of the space',
 }, {
@@ -16,7 +16,7 @@ export const say = withTeamWording(spaceSentenceTable({
 }, {
   space: 'Turma', newSpace: 'Nova turma', spaceInstead: 'Criar uma turma em vez de um canal',
   moveIn: 'Mover para uma turma', moveOut: 'Tirar da turma',
-}), { spaceInstead: 'For a project, create a space' }, { spaceInstead: 'Para um projeto, crie um espaço' });
+}, { spaceInstead: 'For a project, create a space' }, { spaceInstead: 'Para um projeto, crie um espaço' });
 
 /**
  * @typedef {import('../state/store.js').Store} Store

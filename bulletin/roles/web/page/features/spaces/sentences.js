@@ -1,8 +1,8 @@
 // @ts-check
 
-import { spaceSentenceTable, withTeamWording } from '../../model/names/teachers.js';
+import { spaceSentenceTable } from '../../model/names/teachers.js';
 
-export const say = withTeamWording(spaceSentenceTable({
+export const say = spaceSentenceTable({
   help: 'Private channels for a class or a team, with one list of members and one link to join.',
   name: 'Name',
   nameHint: 'Physics 7B {year}',
@@ -130,7 +130,7 @@ export const say = withTeamWording(spaceSentenceTable({
     + 'As próximas mudanças da turma não valem nele.',
   delete: 'Apagar turma',
   deleteHelp: 'A turma e todos os seus canais ficam na lixeira por 30 dias.',
-}), {
+}, {
   help: 'Private channels with one list of members and one link to join.',
   nameHint: 'Website {year}', threads: 'Threads', endOfTerm: 'When the work is done',
   nameTaken: 'This name is in use on the board. Choose another.',

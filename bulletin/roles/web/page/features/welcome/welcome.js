@@ -4,6 +4,7 @@
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { local } from '../../basics/storage.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
 import { openMenuAt } from '../../widgets/menu.js';
 import { needsHomeScreen } from '../push/menu.js';
@@ -117,14 +118,13 @@ export function startWelcome(board) {
     // A school's posts may all be in classes that its administrator can't read.
     const isInUse = (hasPosts && hasPeople) || !board.directory.isComplete || board.people.size >= CLASS_SIZE;
     const isNewAdministrator = board.settings.administrador && !isInUse;
-    const hasClasses = board.settings.finalidade !== 'equipe';
-    const isNewTeacher = hasClasses && board.settings.convida && !board.settings.administrador && !hasSpace;
+    const isNewTeacher = !isTeam() && board.settings.convida && !board.settings.administrador && !hasSpace;
     [hasSpace, board.channels.size > 1, hasPosts, hasPeople].forEach((isDone, index) => {
       steps[index].firstChild.hidden = !isDone;
-      steps[index].hidden = !(index === 0 ? hasClasses : isNewAdministrator);
+      steps[index].hidden = !(index === 0 ? !isTeam() : isNewAdministrator);
     });
     // After a post, the first channel can't take an import's history.
-    steps[2].lastChild.textContent = say(hasClasses ? 'postHelp' : 'importFirst');
+    steps[2].lastChild.textContent = say(isTeam() ? 'importFirst' : 'postHelp');
     list.hidden = !(isNewAdministrator || isNewTeacher) || local.get(STEPS_DISMISSED) !== null;
     offer.hidden = !list.hidden || local.get(offered) !== null || !(needsHomeScreen || notificationSwitch());
   }

@@ -22,38 +22,40 @@ export const isTeam = () => board?.settings.finalidade === 'equipe';
 export const hasClasses = () => hasTeachers() || (board?.settings.contato ?? 'todos') !== 'todos';
 
 /**
- * Like `sentenceTable`, with other wordings for a board whose spaces are classes.
+ * Like `sentenceTable`, with other wordings for a team's board.
+ * @template {string} Key
+ * @param {Record<Key, string>} english
+ * @param {Record<NoInfer<Key>, string>} portuguese
+ * @param {Partial<Record<NoInfer<Key>, string>>} englishForTeams
+ * @param {Partial<Record<NoInfer<Key>, string>>} portugueseForTeams
+ * @returns {(key: Key, values?: Record<string, string | number>) => string}
+ */
+export function teamSentenceTable(english, portuguese, englishForTeams, portugueseForTeams) {
+  const forOthers = sentenceTable(english, portuguese);
+  const forTeams = /** @type {typeof forOthers} */ (
+    sentenceTable({ ...english, ...englishForTeams }, { ...portuguese, ...portugueseForTeams }));
+  return (key, values) => (isTeam() ? forTeams : forOthers)(key, values);
+}
+
+/**
+ * Like `teamSentenceTable`, with other wordings for a board whose spaces are classes, even if it is a team's.
  * @template {string} Key
  * @param {Record<Key, string>} english
  * @param {Record<NoInfer<Key>, string>} portuguese
  * @param {Partial<Record<NoInfer<Key>, string>>} englishForClasses
  * @param {Partial<Record<NoInfer<Key>, string>>} portugueseForClasses
+ * @param {Partial<Record<NoInfer<Key>, string>>} englishForTeams
+ * @param {Partial<Record<NoInfer<Key>, string>>} portugueseForTeams
  * @returns {(key: Key, values?: Record<string, string | number>) => string}
  */
-export function spaceSentenceTable(english, portuguese, englishForClasses, portugueseForClasses) {
-  const forSpaces = sentenceTable(english, portuguese);
+export function spaceSentenceTable(
+  english, portuguese, englishForClasses, portugueseForClasses, englishForTeams = {}, portugueseForTeams = {},
+) {
+  const forSpaces = teamSentenceTable(english, portuguese, englishForTeams, portugueseForTeams);
   const forClasses = /** @type {typeof forSpaces} */ (
     sentenceTable({ ...english, ...englishForClasses }, { ...portuguese, ...portugueseForClasses }));
   return (key, values) => (hasClasses() ? forClasses : forSpaces)(key, values);
 }
-
-/**
- * Gives some of a table's sentences other wordings on a team's board.
- * @template {string} Key
- * @param {(key: Key, values?: Record<string, string | number>) => string} say
- * @param {Partial<Record<NoInfer<Key>, string>>} english
- * @param {Partial<Record<NoInfer<Key>, string>>} portuguese
- * @returns {(key: Key, values?: Record<string, string | number>) => string}
- */
-export function withTeamWording(say, english, portuguese) {
-  const tables = /** @type {[Record<Key, string>, Record<Key, string>]} */ ([english, portuguese]);
-  const forTeams = sentenceTable(...tables);
-  return (key, values) => (isTeam() && key in english ? forTeams : say)(key, values);
-}
-
-/** @type {typeof spaceSentenceTable} The last two tables have the wordings for a team's board. */
-export const teamSentenceTable = (english, portuguese, englishForTeams, portugueseForTeams) =>
-  withTeamWording(sentenceTable(english, portuguese), englishForTeams, portugueseForTeams);
 
 /** @param {Replies.Profile} [person] */
 export const isTeacher = (person) => hasTeachers() && Boolean(person?.may_invite && !person.owner);
