@@ -85,6 +85,7 @@ def mutants(path: str, seconds_max: float) -> Iterator[Callable[[], Mutant]]:
         pairs = zip(source.split("\n"), changed.split("\n"), strict=False)
         line = next((number for number, (old, new) in enumerate(pairs, 1) if old != new), 1)
         tests = _related_tests(path, source, line, seconds_max)
-        return Mutant(path, line, changed, ((*TRIAL, *tests),) if tests else (), seconds_max)
+        seconds = max(seconds_max, sum(_seconds_by_class()[name] for name in tests))
+        return Mutant(path, line, changed, ((*TRIAL, *tests),) if tests else (), seconds)
 
     return (partial(build, each) for each in mutations if each.contained_by_top_level_function)
