@@ -2,7 +2,7 @@
 
 A transcript has lines ``USER $ COMMAND``, each followed by its output. ``{id}`` stands for the last value that
 was printed in that field. Fields may be added, as in `tests.recorded`. To add a command, write its line, and
-run these tests with ``RECORD=yes``.
+run these tests with ``RECORD_JSON_OUTPUT=yes``. That rewrites all outputs, so read the diff.
 """
 
 import json
@@ -17,6 +17,8 @@ from tests.support.command_test_case import CoreCommandTestCase
 
 FOLDER = Path(__file__).with_name("json_output")
 PEOPLE = ("Ana", "Ana Lú", "bia", "Çé")
+IS_RECORDING = os.environ.get("RECORD_JSON_OUTPUT") == "yes"
+ADVICE = "Scripts rely on this output. If they can cope, run this test with RECORD_JSON_OUTPUT=yes."
 
 VARYING = re.compile(
     r"clock|id|hash|indice|termo|token|link|url|address|before|revoked|new_password|case|code|description|incerteza"
@@ -48,9 +50,9 @@ class Transcripts:
             latest |= {key: value for record in printed for key, value in record.items()}
             now, before = stable(printed), [*map(json.loads, recorded)]
             written.append("\n".join([line, *(json.dumps(each, ensure_ascii=False) for each in now)]))
-            if "RECORD" not in os.environ:
-                self.assertEqual(without_new_fields(now, before), before, line)
-        if "RECORD" in os.environ:
+            if not IS_RECORDING:
+                self.assertEqual(without_new_fields(now, before), before, f"{name}: {line}\n{ADVICE}")
+        if IS_RECORDING:
             path.write_text("\n\n".join(written) + "\n", "utf-8")
 
 

@@ -21,6 +21,11 @@ _DERIVED = re.compile(r"bib_[\w-]+|[\w-]{32,}")
 
 _IGNORED_FIELDS = {"size", "tamanho", "cursor"}
 
+_ADVICE = (
+    "The result depends on how a name is spelled. Look for a name that is split, folded or used as a prefix. "
+    "Only a field that depends on the bytes of names, such as a size, belongs in _IGNORED_FIELDS."
+)
+
 
 @cache
 def _comparable_text(text):
@@ -86,4 +91,4 @@ class NameTests(SynchronousTestCase):
     def test_awkward_names_change_no_reply_and_no_stored_value(self):
         self.patch(reactions, "FEW_REACTIONS_MAX", 0)  # Any reaction makes a post popular.
         for short, awkward in zip(transcript(CheckedBoard), transcript(AwkwardBoard), strict=True):
-            self.assertEqual(awkward, short)
+            self.assertEqual(awkward, short, _ADVICE)

@@ -1,11 +1,10 @@
 """Records logs of the generated test at each level, with what every command did under each revision.
 
-``released_rules.xz`` is from version 1.3.0. To record another release, run this file as a script in its checkout,
-with ``PYTHONPATH=.`` and the new file's path. Never record an unreleased version to make the test pass.
+``python -m tests.recorded.released_rules`` renews ``released_rules.xz``. Run it only for a release, never to make
+the test pass.
 """
 
 import lzma
-import sys
 from pathlib import Path
 from random import Random
 from unittest.mock import patch
@@ -79,7 +78,7 @@ def main():
         log = _play(level, 40 if level == NEWEST_LEVEL else 10)
         revisions = range(revision + 1) if level == FIRST_LEVEL else [revision]
         runs.append((level, log, {each: list(replay(level, log, each)) for each in revisions}))
-    Path(sys.argv[1]).write_bytes(lzma.compress(msgpack.packb(runs)))
+    RECORDING.write_bytes(lzma.compress(msgpack.packb(runs)))
 
 
 if __name__ == "__main__":

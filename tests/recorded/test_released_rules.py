@@ -15,5 +15,9 @@ class ReplayTests(SynchronousTestCase):
                 revisions.add(revision)
                 for (_, command), then, now in zip(log, recorded, replay(level, log, revision), strict=True):
                     if now != then:
-                        self.fail(f"Revision {revision} has another effect for {commands.decode(command)}")
-        self.assertLessEqual(set(range(REVISION)), revisions, "Record the last release.")
+                        self.fail(
+                            f"Revision {revision} has another effect for {commands.decode(command)}\n"
+                            "Put the changed rule behind a gate in bulletin/core/board/gates.py."
+                        )
+        advice = "Copy the file that python -m tests.recorded.released_rules writes in the last release."
+        self.assertLessEqual(set(range(REVISION)), revisions, advice)
