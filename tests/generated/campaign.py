@@ -64,6 +64,18 @@ def run_seed(seed):
     return board
 
 
+def run_at_level(level, rounds):
+    """Play the script and some rounds of random requests, without restarts or an upgrade."""
+    rng = Random(level)
+    generator = Generator(scripted_board().succeeded, rng)
+    board = AwkwardBoard(level, level)
+    play_script(board)
+    for _ in range(rounds):
+        for _ in range(STEPS_PER_ROUND):
+            _take_step(board, generator, rng)
+        _lift_restrictions(board)
+
+
 def _take_step(board, generator, rng):
     """Send a retry, a single request, or simultaneous requests about the same things."""
     chance = rng.random()

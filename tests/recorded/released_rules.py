@@ -6,7 +6,6 @@ the test pass.
 
 import lzma
 from pathlib import Path
-from random import Random
 from unittest.mock import patch
 from zlib import crc32
 
@@ -57,25 +56,20 @@ def _effects(outcome):
     )
 
 
-def _play(level, rounds):
+def record_log(level, rounds):
+    """Run the generated test at a level, and return the positions and commands that it has applied."""
     from tests.generated import campaign  # noqa: PLC0415 - the replay needs none of its slow imports
 
-    rng = Random(level)
-    generator = campaign.Generator(campaign.scripted_board().succeeded, rng)
+    campaign.scripted_board()  # It is cached from here on, so its commands stay out of this log.
     with patch.object(StateMachine, "apply", autospec=True, side_effect=StateMachine.apply) as apply:
-        board = campaign.CheckedBoard(level, level)
-        campaign.play_script(board)
-        for _ in range(rounds):
-            for _ in range(campaign.STEPS_PER_ROUND):
-                campaign._take_step(board, generator, rng)
-            campaign._lift_restrictions(board)
+        campaign.run_at_level(level, rounds)
     return sorted({(call.args[1], call.args[3]) for call in apply.call_args_list})
 
 
 def main():
     runs = []
     for level, revision in REVISION_OF_LEVEL.items():
-        log = _play(level, 40 if level == NEWEST_LEVEL else 10)
+        log = record_log(level, 40 if level == NEWEST_LEVEL else 10)
         revisions = range(revision + 1) if level == FIRST_LEVEL else [revision]
         runs.append((level, log, {each: list(replay(level, log, each)) for each in revisions}))
     RECORDING.write_bytes(lzma.compress(msgpack.packb(runs)))

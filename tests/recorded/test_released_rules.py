@@ -3,8 +3,9 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import commands
-from bulletin.core.board.gates import REVISION
-from tests.recorded.released_rules import load, replay
+from bulletin.core.board.gates import REVISION, REVISION_OF_LEVEL
+from bulletin.core.levels import FIRST_LEVEL
+from tests.recorded.released_rules import load, record_log, replay
 
 
 class ReplayTests(SynchronousTestCase):
@@ -21,3 +22,12 @@ class ReplayTests(SynchronousTestCase):
                         )
         advice = "Copy the file that python -m tests.recorded.released_rules writes in the last release."
         self.assertLessEqual(set(range(REVISION)), revisions, advice)
+
+    def test_next_release_can_be_recorded(self):
+        log = record_log(FIRST_LEVEL, rounds=1)
+        positions = [position for position, _ in log]
+        self.assertEqual(positions, sorted(set(positions)), "The log mixes the commands of several boards.")
+        oldest, newest = (
+            list(replay(FIRST_LEVEL, log, each)) for each in (0, REVISION_OF_LEVEL[FIRST_LEVEL])
+        )
+        self.assertNotEqual(oldest, newest)
