@@ -191,8 +191,9 @@ class InMemoryBrokerTests(SynchronousTestCase):
 
     def test_broker_is_ready_only_while_a_server_is_ready(self):
         self.assertFalse(self.broker.health().ready)
+        self.assertRegex(next(self.broker.missing_roles()), "a server.*--broker")
         self.ready()
-        self.assertTrue(self.broker.health().ready)
+        self.assertEqual((self.broker.health().ready, [*self.broker.missing_roles()]), (True, []))
         self.clock.pump([0.05] * 35)
         self.assertFalse(self.broker.health().ready)
         self.assertEqual(self.samples()["broker_servers", "ready"], 0)

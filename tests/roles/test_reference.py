@@ -157,13 +157,49 @@ class ReferenceTests(SynchronousTestCase):
         self.deliver((b"2", rank_request("b")))
         self.assertEqual(self.sent(), [(b"2", RankReply(2, None))])
 
-    def test_only_the_active_reference_reports_a_clock_state(self):
+    def start_on_second_machine(self):
         self.stop(self.service)
         self.directory.mkdir(exist_ok=True)
         machines = tuple(Machine(str(n), n, f"127.0.0.{n}", 5555, (n,)) for n in (1, 2))
-        save_topology(self.directory, Topology("board", "2", machines))
+        self.topology = Topology("board", "2", machines, cluster=b"c" * 16)
+        save_topology(self.directory, self.topology)
         self.options["machines"] = self.directory / TOPOLOGY_FILE
-        service = self.start_reference()
+        return self.start_reference()
+
+    def test_standby_relays_to_the_older_machine_until_that_is_removed(self):
+        service, tag = self.start_on_second_machine(), b"relayed" + b"c" * 16
+        active, (router,) = self.sockets.connected_to("tcp://127.0.0.1:5560"), self.sockets.routers
+        active.deliver(*active.take()[0])  # the answer to a ping
+        self.deliver((b"1", b"request"))
+        self.assertEqual(
+            (active.take(), [*service.missing_roles()]), ([(tag, pack([b"1"]), b"", b"request")], [])
+        )
+        active.deliver(tag, pack([b"1"]), b"", b"reply")
+        self.assertEqual(router.take(), [((b"1",), b"reply")])
+        save_topology(self.directory, self.topology.without(["1"]))
+        self.reactor.advance(1)
+        self.deliver((b"1", rank_request("a")))
+        self.assertEqual((active.open, len(self.sent())), (False, 1))
+
+    def test_relayed_message_is_answered_unless_it_is_of_another_board(self):
+        self.start_on_second_machine()
+        (router,) = self.sockets.routers
+        for cluster, answers in ((b"c" * 16, 1), (b"", 1), (b"o" * 16, 0)):
+            router.deliver(((b"1", b"relayed" + cluster), [frame(ListRequest())]))
+            self.assertEqual(len(router.take()), answers)
+
+    def test_servers_are_missing_until_they_have_formed_a_board_and_while_all_are_silent(self):
+        self.assertRegex(next(self.service.missing_roles()), "a server.*--expect 1.*--reference")
+        self.reactor.advance(2)
+        for name in "abc":
+            self.deliver((b"r", rank_request(name)), (b"b", heartbeat_request(name)))
+        self.assertEqual([*self.service.missing_roles()], [])
+        self.assertEqual((self.service.health().ready, "3" in self.service.health().reason), (True, True))
+        self.reactor.pump([1] * 5)
+        self.assertNotIn("--expect", next(self.service.missing_roles()))
+
+    def test_only_the_active_reference_reports_a_clock_state(self):
+        service = self.start_on_second_machine()
         active = self.sockets.connected_to("tcp://127.0.0.1:5560")
         active.deliver(b"relayed", pack([]), b"", b"pong")
         self.assertIn("standby", service.health().reason)

@@ -7,7 +7,15 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.i18n import UserError
 from bulletin.roles.machine.topology import Machine, Topology
-from bulletin.roles.machine.topology_file import load_topology, save_topology, update_topology
+from bulletin.roles.machine.topology_file import (
+    SHARED_OPTIONS_FILE,
+    TOPOLOGY_FILE,
+    load_shared_options,
+    load_topology,
+    save_topology,
+    update_topology,
+    watch_topology,
+)
 
 
 class FullDiskTests(SynchronousTestCase):
@@ -22,3 +30,29 @@ class FullDiskTests(SynchronousTestCase):
                 self.assertEqual(load_topology(data).removed, expected)
         update_topology(data, lambda topology: topology.alone_in("new", bytes(16)))
         self.assertEqual(load_topology(data).removed, {"2"})
+
+
+class DamageTests(SynchronousTestCase):
+    def setUp(self):
+        self.data = Path(self.mktemp())
+        self.data.mkdir()
+
+    def test_watcher_warns_of_a_missing_or_damaged_file_and_reports_each_topology_once(self):
+        role, seen, path = mock.Mock(), [], self.data / TOPOLOGY_FILE
+        watch_topology(role, path, seen.append)
+        poll, topology = (
+            role.every.call_args.args[1],
+            Topology("board", "1", (Machine("1", 1, "a", 5555, (1,)),)),
+        )
+        poll()
+        for content in (b"{", topology.encode(), topology.encode()):
+            path.write_bytes(content)
+            poll()
+        self.assertEqual(seen, [topology])
+        self.assertEqual(
+            role.rate_limited_log.warn.mock_calls, [mock.call("topology", mock.ANY, file=path)] * 2
+        )
+
+    def test_damaged_options_are_named(self):
+        (self.data / SHARED_OPTIONS_FILE).write_text("{")
+        self.assertIn(SHARED_OPTIONS_FILE, str(self.assertRaises(UserError, load_shared_options, self.data)))

@@ -20,10 +20,11 @@ from bulletin.roles.supervisor import join, options as board_options
 from bulletin.roles.supervisor.layout import (
     LAYOUT_FILE,
     load_layout,
+    plan_roles,
     required_ports,
     save_layout,
 )
-from bulletin.roles.supervisor.options import Options
+from bulletin.roles.supervisor.options import BASE_PORT_MAX, Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.reservations import is_port_free
 from bulletin.storage.disk import filesystem
@@ -257,6 +258,28 @@ class OptionsTests(SynchronousTestCase):
     def test_directory_of_another_board_cannot_join(self):
         self.parse_with_base_port().release()
         self.assertIn("--data", self.usage_error("--join", "127.0.0.1", "--secret", "a" * 80))
+
+    def test_contradictory_options_are_named_before_anything_is_sent(self):
+        self.patch(join, "join", lambda *_: self.fail("The secret would be used up."))
+        joining = "--join", "127.0.0.1", "--secret", "a" * 80
+        for words, option in (
+            (joining[:2], "--secret"),
+            (joining[2:], "--join"),
+            ((*joining, "--servers", 2), "--servers"),
+            ((*joining, "--base-port", BASE_PORT_MAX + 1), str(BASE_PORT_MAX)),
+            (("--smtp", "smtp://127.0.0.1"), "--mail-from"),
+            (("--mail-from", "School <nobody>"), "nobody"),
+        ):
+            self.assertIn(option, self.usage_error(*words))
+
+    def test_sender_of_mails_reaches_the_servers_as_it_was_meant(self):
+        for given, passed in (
+            ('"Our  School" <a@example.org>', "Our School <a@example.org>"),
+            ("a@example.org", "<a@example.org>"),
+        ):
+            options = self.parse_with_base_port("--mail-from", given)
+            self.assertIn(f"--mail-from={passed}", plan_roles(options)[3].argv())
+            options.release()
 
     def test_unfinished_join_does_not_become_a_new_board(self):
         self.patch(join, "TIMEOUT_SECONDS", 0.0)

@@ -22,6 +22,10 @@ class BoardCheckTests(FeedTestCase):
         (post,) = self.done("history", **self.ana, channel="geral")["messages"]
         self.assertEqual(post["message"], self.board_id)
 
+    def test_check_is_made_as_the_user_who_writes(self):
+        self.change(self.ana, "politica", None)
+        self.assertEqual([self.publish_on("old", who) for who in (self.caio, {"user": "ana"})], [412, 401])
+
     def test_check_costs_no_request_while_a_page_is_open(self):
         self.open(self.bia)
         self.board.operations.clear()

@@ -2,9 +2,13 @@
 
 import re
 
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations import request_codec
 from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.feed import ListChanges
 from bulletin.core.server.feed import query
+from bulletin.core.wire.refusals import refuse
+from bulletin.roles.web.feed import IDLE_POLL_SECONDS
 from tests.core.server.case import AWKWARD_CHANNEL
 from tests.roles.web.test_feed import FeedTestCase
 
@@ -63,6 +67,54 @@ class BotStreamTests(FeedTestCase):
                 self.say(self.ana, expected[-1], "nosso")
             self.relay(3, lose=lambda: True)
             patch.restore()
+            self.assertEqual(list(map(texts, streams)), [expected] * 2)
+
+    def test_stream_of_one_channel_has_no_other_posts_but_news_of_the_board(self):
+        events = self.request("/api/events?channel=nosso", Authorization=f"Bearer {self.bia['token']}")
+        self.pass_time(0.1)
+        for channel in ("geral", "nosso"):
+            self.say(self.ana, channel, channel)
+        self.done("message", **self.ana, dst="bia", message="privada")
+        self.change(self.ana, "politica", None)
+        self.relay(3)
+        self.assertEqual(
+            (texts(events), events.events[0]), (["nosso"], ("heads", {"channels": {"nosso": 1}}))
+        )
+        self.assertIn(("board", {}), events.events)
+
+    def test_user_without_a_password_streams_updates_by_name_while_the_board_is_open(self):
+        path = "/api/updates?user=caio"
+        self.assertEqual(self.request(path, Accept="text/event-stream").status, 401)
+        self.change(self.ana, "politica", None)
+        stream = self.request(path, Accept="text/event-stream")
+        self.pass_time(0.1)
+        self.done("message", **self.ana, dst="caio", message="privada")
+        self.relay(3)
+        self.assertEqual(texts(stream), ["privada"])
+
+    def test_streams_refuse_an_invalid_token_even_on_an_open_board(self):
+        self.change(self.ana, "politica", None)
+        for path, token in (
+            ("/api/updates", "errada"),
+            ("/api/updates", "bib_errada"),
+            ("/api/events", "bib_errada"),
+        ):
+            refused = self.request(path, Authorization=f"Bearer {token}", Accept="text/event-stream")
+            self.pass_time(0.1)
+            self.assertEqual((refused.status, refused.json["reason"]), (401, "invalid_token"), (path, token))
+
+    def test_posts_of_a_read_that_failed_arrive_later(self):
+        streams, answer = self.both(), self.board.answer
+        self.patch(query, "READS_MAX", 0)
+
+        def refuse_reads(body):
+            incoming = request_codec.read(body)
+            is_poll = isinstance(incoming.request, ListChanges)
+            return answer(body) if is_poll else refuse(incoming.header, Refusal(Code.FULL), 0, 0.0)
+
+        self.say(self.ana, "oi", "nosso")
+        for self.board.answer, expected in ((refuse_reads, []), (answer, ["oi"])):
+            self.relay(IDLE_POLL_SECONDS + 1)
             self.assertEqual(list(map(texts, streams)), [expected] * 2)
 
     def test_return_to_a_channel_replays_nothing(self):

@@ -2,7 +2,10 @@
 
 import json
 import re
+from base64 import urlsafe_b64encode
+from hashlib import sha256
 from pathlib import Path
+from unittest.mock import ANY
 from urllib.parse import parse_qsl, urlsplit
 
 from ruamel.yaml import YAML
@@ -11,8 +14,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.settings import PROVIDER
-from bulletin.core.errors import Reason
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.roles.oidc.workers import Workers
+from bulletin.roles.web import sso
 from bulletin.roles.web.options import SSO_SECRET, Options
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 from tests.support.fake_browser import WebTestCase
@@ -60,6 +64,52 @@ class CodeFlowTests(WebTestCase):
         self.assertGreater(int(self.start()[0]["max_age"]), 0)
         requested = json.loads(self.start()[0]["claims"])["id_token"]
         self.assertEqual(requested, dict.fromkeys(["groups", "email", "email_verified"]))
+
+    def test_provider_gets_a_standard_request_and_then_the_verifier_of_its_challenge(self):
+        query, cookie = self.start()
+        fixed = {
+            "response_type": "code",
+            "client_id": CLIENT,
+            "scope": "openid",
+            "code_challenge_method": "S256",
+        }
+        self.assertEqual(
+            query, fixed | dict.fromkeys(("redirect_uri", "state", "nonce", "code_challenge"), ANY)
+        )
+        self.provider.responses["/token"] = 200, {"id_token": "t"}
+        reply = self.post("exchange", cookie, state=query["state"], code="c", iss=self.provider.issuer).json
+        (form,) = self.provider.exchanges
+        challenge = urlsafe_b64encode(sha256(form["code_verifier"].encode()).digest()).decode().rstrip("=")
+        self.assertEqual(
+            (reply["id_token"], form["code"], form["redirect_uri"], challenge),
+            ("t", "c", query["redirect_uri"], query["code_challenge"]),
+        )
+
+    def test_scopes_and_nested_claims_are_requested_but_no_address_without_mail(self):
+        self.provider.discovery["claims_parameter_supported"] = True
+        self.board.configure(
+            PROVIDER,
+            Provider(self.provider.issuer, CLIENT, "Escola", "openid profile email", "a.b.c=d", "", 7),
+        )
+        self.assertCountEqual(
+            json.loads(self.start()[0]["claims"])["id_token"], ["name", "preferred_username", "a.b.c", "a"]
+        )
+
+    def test_steps_are_refused_while_busy_or_without_a_provider_or_a_board(self):
+        query, cookie = self.start()
+
+        def refusals():
+            replies = [
+                self.post(step, cookie, state=query["state"], code="c").json for step in ("start", "exchange")
+            ]
+            return [reply.get("motivo") or reply.get("erro") for reply in replies]
+
+        self.patch(sso, "CALLS_MAX", 0)
+        self.assertEqual(refusals(), [None, "sobrecarregado"])  # the discovery document is cached
+        self.board.configure(PROVIDER, None)
+        self.assertEqual(refusals(), [Reason.SSO_OFF.word] * 2)
+        self.board.refuses = lambda _: Refusal(Code.DISK_FULL)
+        self.assertEqual(refusals(), ["disco_cheio"] * 2)
 
     def test_code_is_exchanged_only_with_this_browsers_state_and_the_right_issuer(self):
         (query, cookie), (other, other_cookie) = self.start(), self.start()
