@@ -5,15 +5,21 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
 from functools import cache, partial
+from io import BytesIO
 from pathlib import Path
 
+from babel.messages.extract import extract
 from coverage import CoverageData
 from mutmut.mutation.file_mutation import create_mutations
 
 from tools.branch_coverage import ROOT, TIMES
 from tools.mutants import TRIAL, Mutant
+from tools.translations import KEYWORDS
 
 TEST_EQUIPMENT = ("linearizability", "simulation", "torture")
+
+CATALOGUE_TESTS = "tests.test_translations.CatalogueTests"
+"""They notice a changed message, which loses its translation, by reading the code instead of running it."""
 
 
 def files() -> list[str]:
@@ -75,6 +81,10 @@ def _runs_at_import(source: str, line: int) -> bool:
     return not any(node.body[0].lineno <= line <= node.end_lineno for node in functions)
 
 
+def _messages(source: str) -> set[object]:
+    return {message for _, message, _, _ in extract("python", BytesIO(source.encode()), KEYWORDS)}
+
+
 def mutants(path: str, seconds_max: float) -> Iterator[Callable[[], Mutant]]:
     """Yield a function for each mutant of a file. Building a mutant is too slow to do for all."""
     source = (ROOT / path).read_text("utf-8")
@@ -85,6 +95,8 @@ def mutants(path: str, seconds_max: float) -> Iterator[Callable[[], Mutant]]:
         pairs = zip(source.split("\n"), changed.split("\n"), strict=False)
         line = next((number for number, (old, new) in enumerate(pairs, 1) if old != new), 1)
         tests = _related_tests(path, source, line, seconds_max)
+        if _messages(changed) != _messages(source):
+            tests.append(CATALOGUE_TESTS)
         seconds = max(seconds_max, sum(_seconds_by_class()[name] for name in tests))
         return Mutant(path, line, changed, ((*TRIAL, *tests),) if tests else (), seconds)
 
