@@ -2,8 +2,12 @@
 
 import shlex
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
-from bulletin.cli.admin import busiest, leftovers, machines, votes
+import attrs
+
+from bulletin.cli.admin import busiest, leftovers, machines, servers, votes
+from bulletin.cli.admin.cluster_view import ServerRow, inspect_cluster
 from bulletin.roles.machine.invitations import JoinRequest, Secret, admit, version_with_levels
 from bulletin.roles.machine.topology import Machine, Stage, Topology
 from bulletin.roles.machine.topology_file import load_topology, save_shared_options, save_topology
@@ -170,6 +174,26 @@ class MachineTests(MembershipCase):
         self.assertEqual((self.votes(), self.seconds < 1), ([], True))
         self.stop("server2", "server4")
         self.assert_refused("remove-machine 10.0.0.2", status=3)
+
+    def test_on_etcd_only_a_stopped_server_is_forgotten_and_the_best_copy_stays(self):
+        self.start()
+        self.spread(3)
+        rows = [ServerRow("", f"server{n}", "", False, False, True, files_missing=3 - n) for n in (1, 2, 3)]
+
+        async def without_voters(admin):
+            return attrs.evolve(await inspect_cluster(admin), servers=rows)
+
+        for module in (machines, servers):
+            self.patch(module, "inspect_cluster", without_voters)
+        self.patch(
+            servers, "request_probe", AsyncMock(return_value={"known_servers": ["server2", "Velho 1"]})
+        )
+        self.patch(votes, "ask_leader", ask := AsyncMock(return_value={"outcome": "done"}))
+        self.assert_refused("remove server2", "server2")
+        self.assertEqual(self.records("remove", "velho 1"), [{"removed": "Velho 1"}])
+        self.assert_refused("remove-machine 10.0.0.3")
+        self.assertEqual(self.records("remove-machine", "10.0.0.2"), [{"removed": "10.0.0.2", "voters": []}])
+        self.assertEqual([call.args[1] for call in ask.call_args_list], ["POST /forget?name=Velho%201"])
 
 
 class DoctorTests(MembershipCase):

@@ -1,15 +1,18 @@
 """Tests of the ``sso`` command against an in-memory cluster."""
 
+import json
 from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
+import urllib3
 from twisted.internet.defer import CancelledError, execute, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli import foreground_job
 from bulletin.cli.admin import control_client, personal_data, sso
 from bulletin.cli.admin.health_check import check_roles
+from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.core.errors import Reason
 from bulletin.monitoring import http_client
 from bulletin.monitoring.metrics import render_metrics
@@ -161,3 +164,32 @@ class SsoCommandTests(SynchronousTestCase):
     def diagnose(self, reports=()):
         admin = SimpleNamespace(now=lambda: self.cluster.now)
         return self.successResultOf(sso.diagnose_provider(admin, reports))
+
+
+class ProbeTests(SynchronousTestCase):
+    def probe(self, url, *replies):
+        request = mock.Mock(side_effect=replies)
+        self.patch(urllib3.PoolManager, "request", request)
+        return probe_login(url), request.call_args_list
+
+    def reply(self, status, **fields):
+        cookies = [("Set-Cookie", "a=1; Path=/; HttpOnly"), ("Set-Cookie", "b=2")]
+        return urllib3.HTTPResponse(json.dumps(fields).encode(), urllib3.HTTPHeaderDict(cookies), status)
+
+    def test_login_is_begun_and_then_finished_with_its_state_and_cookies(self):
+        for url, host in ("https://board.invalid/a/", {}), ("http://web.invalid/", {"Host": "localhost"}):
+            replies = self.reply(200, state="s"), self.reply(403, motivo=Reason.SSO_EXPIRED.word)
+            start = mock.call("POST", f"{url}api/sso_start", json={}, headers=host)
+            fields, headers = {"state": "s", "code": "probe"}, host | {"Cookie": "a=1; b=2"}
+            finish = mock.call("POST", f"{url}api/sso_exchange", json=fields, headers=headers)
+            self.assertEqual(self.probe(url, *replies), (Reason.SSO_EXPIRED, [start, finish]))
+
+    def test_only_the_boards_own_refusal_gives_a_reason(self):
+        for reply, reason in (
+            (self.reply(503, motivo=Reason.SSO_UNAVAILABLE.word), Reason.SSO_UNAVAILABLE),
+            (self.reply(404), None),
+            (urllib3.HTTPResponse(b"<html>", status=200), None),
+            (urllib3.HTTPResponse(b"[]", status=502), None),
+            (urllib3.exceptions.TimeoutError(), None),
+        ):
+            self.assertIs(self.probe("https://board.invalid/", reply)[0], reason)
