@@ -67,3 +67,13 @@ class LibraryOptionsTests(SynchronousTestCase):
             (values["broker"], values["user"], values["token"]), (("tcp://a:1",), "ana", "bib_ana")
         )
         self.assert_same_as_the_command()
+
+    def test_web_address_needs_no_proxy_and_takes_a_key_only_with_https(self):
+        key = f"--board-key={KEY}"
+        values = parse(
+            LibraryOptions(self.environment), ["--broker=https://board.example.org", "--proxy=b", key]
+        )
+        self.assertEqual((values["proxy"], values["board-key"]), ((), None))
+        self.assertIn(
+            "--board-key", parse(LibraryOptions(self.environment), ["--broker=http://127.0.0.1", key])
+        )

@@ -9,24 +9,32 @@ import time
 from email.utils import formatdate
 from http.client import HTTPSConnection
 from pathlib import Path
+from unittest.mock import Mock, call
 
 from twisted.internet import reactor
+from twisted.internet.address import IPv4Address
 from twisted.internet.defer import Deferred
 from twisted.internet.task import deferLater
+from twisted.internet.testing import MemoryReactorClock, StringTransport
 from twisted.internet.threads import deferToThread
-from twisted.trial.unittest import TestCase
+from twisted.trial.unittest import SynchronousTestCase, TestCase
 
 from bulletin.core.server.push.gateway import NO_ANSWER, PushRequest
+from bulletin.core.server.push.outbox import IN_FLIGHT_RESERVED, IN_FLIGHT_SHARED
 from bulletin.core.server.push.services import Origin, PushServices
 from bulletin.roles import outgoing_http, push_relay
 from bulletin.roles.oidc.provider_http import discover
 from bulletin.roles.oidc.workers import ProviderError
+from bulletin.roles.server import push_sender
 from bulletin.roles.server.push_crypto import generate_key
+from bulletin.roles.server.push_gateway import WebPushGateway
 from bulletin.roles.server.push_sender import PushSender, deliver
 from bulletin.runtime.option_types import HOST_PORT
 from bulletin.runtime.web_options import PUSH_ORIGINS
 from tests.deployment import push_probe
 from tests.support.http_provider import HttpProvider
+from tests.support.memory_sockets import Sockets
+from tests.support.metric_samples import values_of
 from tests.support.optional import OPENSSL, require
 from tests.support.push_service import MockPushService, PushHandler
 
@@ -128,6 +136,30 @@ class SenderTests(PushCase):
             await deferLater(reactor, 0.01)
         self.assertEqual((await self.send(service, device)).status, 201)
 
+    async def test_internal_error_is_logged_and_counts_as_no_answer(self):
+        self.patch(push_sender, "deliver", Mock(side_effect=KeyError))
+        service = self.start_service()
+        self.assertEqual((await self.send(service, service.new_device())).status, NO_ANSWER)
+        self.assertEqual(len(self.flushLoggedErrors(KeyError)), 1)
+
+    def test_gateway_has_one_sender_with_a_thread_for_each_push_in_flight(self):
+        self.patch(push_sender, "PushSender", sender := Mock())
+        gateway = WebPushGateway(reactor, (), "relay")
+        gateway.close()
+        for request in "ab":
+            gateway.send(request, print)
+        gateway.close()
+        threads = IN_FLIGHT_RESERVED * len(gateway.services) + IN_FLIGHT_SHARED
+        self.assertEqual(
+            sender.mock_calls,
+            [
+                call(reactor, threads, "relay"),
+                call().send("a", print),
+                call().send("b", print),
+                call().close(),
+            ],
+        )
+
     async def test_untrusted_certificate_gets_no_push(self):
         service = self.start_service(certificate=self.make_certificate())
         response = await self.send(service, service.new_device())
@@ -209,3 +241,38 @@ class RelayTests(PushCase):
         self.service.close()
         response = await self.send_through_relay(self.service, self.service.new_device())
         self.assertIn("502", response.detail)
+
+
+class RelayLimitTests(SynchronousTestCase):
+    def setUp(self):
+        self.clock, options = MemoryReactorClock(), push_relay.Options({})
+        options.parseOptions([])
+        self.relay = push_relay.PushRelay(options, reactor=self.clock, sockets=Sockets())
+        self.relay.startService()
+
+    def connect(self):
+        protocol = self.clock.tcpServers[0][1].buildProtocol(IPv4Address("TCP", "127.0.0.1", 1))
+        if protocol is not None:
+            protocol.makeConnection(StringTransport())
+        return protocol
+
+    def test_idle_connections_end_surplus_ones_are_refused_and_the_rest_end_with_the_relay(self):
+        self.patch(push_relay, "TUNNELS_MAX", 2)
+        idle, active, surplus = (self.connect() for _ in range(3))
+        self.clock.advance(push_relay.IDLE_TIMEOUT_SECONDS - 1)
+        active.dataReceived(b"C")
+        self.clock.advance(1)
+        self.assertEqual(
+            (idle.transport.disconnecting, active.transport.disconnecting, surplus), (True, False, None)
+        )
+        self.assertTrue(self.relay.health().ready)
+        self.successResultOf(self.relay.stopService())
+        self.assertEqual((active.transport.disconnecting, self.relay.health().ready), (True, False))
+
+    def test_endless_head_is_refused_and_counted(self):
+        connection = self.connect()
+        for data, answer in ((bytes(push_relay.HEAD_BYTES_MAX), b""), (b"x", b"HTTP/1.1 403")):
+            connection.dataReceived(data)
+            self.assertEqual(connection.transport.value()[:12], answer)
+        counts = {result: count for (_, result), count in values_of(self.relay.samples()).items()}
+        self.assertEqual(counts, {"opened": 0, "refused": 1, "failed": 0})

@@ -7,6 +7,7 @@ from functools import partial
 from itertools import count
 from pathlib import Path
 from select import select
+from unittest.mock import ANY, AsyncMock, Mock
 
 import attrs
 from twisted.internet.defer import Deferred, fail, succeed
@@ -25,10 +26,12 @@ from bulletin.monitoring import http_client
 from bulletin.monitoring.checks.disks import check_disk
 from bulletin.monitoring.health import Health
 from bulletin.roles import journald
+from bulletin.roles.laboratory import laboratory
 from bulletin.roles.machine.topology import Machine, Topology
-from bulletin.roles.machine.topology_file import save_topology
-from bulletin.roles.supervisor import banner, setup_link
+from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, save_topology
+from bulletin.roles.supervisor import banner, service, setup_link
 from bulletin.roles.supervisor.health_reports import HealthReports
+from bulletin.roles.supervisor.layout import HEALTH_PORTS_FILE
 from bulletin.roles.supervisor.readiness import UNREADY_WARNING_SECONDS
 from bulletin.roles.supervisor.service import (
     BANNER_TIMEOUT_SECONDS,
@@ -41,6 +44,7 @@ from bulletin.roles.supervisor.service import (
     WATCH_INTERVAL_SECONDS,
     Supervisor,
 )
+from bulletin.runtime import shutdown
 from tests.roles.supervisor.test_layout import KEYS, board_options
 
 ALL_READY = "All roles are ready now."
@@ -61,7 +65,8 @@ class FakeMachine(Clock):
     def addReader(self, reader):
         self.ends[reader.fileno()] = partial(reader.connectionLost, None)
 
-    def process(self, args):
+    def process(self, args, kwargs=None):
+        self.kwargs = kwargs
         return FakeProcess(self, *args)
 
 
@@ -94,7 +99,7 @@ class FakeProcess:
 
 
 class SupervisorTests(SynchronousTestCase):
-    def setUp(self, topology=None):
+    def setUp(self, topology=None, **overrides):
         self.directory = Path(self.mktemp()).absolute()
         self.directory.mkdir()
         self.machine = FakeMachine()
@@ -105,7 +110,7 @@ class SupervisorTests(SynchronousTestCase):
         self.has_administrator = True
         self.patch(banner, "is_terminal", lambda: False)
         self.patch(http_client, "send_request", self.ask)
-        options = board_options(servers=2) | {"data": self.directory, "http-base-port": HTTP}
+        options = board_options(2, **{"data": self.directory, "http_base_port": HTTP} | overrides)
         if topology is not None:
             save_topology(self.directory, topology)
             options["keys"] = KEYS
@@ -148,6 +153,10 @@ class SupervisorTests(SynchronousTestCase):
             for process in self.running():
                 process.end()
             self.successResultOf(stopped)
+
+    def start_with(self, topology=None, **options):
+        self.stop()
+        self.setUp(topology, **options)
 
     def running(self):
         return [process for process in self.machine.processes.values() if process.exitcode is None]
@@ -198,6 +207,17 @@ class SupervisorTests(SynchronousTestCase):
             self.assertEqual(self.output_during(2), "")
         shown = self.output_during(UNREADY_WARNING_SECONDS + 2 * CHECK_INTERVAL_SECONDS)
         self.assertIn("server1 (pid 1003) is not ready", shown)
+
+    def test_report_arrives_whole_but_without_control_characters(self):
+        self.reports.received = received = Mock()
+        for health in (Health(True, "Sé", is_leader=True), Health(False, "\x1b[2J")):
+            self.reports.send(health)
+        self.reports.doRead()
+        (pid, first, age), (_, second, _) = (call.args for call in received.call_args_list)
+        self.assertEqual(
+            (pid, first, second), (os.getpid(), Health(True, "Sé", is_leader=True), Health(False, ANY))
+        )
+        self.assertTrue(0 <= age < 60 and second.reason.isprintable())
 
     def test_report_of_a_change_is_sent_at_once_and_a_repetition_every_second_time(self):
         received = []
@@ -439,3 +459,108 @@ class SupervisorTests(SynchronousTestCase):
         self.successResultOf(stopped)
         self.output_during(RESTART_DELAY_MAX_SECONDS)
         self.assertEqual(self.running(), [])
+
+    def test_options_add_their_lines_to_the_banner(self):
+        self.patch(banner, "qr_code", lambda link: f"QR {link}")
+        for options, part in (
+            ({"remembered": ["open", "log"]}, "--open, --log"),
+            ({"hold_upgrade": True}, " upgrade\n"),
+            ({"address": "https://board.example.org"}, "https://board.example.org/"),
+            ({"address": "https://board.example.org"}, "QR https://board.example.org/"),
+            ({"web_port": 7777}, "http://127.0.0.1:7777/"),
+            ({}, "Found a board."),
+        ):
+            self.start_with(**options)
+            self.become_ready()
+            self.assertIn(part, "\n".join(self.lines) + self.output_during(STARTUP_CHECK_INTERVAL_SECONDS))
+
+    def test_metrics_are_served_at_their_address_until_the_board_stops(self):
+        self.patch(service, "MachineMetrics", metrics := Mock())
+        self.start_with(metrics="address")
+        reactor, address, children, health, warn = metrics.call_args.args
+        self.assertEqual(
+            (reactor, address, len(children()), health()),
+            (self.machine, "address", 6, self.supervisor.health()),
+        )
+        warn("The port is taken.")
+        self.assertEqual(self.lines[-1], "The port is taken.")
+        self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
+        self.stop()
+        self.assertEqual([name for name, *_ in metrics.return_value.method_calls], ["listen", "close"])
+
+    def test_laboratory_instruments_the_roles_and_decides_when_a_killed_one_starts(self):
+        self.patch(laboratory, "Laboratory", make := Mock())
+        lab = make.return_value
+        lab.session.secret = "the-secret"
+        self.start_with(laboratory=True)
+        lab.start.assert_called_once_with(self.machine)
+        self.assertEqual(
+            (self.machine.kwargs, len(make.call_args.args[0]())), ({"instrument": lab.instrument}, 6)
+        )
+        self.become_ready()
+        with capturedLogs() as events:
+            self.assertIn("http://127.0.0.1:5559/laboratory#secret=the-secret", self.output_during(1))
+        self.assertNotIn("the-secret", repr(events))
+        self.machine.processes[SERVER1].end(-signal.SIGKILL)
+        self.output_during(1)
+        name, start = lab.keeps_down.call_args.args
+        self.assertEqual((name, len(self.running())), ("server1", 5))
+        start()
+        self.assertEqual(len(self.running()), 6)
+        self.stop()
+        lab.stop.assert_called_once_with()
+
+    def test_health_port_that_another_program_has_taken_is_replaced_and_recorded(self):
+        self.patch(service, "free_port", count(HTTP).__next__)
+        self.patch(service, "is_port_free", lambda port: port != SERVER1)
+        self.start_with(http_base_port=None)
+        self.assertEqual(
+            json.loads((self.directory / HEALTH_PORTS_FILE).read_text()),
+            {"broker": 9000, "proxy": 9001, "reference": 9002, "server1": 9006, "server2": 9004, "web": 9005},
+        )
+        self.assertIn("--name=server1", self.machine.processes[9006].argv)
+
+    def test_roles_of_a_new_topology_start_once_all_old_ones_have_exited(self):
+        self.start_with(keys=KEYS)
+        machines = (Machine("own", 1, "10.0.0.1", 5555, (2,)),)
+        save_topology(self.directory, Topology("board", "own", machines))
+        old = self.running()
+        self.output_during(2 * STARTUP_CHECK_INTERVAL_SECONDS)
+        self.assertEqual([process.signals for process in old], [["TERM"]] * 6)
+        for process in old:
+            self.assertLessEqual({*self.running()}, {*old})
+            process.end()
+        ports = json.loads((self.directory / HEALTH_PORTS_FILE).read_text())
+        self.assertEqual([*ports], ["broker", "proxy", "reference", "server2", "web", "machine"])
+        self.assertEqual(len(self.running()), 6)
+
+    def test_damaged_topology_changes_nothing_but_removal_of_this_machine_stops_it(self):
+        self.patch(shutdown, "stop", stop := Mock())
+        machines = Machine("own", 1, "127.0.0.1", 5555, (1, 2)), Machine("b", 2, "b", 5555, (3,))
+        self.start_with(Topology("board", "own", machines))
+        (self.directory / TOPOLOGY_FILE).write_text("{")
+        with capturedLogs() as events:
+            self.assertEqual(self.output_during(STARTUP_CHECK_INTERVAL_SECONDS), "")
+        self.assertIn(TOPOLOGY_FILE, repr(events))
+        stop.assert_not_called()
+        save_topology(self.directory, Topology("board", "own", machines, removed=frozenset({"own"})))
+        self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
+        stop.assert_called_once_with(self.machine)
+
+    def test_leader_on_another_machine_counts_only_if_there_are_others(self):
+        machines = Machine("own", 1, "127.0.0.1", 5555, (1, 2)), Machine("b", 2, "b", 5555, (3,))
+        self.patch(service.PageUrlGuesser, "update", AsyncMock(return_value=""))
+        self.patch(setup_link, "announcement", AsyncMock(return_value=""))
+        for topology in (None, Topology("board", "own", machines)):
+            self.start_with(topology)
+            self.become_ready(leader=None)
+            self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
+            self.assertEqual(self.supervisor.health().ready, topology is not None)
+
+    def test_new_address_of_links_is_printed_once_although_a_check_fails(self):
+        urls = [Refused(), "http://127.0.0.1:5559", "http://10.0.0.9:5559", "http://10.0.0.9:5559"]
+        self.patch(service.PageUrlGuesser, "update", AsyncMock(side_effect=urls))
+        self.become_ready()
+        self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
+        shown = [self.output_during(WATCH_INTERVAL_SECONDS + CHECK_INTERVAL_SECONDS) for _ in range(3)]
+        self.assertEqual([line.rpartition(" ")[2] for line in shown], ["", "http://10.0.0.9:5559", ""])

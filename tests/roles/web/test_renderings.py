@@ -4,6 +4,7 @@ from twisted.internet.defer import Deferred
 
 from bulletin.roles.rendering import renderer
 from bulletin.roles.rendering.process import WorkerFailed, WorkerProcess
+from bulletin.roles.web import renderings
 from tests.roles.web.test_feed import FeedTestCase
 
 
@@ -45,6 +46,19 @@ class RenderingTests(FeedTestCase):
             [each.json["results"] for each in (early, self.render(self.ana, "$x$"))], [results] * 2
         )
         self.assertEqual(self.jobs, ["$x$"])
+
+    def test_malformed_request_names_its_field_and_starts_no_job(self):
+        self.patch(renderings, "SOURCES_MAX", 1)
+        for body, status, field in (
+            (b"[]", 400, None),
+            ({"sources": "$x$"}, 400, "sources"),
+            ({"sources": [["x" * 21, ""]]}, 400, "sources"),
+            ({"sources": [["", "$x$"]] * 2}, 413, "sources"),
+        ):
+            response = self.request(
+                "/api/render?user=ana", body=body, Authorization=f"Bearer {self.ana['token']}"
+            )
+            self.assertEqual((response.status, response.json.get("field"), self.jobs), (status, field, []))
 
     def test_long_code_and_a_burst_after_a_long_post_are_pushed(self):
         code, formulas = "a = 1\n" * 5000, [f"${number}$" for number in range(5)]

@@ -3,6 +3,7 @@
 import socket
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 from twisted.internet import reactor
 from twisted.trial.unittest import TestCase
@@ -14,6 +15,7 @@ from bulletin.roles.web.service import PAGE_DIRECTORY, REQUEST_TIMEOUT_SECONDS, 
 from bulletin.roles.web.static_files import load_page
 from bulletin.runtime.option_types import HostPort
 from tests.support.fake_board import FakeBoard, MemorySockets
+from tests.support.fake_browser import WebTestCase
 
 
 class ListeningSocketTests(TestCase):
@@ -30,6 +32,27 @@ class ListeningSocketTests(TestCase):
         self.addCleanup(web.stopService)
         timeout_ms = web._port.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT)
         self.assertEqual(timeout_ms, 1000 * TCP_USER_TIMEOUT_SECONDS)
+
+
+class HealthTests(WebTestCase):
+    def test_role_is_ready_while_the_board_answers_its_probes(self):
+        self.assertTrue(self.web.probed_health().ready)
+        self.sockets.silent.add("tcp://127.0.0.1:5555")
+        for _ in range(60):
+            health = self.web.probed_health()
+            self.reactor.advance(1)
+        self.assertEqual((health.ready, "--broker" in health.reason), (False, True))
+        self.web.stopService()
+        self.assertNotEqual(self.web.health().reason, health.reason)
+
+    def test_streams_reconnect_when_the_board_names_other_proxies(self):
+        stream, old = self.listen(), self.sockets.subscribers[-1]
+        old.close, self.web.link.proxies = Mock(), ("tcp://other:5558",)
+        self.web.link.on_proxies_change()
+        self.assertEqual(
+            (stream.closed, self.web.streams.subscriber.connected), (True, ("tcp://other:5558",))
+        )
+        old.close.assert_called_once_with()
 
 
 class StaticRouteTests(TestCase):

@@ -7,7 +7,7 @@ from twisted.internet.defer import Deferred, maybeDeferred
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MESSAGE_BYTES_MAX
-from bulletin.core.operations.webhooks import PublishByWebhook
+from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
 from bulletin.roles.web import webhooks
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
 from tests.roles.web.test_slack import ALERT, JENKINS
@@ -40,6 +40,15 @@ class WebhookTests(WebTestCase):
                 self.post_webhook(body.encode(), Host="web:5559", Content_Type="text/plain"), (200, b"ok")
             )
         self.assertEqual([post["user"] for post in self.board.posts()], ["alertas", "alertas"])
+
+    def test_large_body_is_converted_only_if_its_webhook_exists_or_the_board_cannot_tell(self):
+        body = b'{"text": "oi"}'.ljust(20_000)
+        for code, status in ((Code.NOT_AUTHORIZED, 403), (Code.UNKNOWN_OPERATION, 200)):
+            self.board.refuses = lambda request, code=code: (
+                isinstance(request, CheckWebhook) and Refusal(code)
+            )
+            self.assertEqual(self.post_webhook(body)[0], status)
+        self.assertEqual(self.board.texts(), ["oi"])
 
     def test_converting_a_large_webhook_body_to_posts_does_not_block_other_requests(self):
         thread = Deferred()
