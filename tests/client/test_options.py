@@ -7,7 +7,9 @@ from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.program import Options as CommandOptions
+from bulletin.client.config import Config
 from bulletin.client.options import LibraryOptions
+from bulletin.i18n import UserError
 
 KEY = "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD"
 NAMES = ("broker", "proxy", "board-key", "user", "token", "timeout", "exact")
@@ -77,3 +79,13 @@ class LibraryOptionsTests(SynchronousTestCase):
         self.assertIn(
             "--board-key", parse(LibraryOptions(self.environment), ["--broker=http://127.0.0.1", key])
         )
+
+    def test_folder_that_cannot_be_written_is_named_and_yields_no_secret(self):
+        folder, config = self.environment["XDG_CONFIG_HOME"], Config(self.environment)
+        Path(folder).touch()
+        for save, *arguments in (
+            (config.update, {"user": "ana"}),
+            (config.save_token, "ana", ["b"], "token"),
+        ):
+            self.assertIn(folder, str(self.assertRaises(UserError, save, *arguments)))
+        self.assertEqual(config.secret("ana", ["b"]), "")

@@ -12,7 +12,7 @@ from zope.interface import implementer
 from bulletin.core.board.model import StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import ENGLISH, Code, Refusal
-from bulletin.core.operations.basics import Login
+from bulletin.core.operations.basics import CreateChannel, Login
 from bulletin.core.wire.publications import write_post
 from bulletin.roles.bot import Bot, Options
 from bulletin.runtime import shutdown
@@ -238,6 +238,18 @@ class FailureTests(BotTestCase):
         self.pass_time(5)
         self.assertLess(abs(len(self.stored()) - before - 500), 50)
         self.assertLess(before, 100 * 13 + 50)
+
+    def test_bot_that_may_create_no_channel_fails_only_if_there_is_none(self):
+        failures = []
+        self.patch(shutdown, "fail", lambda _reactor, message: failures.append(message))
+        self.board.canned[CreateChannel] = Refusal(Code.FORBIDDEN)
+        for _ in range(2):
+            self.start_bot(rate=0)
+            self.pass_time(0.5)
+            is_ready = self.bot.health().ready
+            self.stop()
+            self.board.write("geral", "oi")
+        self.assertEqual((failures, is_ready), ([f"bot: {Refusal(Code.FORBIDDEN).sentence(ENGLISH)}"], True))
 
     def test_refused_login_stops_the_bot_with_the_boards_message(self):
         failures = []
