@@ -170,6 +170,7 @@ class ReferenceTests(SynchronousTestCase):
         service, tag = self.start_on_second_machine(), b"relayed" + b"c" * 16
         active, (router,) = self.sockets.connected_to("tcp://127.0.0.1:5560"), self.sockets.routers
         active.deliver(*active.take()[0])  # the answer to a ping
+        self.assertEqual(active.max_backlog, 1, "requests must not pile up for a machine that is down")
         self.deliver((b"1", b"request"))
         self.assertEqual(
             (active.take(), [*service.missing_roles()]), ([(tag, pack([b"1"]), b"", b"request")], [])

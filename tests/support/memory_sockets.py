@@ -16,12 +16,13 @@ class Socket:
         turn_ended=None,
         linked=None,
         bounds=None,
-        max_backlog=0,
+        max_backlog=None,
     ):
         self.listen, self.connect = tuple(listen), tuple(connect)
         self.bound = tuple(endpoint.replace(":0", ":40001") for endpoint in self.listen)
         self.counters = SocketCounters()
         self.received, self.turn_ended = received, turn_ended
+        self.linked, self.bounds, self.max_backlog = linked, bounds, max_backlog
         self.sent = []
         self.full = False
         self.open = True
@@ -53,7 +54,6 @@ class Router(Socket):
 
     def __init__(self, transport, **arguments):
         super().__init__(transport, **arguments)
-        self.bounds = arguments["bounds"]
         self.gone = set()
 
     @property

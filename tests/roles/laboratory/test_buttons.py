@@ -2,14 +2,19 @@
 
 import signal
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 from twisted.internet.defer import fail, succeed
 from twisted.internet.error import ConnectError
 
 from bulletin.monitoring.http_client import Response
+from bulletin.roles.broker import Broker
 from bulletin.roles.laboratory import laboratory, routes
-from bulletin.roles.laboratory.probe import Probe
+from bulletin.roles.laboratory.probe import BrokerProbe, Probe, ProxyProbe, ReferenceProbe, WebProbe
 from bulletin.roles.laboratory.server_probe import AHEAD_SECONDS, ServerProbe
+from bulletin.roles.proxy import Proxy
+from bulletin.roles.reference import Reference
+from bulletin.roles.server.service import ServerRole
 from bulletin.roles.web.service import Web
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_browser import WebTestCase
@@ -148,6 +153,27 @@ class ButtonTests(WebTestCase):
         self.press("server=server1&fault=paused&on=true")
         self.laboratory.stop()
         self.assertEqual(self.signals, [("server1", signal.SIGSTOP), ("server1", signal.SIGCONT)])
+
+    def test_each_new_process_gets_its_probe_and_a_server_its_faults(self):
+        self.press("server=server1&fault=slow&on=true")
+        roles = {}
+        for name, kind, probe in (
+            ("broker", Broker, BrokerProbe),
+            ("proxy", Proxy, ProxyProbe),
+            ("reference", Reference, ReferenceProbe),
+            ("server1", ServerRole, ServerProbe),
+            ("web", Web, WebProbe),
+        ):
+            role = roles[name] = Mock(kind, options={"clock-offset": 0, "clock-drift": 0})
+            self.laboratory.instrument(name, ["another service", role])
+            self.assertEqual(
+                (type(role.probe), role.probe.name, role.probe.session),
+                (probe, name, self.laboratory.session),
+            )
+        self.assertEqual(
+            (roles["server1"].probe.faults, "/api/laboratory" in roles["web"].laboratory_routes),
+            ({"slow"}, True),
+        )
 
     def test_page_sees_the_steps_of_a_write(self):
         self.server.observe()

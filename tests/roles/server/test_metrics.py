@@ -1,7 +1,10 @@
+from math import isnan
+
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.server.metrics import server_samples
 from tests.support.memory_cluster import MemoryCluster
+from tests.support.metric_samples import values_of
 
 
 class FollowerTests(SynchronousTestCase):
@@ -21,6 +24,43 @@ class FollowerTests(SynchronousTestCase):
                 {(name, peer) for name in names for peer in peers} if server is cluster.leader else set()
             )
             self.assertEqual((set(found), len(found)), (expected, len(expected)))
+
+
+class ValueTests(SynchronousTestCase):
+    def test_every_metric_of_an_idle_board_has_a_value_and_they_agree(self):
+        cluster = MemoryCluster(3)
+        cluster.form()
+        cluster.ask("login", user="ana")
+        cluster.run(3)
+        for server in cluster.servers:
+            values = values_of(server_samples(server.core, server.store))
+            self.assertEqual([key for key, value in values.items() if isnan(value)], [])
+            for names, expected in (
+                ("log_last_index log_synced log_commit log_applied", server.replica.applied),
+                (
+                    "log_leader_known log_trusted log_greeted server_reference_heard server_brokers_connected",
+                    1,
+                ),
+                ("log_lag log_behind log_quarantined log_stalled server_empty server_disk_full", 0),
+                (
+                    "server_proposals server_proposals_held server_proposals_bytes server_queries clock_rate_ppm",
+                    0,
+                ),
+            ):
+                self.assertEqual(
+                    {name: values[name,] for name in names.split()}, dict.fromkeys(names.split(), expected)
+                )
+            roles = {key[1]: value for key, value in values.items() if key[0] == "log_role"}
+            self.assertEqual(
+                roles,
+                {
+                    "leader": server.is_leader,
+                    "follower": not server.is_leader,
+                    "pre-candidate": 0,
+                    "candidate": 0,
+                },
+            )
+            self.assertEqual(values["log_leader", cluster.leader.name], 1)
 
 
 class EventTests(SynchronousTestCase):

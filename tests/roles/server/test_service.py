@@ -57,6 +57,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.runtime.version import installed_version, version
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
+from bulletin.transport.bounds import INTERNAL_BOUNDS, SERVER_TO_BROKERS_BOUNDS
 from tests.support.memory_sockets import Sockets
 from tests.support.metric_samples import values_of
 
@@ -343,6 +344,18 @@ class ServiceTests(ServiceCase):
         samples = {(s.name, tuple(s.labels.values())): s.value for s in self.server.samples()}
         self.assertEqual(samples["server_malformed_total", ("peers",)], 1)
         self.assertEqual(samples["server_peers_dropped_total", ()], 1)
+        self.stop()
+
+    def test_only_the_socket_to_a_broker_queues_messages(self):
+        """The other protocols retransmit, and a queue would deliver stale messages after an outage."""
+        self.start()
+        self.bootstrap(TWO_MEMBERS)
+        self.pass_time(0.5)
+        self.assertEqual((self.sockets.connected_to(OTHER).max_backlog, self.reference.max_backlog), (0, 0))
+        self.assertGreater(self.broker.max_backlog, 0)
+        self.assertEqual(
+            (self.sockets.routers[0].bounds, self.broker.bounds), (INTERNAL_BOUNDS, SERVER_TO_BROKERS_BOUNDS)
+        )
         self.stop()
 
     def test_peer_that_moved_is_reconnected_and_its_old_socket_closed(self):

@@ -1,7 +1,11 @@
 from pathlib import Path
+from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.roles.machine.topology import Machine, Port
+from bulletin.roles.machine.topology_file import TOPOLOGY_FILE
+from bulletin.roles.server.options import JOIN_ONLY
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, plan_roles, required_ports, save_layout
 from bulletin.runtime.errors import UsageError
 from bulletin.transport.curve import CurveKeys
@@ -47,6 +51,55 @@ class LayoutTests(SynchronousTestCase):
         *listening, web = [endpoint for role in roles.values() for _, endpoint in role.endpoints()]
         self.assertEqual(listening, [f"tcp://127.0.0.1:{port}" for port in required_ports(3, 5555)])
         self.assertEqual(web, "127.0.0.1:5559")
+
+    def test_roles_of_a_machine_listen_for_the_others_and_join_their_board(self):
+        options = board_options(join="10.0.0.1:5555", log=SimpleNamespace(url="etcd://e"))
+        roles = {
+            role.name: role.options for role in plan_roles(options, Machine("b", 4, "10.0.0.2", 5555, (5,)))
+        }
+        machines = {"machines": f"/data/{TOPOLOGY_FILE}"}
+        self.assertEqual(
+            roles,
+            {
+                "broker": {"clients": "tcp://127.0.0.1:5555", "servers": "tcp://*:5556"} | machines,
+                "proxy": {"publishers": "tcp://*:5557", "subscribers": "tcp://127.0.0.1:5558"},
+                "reference": {"listen": "tcp://*:5560", "data": "/data/reference"} | machines,
+                "server5": {
+                    "name": "server5",
+                    "listen": "tcp://*:5562",
+                    "advertise": "tcp://10.0.0.2:5562",
+                    "data": "/data/server5",
+                    "broker": "tcp://127.0.0.1:5556",
+                    "proxy": "tcp://127.0.0.1:5557",
+                    "reference": "tcp://127.0.0.1:5560",
+                    "expect": str(JOIN_ONLY),
+                    "log": "etcd://e",
+                    **machines,
+                },
+                "web": {
+                    name: text for name, text in roles_of()["web"].options.items() if name != "one-machine"
+                },
+                "machine": {
+                    "joining": f"tcp://*:{5555 + Port.JOINING}",
+                    "gossip": f"tcp://*:{5555 + Port.GOSSIP}",
+                    "seed": "10.0.0.1:5555",
+                }
+                | machines,
+            },
+        )
+
+    def test_each_option_is_passed_to_the_roles_that_need_it_and_to_no_other(self):
+        for names, receivers in (
+            ("closed-until-setup push-origins smtp mail-from mail-rate files", ["server1"]),
+            ("trace hold-upgrade refuse-commands", ["server1"]),
+            ("origins file-cache no-previews sso-secret", ["web"]),
+            ("address", ["server1", "web"]),
+        ):
+            for name in names.split():
+                roles = plan_roles(board_options(1) | {name: ("a", 2)})
+                self.assertEqual(
+                    [role.name for role in roles if f"--{name}=a,2" in role.argv()], receivers, name
+                )
 
     def test_chunks_stay_paced_if_attachments_travel_to_a_bucket(self):
         roles = roles_of(files="s3://bucket")

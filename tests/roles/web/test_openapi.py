@@ -1,6 +1,7 @@
 """The description of the HTTP API, and its English names."""
 
 import json
+import re
 from urllib.parse import urlencode, urljoin
 
 from jsonschema import Draft202012Validator
@@ -12,6 +13,10 @@ from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from tests.core.operations.test_replies import RESULTS
 from tests.core.server.case import PHOTO
 from tests.roles.web.test_feed import FeedTestCase
+
+KEYWORDS = {"$ref", "type", "description", "enum", "format", "pattern", "minimum", "minLength", "maxLength"}
+KEYWORDS |= {"items", "properties", "additionalProperties", "required"}
+TYPES = {"null", "boolean", "integer", "number", "string", "array", "object"}
 
 
 class DescriptionTests(FeedTestCase):
@@ -41,6 +46,49 @@ class DescriptionTests(FeedTestCase):
         (server,) = self.document["servers"]
         self.assertEqual(urljoin("/board/api/openapi.json", server["url"]), "/board/")
         self.assertEqual(self.request(urljoin("/api/openapi.json", server["url"]) + "/api/about").status, 200)
+
+    def assert_is_schema(self, schema):
+        """Validators ignore a misspelled keyword, so check for those."""
+        self.assertLessEqual(schema.keys(), KEYWORDS)
+        if "$ref" in schema:
+            self.assertIn(
+                schema["$ref"].removeprefix("#/components/schemas/"), self.document["components"]["schemas"]
+            )
+        kinds = schema.get("type", [])
+        self.assertLessEqual({kinds} if isinstance(kinds, str) else {*kinds}, TYPES)
+        self.assertLessEqual({*schema.get("required", ())}, schema.get("properties", {}).keys())
+        inner = [schema[key] for key in ("items", "additionalProperties") if key in schema]
+        for each in (*inner, *schema.get("properties", {}).values()):
+            self.assert_is_schema(each)
+
+    def test_document_has_the_structure_of_openapi(self):
+        document, ids, schemas = self.document, [], [*self.document["components"]["schemas"].values()]
+        self.assertEqual(document.keys(), {"openapi", "info", "servers", "security", "paths", "components"})
+        self.assertEqual(
+            (document["openapi"], document["info"].keys()), ("3.1.0", {"title", "version", "description"})
+        )
+        self.assertEqual(
+            document["security"], [{name: [] for name in document["components"]["securitySchemes"]}, {}]
+        )
+        for path, methods in document["paths"].items():
+            self.assertRegex(path, "^/api/[a-z_/{}]+$")
+            self.assertLessEqual(methods.keys(), {"get", "post", "put"})
+            for method in methods.values():
+                parameters, body = method.pop("parameters", []), method.pop("requestBody", {"content": {}})
+                self.assertEqual(
+                    (method.keys(), method["responses"].keys()),
+                    ({"operationId", "summary", "responses"}, {"200", "4XX", "5XX"}),
+                )
+                in_path = [each["name"] for each in parameters if each["in"] != "query" and each["required"]]
+                self.assertEqual(in_path, re.findall(r"\{(\w+)", path))
+                self.assertLessEqual({each["in"] for each in parameters}, {"path", "query"})
+                contents = [each["content"] for each in (body, *method["responses"].values())]
+                schemas += [each["schema"] for content in contents for each in content.values()]
+                schemas += [each["schema"] for each in parameters]
+                ids.append(method["operationId"])
+        self.assertEqual(len(ids), len({each for each in ids if re.fullmatch("[a-z_]+", each)}))
+        for schema in schemas:
+            self.assert_is_schema(schema)
 
     def test_example_of_every_result_fits_its_schema(self):
         described = [name for name in RESULTS if f"/api/{name}" in self.document["paths"]]
