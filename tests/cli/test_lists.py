@@ -428,6 +428,14 @@ class ExportTests(SynchronousTestCase):
         for columns, user in ("", "ana"), ("user=identifier", "007"), ("user=userSourcedId", "1"):
             self.assertEqual(self.read(columns, **tables).rows[0].user, user)
 
+    def test_error_names_the_file_of_the_export(self):
+        enrolments = "classSourcedId,userSourcedId,role c,1,student"
+        for name, tables in (
+            ("users.csv", {"enrollments": enrolments, "users": "a,b 1,2"}),
+            ("enrollments.csv", {"enrollments": "a,b 1,2", "users": ""}),
+        ):
+            self.assertIn(f"export/{name}", str(self.assertRaises(UserError, self.read, **tables)))
+
     def test_two_exports_or_an_oversized_one_are_refused(self):
         table = "space,user,role 7A,ana,"
         self.assertRaises(UserError, self.read, **{"a/enrollments": table, "b/enrollments": table})

@@ -4,10 +4,13 @@ import json
 import re
 from functools import partial
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli import foreground_job
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.lists.enrolments import Enrolment, EnrolmentReader
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.spaces import clearing
@@ -228,6 +231,12 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"{command} bia,caio", status=1)
             self.run_as("caio", f"history {channel}")
             self.run_as("bia", f"history {channel}", status=1)
+
+    def test_only_a_yes_in_either_language_confirms(self):
+        self.patch(foreground_job, "can_prompt", lambda: True)
+        for answer, status in ("y", 0), (" YES", 0), ("s", 0), ("Sim", 0), ("", 1), ("n", 1), ("yn", 1):
+            self.patch(CommandRunner, "read_line", AsyncMock(return_value=f"{answer}\r\n".encode()))
+            self.run_as("ana", "space keep-days 7A 30", status=status)
 
     def test_moving_a_channel_in_needs_a_confirmation(self):
         self.run_as("ana", "create --private lab")

@@ -41,17 +41,21 @@ class TakeBackTests(CoreCommandTestCase):
             self.assertIn("intruso", "".join(self.screen.stderr_lines))
             self.assertEqual(self.with_tokens(), expected)
 
-    def test_enter_revokes_all(self):
-        self.log_out_everywhere("\n")
-        self.assertEqual(self.with_tokens(), [])
+    def test_enter_or_yes_revokes_all(self):
+        for number, answer in enumerate(("", "y", "Yes", "s", "SIM")):
+            self.board.do("add_bot", **self.log_in(), name=f"robo{number}", key=f"bib_{number:x<32}")
+            self.log_out_everywhere(f"{answer}\n")
+            self.assertEqual([*self.with_tokens(), *self.board.settings.logins.tokens(f"robo{number}")], [])
 
     def test_mistyped_id_is_asked_again(self):
         self.log_out_everywhere("meu\n", f"{self.ids['meu'].upper()}\r\n")
         self.assertEqual(self.with_tokens(), ["meu"])
 
-    def test_end_of_input_only_logs_out(self):
-        self.log_out_everywhere("")
-        self.assertEqual(self.with_tokens(), ["meu", "intruso"])
+    def test_no_or_the_end_of_input_only_logs_out(self):
+        for line in ("", "n\n", "No\n", "nao\n", "NÃO\n"):
+            self.log_in()
+            self.log_out_everywhere(line)
+            self.assertEqual(self.with_tokens(), ["meu", "intruso"])
 
     def test_terminal_token_logs_out_everywhere_although_that_revokes_it_first(self):
         for options, expected in ((), ["meu", "intruso"]), (["--revoke-all"], []):

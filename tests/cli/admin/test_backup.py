@@ -354,6 +354,19 @@ class BackupCommandTests(TestCase):
         await self.run_command("--data", self.data, "backup", self.file)
         self.assertEqual(self.findings_after(0), ["backup_failed"])
 
+    async def test_backup_takes_the_attachments_that_one_server_lacks_from_another(self):
+        board, data = BoardWithFiles.new(self, "plan.pdf"), Path(self.mktemp())
+        board.stop()
+        for name in ("server1", "server2"):
+            shutil.copytree(board.directory, data / name)
+        for name in ("server1", "server2"):
+            files = (data / name / "files").rename(data / "aside")
+            for words in ([data / f"{name}.backup"], ["--to", data / f"of-{name}"]):
+                self.assertEqual(
+                    (await self.run_command("--data", data, "backup", *words))[1][0]["missing"], []
+                )
+            files.rename(data / name / "files")
+
     async def test_schedule_that_never_works_is_overdue_despite_manual_backups(self):
         status, _ = await self.run_command("--data", self.data, "backup", "--to", self.data, "--scheduled")
         self.assertEqual((status, read_status(self.data).succeeded), (1, None))

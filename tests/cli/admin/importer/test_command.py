@@ -13,7 +13,7 @@ from datetime import UTC
 
 from bulletin.cli import archive, foreground_job
 from bulletin.cli.admin import control_client
-from bulletin.cli.admin.importer import json_list, target
+from bulletin.cli.admin.importer import json_list, plan, target
 from bulletin.cli.output import Console, Printer
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat
@@ -374,6 +374,13 @@ class RefusalTests(ImportCase):
             ("Cannot read", self.folder / "missing.zip"),
             ("damaged", self.write("cut.zip", export.read_bytes()[:-40])),
             ("2023-11-15.json", self.zip(workspace() | {"turma/2023-11-15.json": '[{"ts":'}, "json.zip")),
+            ("Extra data", self.zip(workspace() | {"users.json": "[] []"}, "extra.zip")),
+            ("Expecting ','", self.zip(workspace() | {"users.json": "[{} {}]"}, "comma.zip")),
+            ("users.json", self.zip(workspace() | {"users.json": {}}, "object.zip")),
+            (
+                "a.txt, b.txt",
+                self.zip(dict.fromkeys(("a.txt", "b.txt"), "25/12/2023 19:02 - Dora: oi"), "two.zip"),
+            ),
             ("several", self.zip({"a/channels.json": [], "b/channels.json": []}, "grid.zip")),
             ("more than 2 MiB", self.write("long.txt", "25/12/2023 19:02 - Dora: " + "a" * 5 * 2**20)),
         ):
@@ -381,6 +388,8 @@ class RefusalTests(ImportCase):
 
     def test_limits_on_entries_and_unpacked_size(self):
         export = self.zip(workspace(said(0, "oi" * 1000)))
+        self.patch(plan, "AUTHORS_MAX", 0)
+        self.assert_refused(" 0 ", export)
         self.patch(archive, "UNPACKED_BYTES_MAX", 1000)
         self.assert_refused("1 kB", export)
         self.patch(archive, "ENTRIES_MAX", 1)

@@ -1,9 +1,12 @@
 """Tests of how chats from WhatsApp are read."""
 
 from datetime import UTC, date, datetime
+from unittest.mock import AsyncMock
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.admin import imports
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer.whatsapp_dates import parse_stamp, possible_orders
 from bulletin.i18n import UserError
 from tests.cli.admin.importer.case import ImportCase
@@ -206,6 +209,11 @@ class ChatTests(ImportCase):
     def test_ambiguous_dates_need_the_option(self):
         chat = self.write("turma.txt", "Turma de 2023\n01/02/2023 19:02 - Dora: oi\n")
         self.assert_refused("--date-order", chat)
+        self.patch(imports, "can_prompt", lambda: True)
+        for answer, shown in (b" Day\n", "2023-02-01"), (b"m\n", "2023-01-02"), (b"\n", "--date-order"):
+            self.patch(Admin, "read_line", AsyncMock(return_value=answer))
+            self.run_import(chat, "--dry-run", json_output=False)
+            self.assertIn(shown, self.out + self.err)
         self.imports(chat, "--date-order", "mdy", "--timezone", "UTC")
         self.assertEqual(self.omitted(), {"leading_lines": 1})
         self.assertEqual(self.posts()[0]["timestamp"], datetime(2023, 1, 2, 19, 2, tzinfo=UTC).timestamp())
