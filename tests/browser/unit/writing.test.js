@@ -146,6 +146,9 @@ test('a hit far into a long post is brought into view', () => {
   const shownOf = (text, query) => fromFirstHit(text, searchTerms(query));
   assert.equal(shownOf(`${'word '.repeat(40)}\nthe needle`, 'needle'), '… the needle');
   assert.equal(shownOf('see the needle\nhere', 'needle'), 'see the needle\nhere');
+  const short = 'The test of the robotics club is on Friday';
+  assert.equal(shownOf(short, 'friday'), short);
+  assert.equal(shownOf(`${'語'.repeat(30)}針`, '針'), `… ${'語'.repeat(24)}針`);
   assert.equal(shownOf(`${'語'.repeat(90)}針`, '針'), `… ${'語'.repeat(24)}針`);
   assert.equal(shownOf('a.org/Plano%20A%C3%A7%C3%A3o', 'acao'), 'a.org/Plano Ação');
   assert.equal(shownOf('a.org/Plano%20Anual', 'Plano%20Anual'), 'a.org/Plano%20Anual');

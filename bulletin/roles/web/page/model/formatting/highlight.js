@@ -11,6 +11,7 @@ const LETTER = String.raw`(?:(?![${UNSPACED}])[\p{L}\p{N}]\p{M}*)`;
 const WORD = new RegExp(String.raw`\p{RI}{2}|[${UNSPACED}](?:[\p{M}\p{EMod}]|\u200d\p{So})*|${LETTER}+`, 'gu');
 const QUOTE = /["“”„‟«»]/;
 const LEAD = 24; // characters that are kept before the first hit: at most two of a preview's three lines, however narrow
+const SHORT_BEGINNING = new RegExp(String.raw`^[^\n${UNSPACED}]{0,40}$`, 'u'); // narrow letters need no more room
 
 /** @typedef {{words: string[], isPrefix: boolean}} Phrase Adjacent words. With `isPrefix`, the last one may be the beginning of a word. */
 
@@ -93,7 +94,7 @@ export function fromFirstHit(typed, terms) {
     [first, second] = highlighted(text, terms);
     if (!second && !first?.hit) return typed;
   }
-  if (!second || first.hit) return text;
+  if (!second || first.hit || SHORT_BEGINNING.test(first.text)) return text;
   const line = first.text.slice(first.text.lastIndexOf('\n') + 1);
   const lead = line.length > LEAD ? [...line].slice(-LEAD).join('').replace(/^\S{0,10} /, '') : line;
   const cut = first.text.length - lead.length;
