@@ -91,6 +91,11 @@ class TermTests(BrowserCase):
         wait_for_texts(pupil, "#home li :is(.excerpt, .count:not([hidden]))", ["@bia Boas férias"])
         click(pupil, "#home li a")
         wait_for_texts(pupil, "#space-tabs .count:not([hidden])", ["2"])
+        pupil.set_viewport(740, 360)  # the tabs get too thin for a count above their names
+        count = pupil.find("#space-tabs .count:not([hidden])").rect
+        name = pupil.find("#space-tabs a:has(.count:not([hidden])) bdi").rect
+        self.assertGreaterEqual(count["x"], name["x"] + name["width"])
+        pupil.set_viewport(360, 740)
         pupil.driver.back()
         click(pupil, "#menu", "#archive-toggle.prominent")
         wait_for_texts(pupil, "#archived-spaces .count, #elsewhere", ["2", "0"])
