@@ -19,6 +19,9 @@ class DisplayTests(BrowserCase):
             self.check_mentions_in_a_hidden_tab,
             self.check_tablet_keyboard,
             self.check_open_channel_is_scrolled_into_view,
+            self.check_unread_cue_moves_no_channel,
+            self.check_only_tab_frames_the_posts,
+            self.check_list_keeps_its_indentation,
             self.check_drawer_takes_the_focus,
             self.check_iphone_keyboard,
             self.check_printing,
@@ -141,6 +144,45 @@ class DisplayTests(BrowserCase):
                 ),
                 f"{name} in sight",
             )
+        self.ana.run("location.hash = '#عام'")
+
+    def check_unread_cue_moves_no_channel(self):
+        """The cue must not push another channel under the pointer when it appears."""
+        ana = self.ana
+        self.page.write("publish", user="bia", channel="sala 10", message="@ana")
+        ana.find("#channels [href='#sala%2010'] .calls")
+        ana.run("document.getElementById('lists').scrollTop = 0")
+        ana.wait_until_gone("#unread-above")
+        channel = ana.find("#channels [href='#sala%2030']")
+        before = channel.rect["y"]
+        ana.run("document.getElementById('lists').scrollTop = 500")
+        cue = ana.find("#unread-above")
+        self.assertEqual(channel.rect["y"], before - 500)
+        cue.click()
+        ana.find("#channels a:focus").click()
+        ana.wait_for_posts(["@ana"])
+        ana.run("location.hash = '#عام'")
+
+    def check_only_tab_frames_the_posts(self):
+        """The posts get the focus where nobody can write, and browsers frame it if a script gave it."""
+        ana = self.ana
+        outline = """const posts = document.getElementById('scroller');
+            posts.focus();
+            return getComputedStyle(posts).outlineStyle"""
+        ana.driver.refresh()
+        ana.find(".post")
+        self.assertEqual(ana.run(outline), "none")
+        ana.press(Keys.TAB)
+        self.assertEqual(ana.run(outline), "solid")
+
+    def check_list_keeps_its_indentation(self):
+        """Text between the items ends a list, so the next list begins with an indented item."""
+        message = "1. Solve\n$x + 1 = 2$\n  - inner\n    - deep\n2. outer"
+        self.page.write("publish", user="bia", channel="sala 10", message=message)
+        self.ana.run("location.hash = '#sala 10'")
+        outer, inner, deep = (self.left_edge(".text:has(li)", word) for word in ("outer", "inner", "deep"))
+        self.assertLess(outer, inner)
+        self.assertLess(inner, deep)
         self.ana.run("location.hash = '#عام'")
 
     def check_drawer_takes_the_focus(self):

@@ -99,6 +99,9 @@ export function keepFocus() {
     path = event.composedPath().filter((each) => each instanceof HTMLElement);
   });
   addEventListener('focusout', rescueSoon);
+  const { classList } = document.documentElement;
+  addEventListener('keydown', ({ key }) => key === 'Tab' && classList.add('tabbing'), true);
+  addEventListener('pointerdown', () => classList.remove('tabbing'), true);
   keepFieldInView();
   new MutationObserver((changes) => new Set(changes.map(({ target }) => /** @type {Element} */ (target))).forEach(announceDialog))
     .observe(document.body, { subtree: true, attributeFilter: ['open'] });

@@ -429,6 +429,7 @@ function listFor({ mark, depth }, lists, top) {
   if (lists.at(-1)?.level === level && lists.at(-1).localName !== name) lists.pop();
   if (lists.at(-1)?.level === level) return lists.at(-1);
   const list = element(name, { level, role: 'list' }); // Safari drops the role of a list without markers
+  list.style.setProperty('--depth', lists.length ? 0 : level); // no item above indents it
   if (lists.length) lists.at(-1).lastChild.append(list);
   else top.push(list);
   lists.push(list);
