@@ -5,7 +5,7 @@ from unittest.mock import ANY, AsyncMock, MagicMock
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client import Board, Code, LinkKind, NoAnswer, Refusal, Refused, deletions, directory
+from bulletin.client import Board, Code, LinkKind, NoAnswer, Refusal, Refused, api, deletions, directory
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.client.reader import Delivered, Failed, WasReset
@@ -183,6 +183,13 @@ class ArgumentTests(RequestCase):
                 (method("c", 2), operation("ana", "c", 2)),
                 (method("c", 2, remove=True), operation("ana", "c", 2, removes=True)),
             )
+
+    def test_search_has_the_offset_of_this_machine_and_with_a_filter_its_zone(self):
+        self.patch(api, "time", MagicMock(localtime=lambda: MagicMock(tm_gmtoff=-3 * 3600)))
+        self.patch(api, "local_zone", lambda: "America/Bahia")
+        for words, zone in (("oi", ""), ("on:today", "America/Bahia")):
+            self.outcome(self.board.search(words))
+            self.assertEqual((self.sent[0].utc_offset, self.sent[0].time_zone), (-180, zone))
 
     def test_path_of_a_local_read_is_resolved_without_a_quorum(self):
         self.outcome(self.board.history("Turma/Avisos", local=True), refused(Code.NO_SUCH_CHANNEL))

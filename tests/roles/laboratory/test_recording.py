@@ -205,6 +205,11 @@ class ClientCheckTests(BrokerCase):
             self.request(client=client, clock=second)
             self.assertEqual(self.rules(), rules, second)
 
+    def test_an_invalid_request_is_not_blamed_for_its_clock(self):
+        self.reply(self.request(clock=1), 2)
+        self.request("unknown")
+        self.assertEqual(self.rules(), [])
+
     def test_a_reused_id_is_reported_when_the_board_refuses_it(self):
         self.reply(
             self.request(client=b"\x000", clock=1, id="a", message="an earlier run"), 9, client=b"\x000"

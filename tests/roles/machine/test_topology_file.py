@@ -10,6 +10,7 @@ from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.roles.machine.topology_file import (
     SHARED_OPTIONS_FILE,
     TOPOLOGY_FILE,
+    give_to_owner,
     load_shared_options,
     load_topology,
     save_topology,
@@ -56,3 +57,12 @@ class DamageTests(SynchronousTestCase):
     def test_damaged_options_are_named(self):
         (self.data / SHARED_OPTIONS_FILE).write_text("{")
         self.assertIn(SHARED_OPTIONS_FILE, str(self.assertRaises(UserError, load_shared_options, self.data)))
+
+
+class OwnerTests(SynchronousTestCase):
+    def test_only_root_gives_a_file_to_the_owner_of_its_directory(self):
+        for user, owner, gives in ((0, 7, True), (0, 0, False), (1, 7, False)):
+            path = mock.Mock(**{"parent.stat.return_value": mock.Mock(st_uid=owner, st_gid=8)})
+            with mock.patch.multiple(os, geteuid=mock.Mock(return_value=user), chown=(chown := mock.Mock())):
+                give_to_owner(path)
+            self.assertEqual(chown.mock_calls, [mock.call(path, 7, 8, follow_symlinks=False)] * gives)

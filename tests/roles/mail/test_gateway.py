@@ -1,6 +1,7 @@
 """Tests of what each kind of mail says, and of how long the gateway keeps its connection."""
 
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 from twisted.internet.defer import execute
 from twisted.internet.task import Clock
@@ -17,7 +18,7 @@ from bulletin.core.server.mail.gateway import (
     Trial,
 )
 from bulletin.roles.mail import gateway
-from bulletin.roles.mail.options import SMTP, Sender
+from bulletin.roles.mail.options import MAILS_PER_MINUTE_DEFAULT, PASSWORD_VARIABLE, SMTP, Sender
 from tests.support.smtp_server import parse_mail
 
 PAGE = "https://board.invalid/a"
@@ -84,6 +85,20 @@ class GatewayTests(SynchronousTestCase):
                 )
         self.assertEqual(len({message["Subject"] for _, message in self.sent}), 8)
         self.assertEqual(self.deliveries, [Delivery(Status.ACCEPTED)] * 8)
+
+    def test_connection_gets_the_password_and_the_relay_unless_the_server_is_local(self):
+        self.patch(gateway, "SmtpConnection", connect := Mock())
+        for host, relay in (("mail.invalid", "relay"), ("127.0.0.1", None)):
+            address = SMTP.parse(f"smtp://{host}")
+            options = {
+                "smtp": address,
+                "mail-from": Sender("", "a@b"),
+                "mail-rate": None,
+                "push-relay": "relay",
+            }
+            made = gateway.SmtpGateway(self.clock, options, {PASSWORD_VARIABLE: "a secret \r\n"})
+            connect.assert_called_with(address, "a secret ", "a@b", relay)
+        self.assertEqual(made.mails_per_minute, MAILS_PER_MINUTE_DEFAULT)
 
     def test_connection_closes_once_after_the_last_mail(self):
         self.assertEqual((self.gateway.location, self.gateway.mails_per_minute), ("127.0.0.1:1", 7))

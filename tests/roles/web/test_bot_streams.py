@@ -1,7 +1,12 @@
 """The event streams of clients that have a token."""
 
 import re
+from unittest.mock import Mock
 
+from twisted.internet.defer import Deferred
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.client import NoAnswer
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations import request_codec
 from bulletin.core.operations.basics import ListChannels
@@ -9,6 +14,7 @@ from bulletin.core.operations.feed import ListChanges
 from bulletin.core.server.feed import query
 from bulletin.core.wire.refusals import refuse
 from bulletin.roles.web.feed import IDLE_POLL_SECONDS
+from bulletin.roles.web.stream_reads import READS_MAX, StreamReads
 from tests.core.server.case import AWKWARD_CHANNEL
 from tests.roles.web.test_feed import FeedTestCase
 
@@ -176,3 +182,17 @@ class BotStreamTests(FeedTestCase):
             self.assertEqual(good.status, 200)
             self.assertEqual({(each.status, each.json["reason"]) for each in bad}, {(401, "invalid_token")})
         self.assertEqual([post["user"] for post in self.page(**self.ana)], ["bia", "bia"])
+
+
+class ReadTests(SynchronousTestCase):
+    def test_few_reads_are_in_flight_however_fast_they_end_and_none_for_a_closed_stream(self):
+        in_flight, streams = [], [Mock(is_open=True) for _ in range(20)]
+        link = Mock(ask=Mock(side_effect=lambda *_, **__: in_flight.append(Deferred()) or in_flight[-1]))
+        reads = StreamReads(link)
+        *_, last = [Deferred.fromCoroutine(reads.ask(each, "query", dict, "token")) for each in streams]
+        streams[-1].is_open = False
+        for left in range(len(streams) - 1, 0, -1):
+            self.assertEqual(len(in_flight), min(left, READS_MAX))
+            in_flight.pop(0).callback(None)
+        self.failureResultOf(last, NoAnswer)
+        link.ask.assert_called_with("query", dict, token="token", retries_overload=False)

@@ -1,6 +1,9 @@
 """Tests for uploading and downloading attachments over HTTP."""
 
-from urllib.parse import quote
+import re
+from base64 import b64encode
+from hashlib import sha256
+from urllib.parse import quote, urljoin
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES, REQUEST_BYTES_MAX
@@ -205,7 +208,14 @@ class AddressTests(WebTestCase):
     def test_refusal_is_a_page_for_a_tab_and_json_for_a_program(self):
         page, program = self.request(self.path, **self.TAB), self.request(self.path, Accept="text/html, */*")
         self.assertEqual((page.status, program.status, program.json["erro"]), (401, 401, "nao_autorizado"))
-        self.assertIn(b'<p id="login">', page.body)
+        html = page.body.decode()
+        self.assertEqual(re.findall(r'<p id="(\w+)">\w', html), ["login"])
+        self.assertEqual(html.count(" hidden>"), 3)
+        self.assertEqual(urljoin(f"/board{self.path}", re.search('<a href="(.*?)">', html)[1]), "/board/")
+        script = re.search("<script>(.*)</script>", html, re.DOTALL)[1]
+        self.assertIn(
+            f"script-src 'sha256-{b64encode(sha256(script.encode()).digest()).decode()}'", page.head
+        )
 
     def test_page_does_not_reload_a_file_whose_contents_are_unavailable(self):
         """Its script would find the file with HEAD, and navigate to the same refusal."""

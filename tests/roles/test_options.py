@@ -1,4 +1,4 @@
-"""Checks that the options of each ``twistd`` command reach its role."""
+"""Checks that the options of each ``twistd`` command are explained, and reach its role."""
 
 from importlib import import_module
 from pathlib import Path
@@ -8,6 +8,7 @@ from twisted.internet import reactor
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.connection import ConnectionSettings
+from bulletin.i18n import Language
 from bulletin.roles import server, web
 from bulletin.roles.server import control, takeover
 from bulletin.roles.web import origins, service
@@ -31,6 +32,25 @@ class ServiceTests(SynchronousTestCase):
         self.assertIs(module.makeService(options), make_process.return_value)
         make_process.assert_called_once_with(ANY, options)
         return options, make_process.call_args.args[0]
+
+    def test_help_explains_each_option_and_each_default_is_valid(self):
+        for name in (
+            "bot",
+            "broker",
+            "machine",
+            "proxy",
+            "push_relay",
+            "reference",
+            "server",
+            "supervisor",
+            "web",
+        ):
+            for option in import_module(f"bulletin.roles.{name}").Options.table:
+                self.assertRegex(option.name, "^[a-z-]+$")
+                self.assertRegex(option.doc, r"\w \S", option.name)
+                self.assertNotIn("None", option.help(Language()))
+                if option.default is not None:
+                    self.assertIsNotNone(option.parse(option.default), option.name)
 
     def test_each_role_gets_its_health_port_and_its_keys(self):
         keys = f"--keys={any_key_file(Path(self.mktemp())).file}"
