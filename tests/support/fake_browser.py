@@ -94,7 +94,7 @@ class Connection:
 
 
 class WebTestCase(SynchronousTestCase):
-    origin_check = OriginCheck(("board.example.org",))
+    origin_check = OriginCheck(("Board.Example.org.",))
     make_board = FakeBoard
     tls = None
 

@@ -160,6 +160,11 @@ class OptionsTests(SynchronousTestCase):
         log = self.parse()["log"]
         self.assertEqual((log.password, log.files), ("p@", {"ca": self.directory.parent / "a@ b.crt"}))
 
+    def test_variable_is_remembered_like_an_option(self):
+        self.grow()
+        self.parse(environment={"BULLETIN_RETAIN_SECONDS": "9"}).release()
+        self.assertEqual(self.parse()["retain-seconds"], 9)
+
     def test_empty_variable_forgets_a_remembered_option(self):
         self.grow("--open", "--hostnames=a.example")
         self.parse(environment={"BULLETIN_OPEN": "", "BULLETIN_HOSTNAMES": ""}).release()

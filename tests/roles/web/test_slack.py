@@ -1,8 +1,11 @@
 """Tests that a converted Slack message contains everything that Slack would display."""
 
 import json
+import os
+import time
 from itertools import count
 from random import Random
+from unittest import mock
 from urllib.parse import quote
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -149,6 +152,9 @@ class TextTests(SynchronousTestCase):
             self.assertEqual(message_to_text({"text": text}), text)
 
     def test_inline_markup_is_converted(self):
+        self.addCleanup(time.tzset)
+        self.enterContext(mock.patch.dict(os.environ, TZ="WEST3"))  # dates must not follow the machine's zone
+        time.tzset()
         for markup, text in (
             ("&amp;lt; &gt; &quot;", "&lt; > &quot;"),
             ("<https://a.example> <mailto:a@b.c|Ana>", "https://a.example Ana (mailto:a@b.c)"),
