@@ -3,7 +3,7 @@
 import errno
 import json
 import unicodedata
-from datetime import UTC
+from datetime import UTC, timedelta, timezone
 
 import attrs
 from hypothesis import strategies as st
@@ -37,10 +37,11 @@ class TextOutputTests(SynchronousTestCase):
 
     def test_post_shows_its_number_time_author_and_text(self):
         self.show.post(post("oi"))
+        self.show.zone = timezone(timedelta(hours=-3))
         self.show.post(post("oi"), stream=True)
         self.assertEqual(
             self.screen.lines,
-            ["#3 2023-11-14 22:13:20 bob: oi", "geral #3 2023-11-14 22:13:20 bob: oi"],
+            ["#3 2023-11-14 22:13:20 bob: oi", "geral #3 2023-11-14 19:13:20 bob: oi"],
         )
 
     def test_no_name_or_text_passes_for_a_badge_or_for_the_boards_marks(self):

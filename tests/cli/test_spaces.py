@@ -11,17 +11,20 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli import foreground_job
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.last_teacher import warn_before_revocation
 from bulletin.cli.lists.enrolments import Enrolment, EnrolmentReader
 from bulletin.cli.moderation import RECEIPTS_NOTICE
+from bulletin.cli.output import Printer
 from bulletin.cli.spaces import clearing
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
 from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.directory import ReadClassList
+from bulletin.core.operations.space_replies import Space, SpaceList
 from bulletin.core.operations.spaces import SetRoles
 from bulletin.core.operations.trash import ListTrash
-from bulletin.i18n import UserError
+from bulletin.i18n import Language, UserError
 from tests.cli.test_conversations import ConversationTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import CapturedConsole
@@ -423,6 +426,19 @@ class SyncTests(SpaceCase):
         for command, expected in ("archive", 0), ("unarchive", 1), ("trash --yes", 0), ("restore --yes", 1):
             self.run_as("ana", f"space {command} 7A")
             self.assertEqual(len(warnings()), expected)
+
+    def test_revocation_names_the_older_classes_that_the_teacher_has_created(self):
+        spaces = (
+            Space(name, "", (name,), False, 1, "", creator, approval=approval, teachers=("caio",))
+            for name, creator, approval in (
+                ("7A", "bia", "creator"),
+                ("7B", "bia", "stored"),
+                ("7C", "caio", "creator"),
+            )
+        )
+        screen, ask = CapturedConsole(), AsyncMock(return_value=SpaceList(tuple(spaces)))
+        self.successResultOf(warn_before_revocation(Printer(screen.console, Language()), ask, ["bia"]))
+        self.assertEqual(re.findall(r"7\w", "".join(screen.stderr_lines)), ["7A"])
 
     def test_a_deleted_name_does_not_update_a_similar_space(self):
         for name in "Física", "Fisica":

@@ -256,6 +256,8 @@ class MissingVoterTests(RepairTestCase):
     async def test_a_missing_voter_may_have_acknowledged_the_command(self):
         self.log_failing_command()
         self.assertTrue((await self.admin(1, "rescue"))["may_be_acknowledged"])
+        # One warning is about their later posts, and one about the command.
+        self.assertEqual(self.output.count("server-2, server-3"), 2)
 
 
 class UnreadableRowTests(RepairTestCase):

@@ -176,6 +176,7 @@ class SlackTests(ImportCase):
             "users.json": USERS,
             "channels.json": [{"id": "C1", "name": "reunião"}],
             "reunião/2023-11-14.json": [said(0, "olá")],
+            "arquivo/2023-11-14.json": [said(1, "of no listed channel")],
         }
         on_a_mac = {f"Acme/{unicodedata.normalize('NFD', path)}": content for path, content in files.items()}
         on_a_mac |= {"__MACOSX/Acme/._channels.json": b"\0", "Acme/.DS_Store": b"\0"}
