@@ -107,6 +107,13 @@ class ConnectionTests(SynchronousTestCase):
 
 
 class LoopReactorTests(SynchronousTestCase):
+    def test_reader_is_watched_by_the_loop_until_its_removal(self):
+        loop, reader = Mock(), Mock(fileno=lambda: 7)
+        reactor = loop_reactor.LoopReactor(loop)
+        reactor.addReader(reader)
+        reactor.removeReader(reader)
+        self.assertEqual(loop.mock_calls, [call.add_reader(7, reader.doRead), call.remove_reader(7)])
+
     def test_reader_is_polled_until_its_removal_on_a_loop_that_cannot_watch_it(self):
         clock, reader = Clock(), Mock()
         loop = Mock(call_later=clock.callLater, add_reader=Mock(side_effect=NotImplementedError))

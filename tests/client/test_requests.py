@@ -1,12 +1,13 @@
 """Tests of the requests that `Board` sends, and of what it makes of unusual answers."""
 
+from pathlib import Path
 from unittest.mock import ANY, AsyncMock, MagicMock
 
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client import Board, Code, LinkKind, NoAnswer, Refusal, Refused, api, deletions, directory
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import File, StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.client.reader import Delivered, Failed, WasReset
 from bulletin.core.client.streams import Stream
@@ -14,6 +15,7 @@ from bulletin.core.errors import Reason
 from bulletin.core.operations import basics, channels, people, replies, spaces, teachers, threads
 from bulletin.core.operations.anonymous import AskAnonymously
 from bulletin.core.operations.directory import FindPeople, ReadClassList
+from bulletin.core.operations.files import Download
 from bulletin.core.operations.logins import EndLogins
 from bulletin.core.operations.polls import CreatePoll
 from bulletin.core.operations.reports import CloseReport, ReportPost
@@ -190,6 +192,21 @@ class ArgumentTests(RequestCase):
         for words, zone in (("oi", ""), ("on:today", "America/Bahia")):
             self.outcome(self.board.search(words))
             self.assertEqual((self.sent[0].utc_offset, self.sent[0].time_zone), (-180, zone))
+
+    def test_login_names_this_machine_as_its_device(self):
+        self.patch(api, "socket", MagicMock(gethostname=lambda: "sala-7"))
+        self.outcome(self.board.login("a password"))
+        self.assertEqual(self.sent[0].device, "sala-7")
+
+    def test_download_creates_its_folder_and_reports_progress_and_changed_names(self):
+        folder, progress, renamed = Path(self.mktemp(), "a", "b"), MagicMock(), MagicMock()
+        post = MagicMock(seq=2, files=[File("f", ".a", "", 3)])
+        call = self.board.download("c", 2, folder, renamed=renamed, progress=progress)
+        (path,) = self.outcome(call, MagicMock(posts=[post]), MagicMock(pieces=[b"abc"], more=False))
+        self.assertEqual((path, path.read_bytes()), (folder / "_.a", b"abc"))
+        self.assertEqual(self.sent[1], Download(ANY, "ana", "f", 0, binary=True, limit=ANY))
+        progress.assert_called_once_with(".a", 3, 3)
+        renamed.assert_called_once_with(".a", path)
 
     def test_path_of_a_local_read_is_resolved_without_a_quorum(self):
         self.outcome(self.board.history("Turma/Avisos", local=True), refused(Code.NO_SUCH_CHANNEL))

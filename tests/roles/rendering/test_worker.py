@@ -12,7 +12,7 @@ from unicodedata import normalize
 from twisted.internet import reactor
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 
-from bulletin.roles.rendering import process
+from bulletin.roles.rendering import process, worker
 from bulletin.roles.rendering.process import WorkerFailed, WorkerProcess
 from bulletin.roles.rendering.worker import render
 from bulletin.roles.web.renderings import sources_of
@@ -267,6 +267,11 @@ class FormulaTests(SynchronousTestCase):
 
 
 class CodeTests(SynchronousTestCase):
+    def test_broken_formula_library_ends_the_worker_but_only_for_a_formula(self):
+        self.patch(worker, "_check_formulas", lambda: 1 / 0)
+        self.assertIsNotNone(json.loads(render("py", "a = 1")))
+        self.assertRaises(ZeroDivisionError, render, "", "$x$")
+
     def test_tokens_are_measured_as_in_javascript(self):
         self.assertEqual(
             rendered("\n'👍' if", "Py"), [[1, ""], [4, "string"], [1, ""], [2, "keyword"], [1, ""]]

@@ -78,6 +78,19 @@ class SelfCheckTests(BlobTestCase):
         self.assertEqual(self.codes_after(1), {"limit"})
         self.assertEqual((self.etcd_reply.call_count, self.bucket.put.call_count), (2, 1))
 
+    def test_probe_uses_one_object_of_the_board_and_prefers_the_buckets_own_explanation(self):
+        core, self.bucket.delete.side_effect = self.cluster.leader.core, BlobsUnavailable("denied")
+        for failure, reason, hint in ((None, "denied", ""), (Failure("403", "the key"), "403", "the key")):
+            self.bucket.current_failure.return_value = failure
+            probed = self.successResultOf(probes.probe(core, None, self.bucket))
+            self.assertEqual(
+                (probed["files_failure"], probed["etcd"]), ({"reason": reason, "hint": hint}, {})
+            )
+        key = f"{core.replica.cluster.hex()}/probe"
+        self.bucket.assert_has_calls(
+            [mock.call.put(key, mock.ANY), mock.call.exists(key), mock.call.delete(key)]
+        )
+
     def test_failing_bucket_is_probed_until_it_works(self):
         self.assertEqual(self.codes_after(0), set())
         self.bucket.delete.side_effect = BlobsUnavailable("denied")

@@ -7,6 +7,7 @@ import sys
 from contextlib import chdir, closing
 from pathlib import Path
 from subprocess import PIPE
+from unittest.mock import Mock
 
 import attrs
 from twisted.python import usage
@@ -61,7 +62,7 @@ class OptionsTests(SynchronousTestCase):
 
     def usage_error(self, *arguments):
         error = self.assertRaises(usage.UsageError, self.parse, *arguments)
-        self.assertNotIn("\n", str(error))
+        self.assertNotRegex(str(error), r"\n|\{[a-z_]+\}|\bNone\b")
         return str(error)
 
     def occupy_port(self, port):
@@ -128,6 +129,15 @@ class OptionsTests(SynchronousTestCase):
         secret = Secret(keys.public, bytes(18)).encode()
         options = self.parse_with_base_port("--join", "127.0.0.1", "--secret", secret)
         self.assertEqual((options["open"], options["metrics"]), (True, None))
+
+    def test_join_that_cannot_be_stored_names_the_directory_and_the_cause(self):
+        keys, topology = self.grow(), load_topology(self.directory)
+        self.directory = Path(self.mktemp()).absolute()
+        self.patch(join, "exchange", lambda *_: Admitted(topology, {}, keys.secret))
+        self.patch(join, "write_key_file", Mock(side_effect=OSError(28, "No space")))
+        secret = Secret(keys.public, bytes(18)).encode()
+        error = self.usage_error("--base-port", self.base, "--join", "127.0.0.1", "--secret", secret)
+        self.assertIn(f"{self.directory}: No space", error)
 
     def test_recovered_board_leaves_etcd_only_on_request(self):
         self.grow("--log=etcd://127.0.0.1:1/old")
