@@ -240,6 +240,13 @@ class PostTests(BotCase):
         self.assertIn("geral", logs.output[0])
         self.assertEqual(self.core.texts()[-2:], ["a", "sorry"])
 
+    def test_replies_are_counted_only_for_the_latest_posts(self):
+        self.patch(bots, "COUNTED_POSTS_MAX", 2)
+        self.say("abc")
+        a, b, c = self.next_run()
+        ids = [self.now(self.bot.reply(post, "oi")).id for post in (a, b, a, c, a, b)]
+        self.assertEqual((len(set(ids)), ids[-1]), (5, ids[1]))
+
     def test_refused_content_is_a_warning(self):
         self.core.configure(FILE_SIZE_LIMIT, 1024)
         for files in ([("a", bytes(2000))], [("a\0", b"")], [("a", b"")] * 30):

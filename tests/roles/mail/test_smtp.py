@@ -84,6 +84,7 @@ class SmtpTests(TestCase):
             ("DATA", "550 5.4.5 Daily user sending limit exceeded", Status.BUSY, False),
             ("DATA", "454 Throttling failure: Daily message quota exceeded", Status.REFUSED, False),
             ("DATA", "554 5.7.1 Spam", Status.REFUSED, True),
+            ("DATA", "500 5.5.2 Line too long", Status.REFUSED, True),
         ):
             server.replies = {command: reply}
             delivery = connection.send(RECIPIENT, TEXT)

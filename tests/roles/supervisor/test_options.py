@@ -139,6 +139,11 @@ class OptionsTests(SynchronousTestCase):
         error = self.usage_error("--base-port", self.base, "--join", "127.0.0.1", "--secret", secret)
         self.assertIn(f"{self.directory}: No space", error)
 
+    def test_inviting_machine_without_an_address_is_named_with_the_cause(self):
+        self.patch(join, "socket", Mock(getaddrinfo=Mock(side_effect=socket.gaierror(-2, "Unknown name"))))
+        error = self.usage_error("--base-port", self.base, "--join", "a.invalid", "--secret", "a" * 80)
+        self.assertIn("a.invalid: Unknown name", error)
+
     def test_recovered_board_leaves_etcd_only_on_request(self):
         self.grow("--log=etcd://127.0.0.1:1/old")
         disk = SqliteHarness.unsynced(self, self.directory / "server1")
