@@ -147,11 +147,13 @@ class EngineTests(BrowserCase):
         wait_for_downloads(".picture img", 16)
         ana.find("#search-open").click()
         ana.find("#search-text").send_keys("foto", Keys.ENTER)
-        wait_for_downloads("#found img", 3)
-        last = ana.find_all("#found img")[-1]
+        # Once it is downloaded, a GIF's thumbnail becomes a canvas with the first frame.
+        ana.wait_until(lambda: len(ana.find_all("#found canvas")) >= 3, "the first thumbnails")
+        last = ana.find_all("#found .thumbnail")[-1]
         self.assertFalse(last.get_property("src").startswith("http"))
         ana.run("arguments[0].scrollIntoView()", last)
-        ana.wait_until(partial(ana.run, IS_DOWNLOADED, last), "the last thumbnail")
+        is_drawn = "return [...document.querySelectorAll('#found .thumbnail')].at(-1).matches('canvas')"
+        ana.wait_until(partial(ana.run, is_drawn), "the last thumbnail")
 
     def test_copying_selects_the_text_if_it_must_and_admits_a_failure(self):
         self.page.write("channel", channel="geral")

@@ -53,7 +53,7 @@ function keepFieldInView() {
  */
 function announceDialog(dialog) {
   if (!dialog.matches('dialog:modal') || dialog.querySelector(':is(input, textarea):focus')) return;
-  const line = element('div', { className: 'spoken', 'aria-live': 'polite' });
+  const line = element('span', { className: 'spoken', 'aria-live': 'polite' }); // dialogs style their `div`s
   dialog.append(line);
   setTimeout(() => {
     const ids = ['aria-labelledby', 'aria-describedby'].flatMap((name) => dialog.getAttribute(name)?.split(' ') ?? []);
