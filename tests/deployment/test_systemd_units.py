@@ -8,6 +8,7 @@ from bulletin.core.server.cluster.brokers import PAUSE_TIMEOUT_SECONDS
 from bulletin.torture.waiting import until
 from tests.deployment import push_probe
 from tests.deployment.docker_engine import (
+    ROOT,
     SYSTEMD_CONTAINER_OPTIONS,
     build_systemd_image,
     clone_archive,
@@ -134,8 +135,9 @@ class SystemdUnitTests(SynchronousTestCase):
         self.sh(f"{CLIENT} create geral && {CLIENT} publish geral um")
         self.assertIn('"um"', self.sh(READ_HISTORY))
         self.sh("/opt/bulletin/venv/bin/python -m tests.deployment.render_probe http://127.0.0.1:5559")
-        doctor, servers = documented_commands("operating/monitoring.md", "servers/two doctor").splitlines()
-        for line in (doctor, servers):
+        administration = (ROOT / "docs/operating/administration.md").read_text()
+        doctor = re.search(r"`(.*servers/one doctor)`", administration)[1]
+        for line in (doctor, doctor.replace(" doctor", " servers")):
             self.sh(with_retries(line))  # the last heartbeats may be from before the election
         link = self.sh("/opt/bulletin/venv/bin/bulletin --data /var/lib/bulletin/servers/one setup")
         self.assertRegex(link, r"http\S+/#setup=\S+")
