@@ -2,6 +2,7 @@
 
 import contextlib
 
+import attrs
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -90,16 +91,29 @@ class InternalPortTests(CurveTestCase):
         await self.until(lambda: role.locked_out)
         self.assertEqual(self.received_bodies, [])
 
-    async def test_role_without_keys_detects_that_its_peer_requires_them(self):
+    async def test_role_detects_a_mismatch_from_its_peers_greeting(self):
         """The peer is a raw TCP socket, because libzmq sometimes closes the connection before completing its greeting."""
+        for keys, mechanism in (None, b"CURVE"), (KEYS, b"NULL"):
+            peer = self.context.socket(zmq.STREAM)
+            self.peers.append(peer)
+            port = peer.bind_to_random_port("tcp://127.0.0.1")
+            role = self.dealer(keys, f"tcp://127.0.0.1:{port}", b"role")
+            ((connection, _),) = await self.heard(peer)
+            greeting = b"\xff" + bytes(8) + b"\x7f\x03\x01" + mechanism.ljust(52, b"\0")
+            peer.send_multipart([connection, greeting])
+            await self.until(lambda role=role: role.locked_out)
+            self.assertFalse(role.connected)
+
+    async def test_a_silent_peer_is_not_taken_for_one_with_another_key(self):
         peer = self.context.socket(zmq.STREAM)
         self.peers.append(peer)
-        port = peer.bind_to_random_port("tcp://127.0.0.1")
-        keyless = self.dealer(None, f"tcp://127.0.0.1:{port}", b"keyless")
-        ((connection, _),) = await self.heard(peer)
-        peer.send_multipart([connection, b"\xff" + bytes(8) + b"\x7f\x03\x01CURVE".ljust(55, b"\0")])
-        await self.until(lambda: keyless.locked_out)
-        self.assertFalse(keyless.connected)
+        endpoint = f"tcp://127.0.0.1:{peer.bind_to_random_port('tcp://127.0.0.1')}"
+        bounds = attrs.evolve(INTERNAL_BOUNDS, handshake_timeout_milliseconds=50)
+        role = Dealer(self.transport, connect=[endpoint], received=ignore, bounds=bounds)
+        connections = set()
+        while len(connections) < 2:  # The role connects again after the handshake's timeout.
+            connections |= {connection for connection, _ in await self.heard(peer)}
+        self.assertFalse(role.locked_out)
 
     async def test_publications_are_delivered_between_roles_with_keys(self):
         heard = []

@@ -147,6 +147,13 @@ test('a post that the board has never received can be withdrawn without doubt, b
   assert.deepEqual([withdrawn[0], { id: 'elsewhere:1' }, {}].map(outbox.isMine), [true, false, false]);
 });
 
+test('a post that is discarded during its request stays discarded when the request fails', async (t) => {
+  const { board, outbox, refused } = openOn(t, { publish: () => outbox.discard(outbox.entries()[0]) && UNAVAILABLE });
+  outbox.add({ to: '#Área 1', text: 'one' });
+  await board.pass();
+  assert.deepEqual([outbox.entries(), refused], [[], []]);
+});
+
 test('files are uploaded in turn, and hold up only the later posts of their conversation', async (t) => {
   const { board, outbox, sent, addWithFiles } = openOn(t, { upload: { quota: 7 } });
   const { uploads } = outbox;

@@ -8,6 +8,7 @@ import attrs
 
 from bulletin.cli.admin import busiest, leftovers, machines, servers, votes
 from bulletin.cli.admin.cluster_view import ServerRow, inspect_cluster
+from bulletin.core.limits import MIB
 from bulletin.roles.machine.invitations import JoinRequest, Secret, admit, version_with_levels
 from bulletin.roles.machine.topology import Machine, Stage, Topology
 from bulletin.roles.machine.topology_file import load_topology, save_shared_options, save_topology
@@ -226,3 +227,17 @@ class DoctorTests(MembershipCase):
         self.assert_names(self.run_command("doctor", status=1), f"- {finding['description']}")
         self.stop("server2")
         self.assertEqual(self.records("doctor", status=1)[0]["code"], "no_leader")
+
+    def test_advice_on_room_grows_as_the_disk_fills(self):
+        self.start()
+        self.patch(leftovers, "read_recovery", lambda _: (0.0, []))
+        (self.data / "server9.old").mkdir()
+        (server,) = self.cluster.servers
+        # Old data is always named once, as a copy that never expires.
+        for free_mib, status, named, suggests_muting in (9000, 0, 1, 0), (500, 1, 2, 0), (150, 1, 2, 1):
+            server.core.disk.update(free_mib * MIB, MIB)
+            self.cluster.run(3)
+            printed = self.run_command("doctor", status=status)
+            self.assertEqual(
+                [*map(printed.count, ("server9.old", "--delete-recent"))], [named, suggests_muting]
+            )

@@ -13,6 +13,7 @@ from tests.support.memory_cluster import MemoryCluster
 class DescribedCluster(MemoryCluster):
     def __init__(self):
         self.describer, self.events, self.acknowledged = Describer(b"salt"), [], {}
+        self.known_to_broker = set()
         super().__init__(seed=7)
 
     def to_peer(self, sender, endpoint, frame):
@@ -21,6 +22,7 @@ class DescribedCluster(MemoryCluster):
 
     def to_broker(self, sender, frame):
         self.events.append(self.describer.to_broker(frame))
+        self.known_to_broker.add(self.events[-1].get("sender"))
         super().to_broker(sender, frame)
 
     def _from_broker(self, connection, frame):
@@ -58,6 +60,7 @@ class DescriptionTests(SynchronousTestCase):
         idle = {(event["kind"], event["group"]) for event in cluster.events if event["kind"] != "other"}
         self.assertEqual(idle - {("reading", CLOCKS)}, {("heartbeat", HEARTBEATS)})
         self.assertEqual({event.get("sender") for event in cluster.events} - {None}, {"s1", "s2", "s3"})
+        self.assertEqual(cluster.known_to_broker - {None}, {"s1", "s2", "s3"})
         self.assertTrue(all(isinstance(event["carried"], int) for event in cluster.events))
 
     def test_write_is_followed_from_the_broker_to_the_log_without_its_content(self):

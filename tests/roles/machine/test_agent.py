@@ -10,6 +10,7 @@ from twisted.internet.error import ConnectError
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.codec import pack
 from bulletin.monitoring import http_client
 from bulletin.roles.machine.invitations import JOIN_REPLIES, Rejected, Rejection, invite
 from bulletin.roles.machine.service import GOSSIP_INTERVAL_SECONDS, STEP_INTERVAL_SECONDS, Agent
@@ -211,6 +212,10 @@ class JoinTests(AgentCase):
         self.assertEqual(([*self.new.iterdir()], self.topology.peers), ([], ()))
         self.joining.deliver((ENVELOPE, [b"malformed"]))
         self.assertEqual(JOIN_REPLIES.decode(self.joining.take()[0][1]), Rejected(Rejection.WRONG))
+
+    def test_rejections_of_a_released_version_are_understood(self):
+        for reason in "wrong", "used", "expired", "other version", "full", "same address", "failed":
+            self.assertIn(JOIN_REPLIES.decode(pack(["rejected", reason, ""])).reason, [*Rejection])
 
     def test_machine_that_was_removed_during_its_join_needs_only_a_new_secret(self):
         self.in_transit = lambda _: [b"malformed"]

@@ -131,7 +131,7 @@ class WritingTests(ImportCase):
             self.assertEqual(self.texts(channel="geral"), NUMBERS)
 
     def test_message_beyond_the_limits_of_a_post_is_split(self):
-        text = "é" * MESSAGE_BYTES_MAX
+        text = "€" * (MESSAGE_BYTES_MAX // 2)  # The limit falls inside a character.
         uploads = {f"__uploads/F{number}/{number}.txt": b"" for number in range(21)}
         files = [{"id": f"F{number}", "name": f"{number}.txt"} for number in range(21)]
         self.imports(self.zip(workspace(said(0, text), said(1, "", files=files)) | uploads))

@@ -338,6 +338,12 @@ class RosterTests(SpaceTestCase):
             self.refused(code, "create_space", **self.bia, space="fis", members=["ana"], moderators=[user])
         self.assertEqual(self.readable(self.ana), [])
 
+    def test_a_block_prevents_only_a_higher_role_in_a_batch(self):
+        for blocker in self.caio, self.dora:
+            self.change(blocker, "bloqueado", True, which="bia")
+        self.refused("sem_permissao", "set_roles", **self.bia, space=SPACE, moderators=["dora"])
+        self.assertEqual(self.roles(self.bia, members=["caio", "dora"]), 1)
+
     def test_a_batch_does_not_hide_that_an_administrator_joined(self):
         self.roles(self.ana, members=["eva", "ana"])
         self.assertCountEqual(

@@ -109,6 +109,17 @@ class HomeTests(QuestionsTestCase):
             self.assertEqual(self.section(self.bia, "announcements"), [], setting)
             self.change(who, setting, None, **place)
 
+    def test_a_newcomer_gets_the_announcements_since_joining_the_board(self):
+        school = {"channel": "escola"}
+        self.done("channel", **self.marta, **school)
+        self.change(self.marta, "anuncios", True, **school)
+        for number in range(30):
+            self.say(self.marta, f"Antigo {number}", **school)
+        newcomer = {"user": "Ana Lú", "token": self.token("Ana Lú")}
+        self.say(self.marta, "Novo", **school)
+        listed = self.section(newcomer, "announcements")
+        self.assertEqual((listed[0], "Antigo 0" in listed), ("Novo", False))
+
     def test_an_announcement_can_be_read_before_older_ones(self):
         for text, reply in ("a", None), ("b", None), ("c", 1):
             self.say(self.marta, text, channel="calc", reply=reply)
