@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from bulletin.core.board.text.validation import BLANK_CHARACTERS
+from bulletin.core.utf8 import decode_prefix
 from bulletin.system import SYSTEM
 
 NAME_BYTES_MAX: Final = 255
@@ -65,9 +66,7 @@ def _create_unique(folder: Path, name: str) -> BinaryIO:
         extension = ""
     for number in count(1):
         suffix = f" ({number}){extension}" if number > 1 else extension
-        stem = (
-            name.removesuffix(extension).encode()[: bytes_max - len(suffix.encode())].decode(errors="ignore")
-        )
+        stem = decode_prefix(name.removesuffix(extension).encode(), bytes_max - len(suffix.encode()))
         path = folder / SYSTEM.valid_file_name(f"{stem}{suffix}")  # the cut may have left a final dot
         if not path.is_dir():  # Windows would raise PermissionError
             with suppress(FileExistsError):

@@ -23,6 +23,7 @@ import attrs
 from bulletin.client.downloads import EXTENSION_BYTES_MAX, safe_name
 from bulletin.core.errors import N_
 from bulletin.core.formatting.names import delimited
+from bulletin.core.utf8 import decode_prefix
 from bulletin.core.wire.publications import Published
 from bulletin.i18n import UserError
 from bulletin.system.paths import exists
@@ -56,8 +57,8 @@ def portable_name(name: str) -> str:
     extension = PurePosixPath(name).suffix
     if len(extension.encode()) > EXTENSION_BYTES_MAX:
         extension = ""
-    stem = name.removesuffix(extension).encode()[: FILE_NAME_BYTES_MAX - len(extension.encode())]
-    return Windows().valid_file_name(stem.decode(errors="ignore") + extension)
+    stem = decode_prefix(name.removesuffix(extension).encode(), FILE_NAME_BYTES_MAX - len(extension.encode()))
+    return Windows().valid_file_name(stem + extension)
 
 
 @attrs.define

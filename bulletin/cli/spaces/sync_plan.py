@@ -17,6 +17,7 @@ from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.space_replies import Space
 from bulletin.core.operations.spaces import CreateSpace
+from bulletin.core.utf8 import decode_prefix
 
 
 class Removal(Enum):
@@ -149,7 +150,7 @@ class NewSpaces:
 
 
 def _shortened(text: str, bytes_max: int) -> str:
-    return text.encode()[:bytes_max].decode(errors="ignore").rstrip()
+    return decode_prefix(text.encode(), bytes_max).rstrip()
 
 
 def qualified_title(title: str, space: str) -> str:

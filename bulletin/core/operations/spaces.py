@@ -29,6 +29,7 @@ from bulletin.core.operations.space_replies import (
     SpaceMembers,
 )
 from bulletin.core.operations.table import Query, Write, operation
+from bulletin.core.utf8 import decode_prefix
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, object_list_field
 
@@ -59,7 +60,7 @@ _SLUG_OF_TITLE: Final = {
 
 
 def _truncated(text: str, bytes_max: int) -> str:
-    return text.encode()[:bytes_max].decode(errors="ignore").rstrip("- ")
+    return decode_prefix(text.encode(), bytes_max).rstrip("- ")
 
 
 def generated_name(space: str, title: str) -> str:

@@ -30,6 +30,7 @@ from bulletin.core.limits import (
     PUBLICATION_BYTES_MAX,
     PUBLICATION_ITEMS_MAX,
 )
+from bulletin.core.utf8 import decode_prefix
 from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import parse_clock
 from bulletin.core.wire.fields import (
@@ -384,7 +385,7 @@ def _within_limit(text: str) -> str:
     encoded = text.encode()
     if len(encoded) <= MESSAGE_BYTES_MAX:
         return text
-    return encoded[: MESSAGE_BYTES_MAX - len(_CUT_MARK.encode())].decode(errors="ignore") + _CUT_MARK
+    return decode_prefix(encoded, MESSAGE_BYTES_MAX - len(_CUT_MARK.encode())) + _CUT_MARK
 
 
 def _pack_file(file: File) -> dict[str, Any]:

@@ -12,6 +12,7 @@ from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX, RANK_MAX
 from bulletin.core.log.membership import ID_BYTES
+from bulletin.core.utf8 import decode_prefix
 from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import (
     UNREADABLE_OPERATION,
@@ -120,7 +121,7 @@ class LogState:
 
 
 def _truncate(message: str) -> str:
-    return message.encode(errors="replace")[:PROBLEM_BYTES_MAX].decode(errors="ignore")
+    return decode_prefix(message.encode(errors="replace"), PROBLEM_BYTES_MAX)
 
 
 def _read_names(raw: object, field: str) -> tuple[str, ...]:

@@ -20,6 +20,7 @@ from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
+from bulletin.core.utf8 import decode_prefix
 from bulletin.roles.web.errors import HttpResponse, header
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.slack.message import webhook_text
@@ -108,7 +109,7 @@ def split_into_posts(text: str) -> Iterator[str]:
     while rest:
         post = rest
         if len(rest) > MESSAGE_BYTES_MAX:
-            post = rest[: MESSAGE_BYTES_MAX - len(_FENCE) - 1].decode(errors="ignore").encode()
+            post = decode_prefix(rest, MESSAGE_BYTES_MAX - len(_FENCE) - 1).encode()
             # Split only in the second half, so that no post is much shorter than the limit.
             end = max(post.rfind(b"\n", len(post) // 2), 0) or max(post.rfind(b" ", len(post) // 2), 0)
             post = post[: end or None]

@@ -17,6 +17,7 @@ from bulletin.core.board.text.validation import CONTROL, RESERVED_NAMES, visible
 from bulletin.core.errors import N_, PORTUGUESE
 from bulletin.core.input_checks.chosen_text import check_name, is_board_voice
 from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.utf8 import decode_prefix
 from bulletin.i18n import Language, UserError
 
 SKIP: Final = "-"
@@ -39,7 +40,7 @@ def as_mention(name: str) -> str:
 
 
 def shorten(text: str, bytes_max: int) -> str:
-    return text.encode()[:bytes_max].decode(errors="ignore").rstrip()
+    return decode_prefix(text.encode(), bytes_max).rstrip()
 
 
 def clean_name(name: str, bytes_max: int = NAME_BYTES_MAX) -> str:

@@ -19,6 +19,7 @@ from bulletin.core.board.text.validation import CONTROL_IN_TEXT, is_blank
 from bulletin.core.errors import N_
 from bulletin.core.limits import FILES_PER_POST, MESSAGE_BYTES_MAX
 from bulletin.core.operations.texts import normalize_line_breaks
+from bulletin.core.utf8 import decode_prefix
 from bulletin.i18n import UserError
 from bulletin.storage.import_spool import Spool, SpooledPost
 
@@ -212,7 +213,7 @@ def _parts(text: str, files: list[tuple[str, str]]) -> Iterator[tuple[str, list[
     room = MESSAGE_BYTES_MAX - min(len(files), FILES_PER_POST) * (_FILE_NAME_BYTES_MAX + 1)
     texts, rest = [], text.encode()
     while rest:
-        piece = rest[:room].decode(errors="ignore")
+        piece = decode_prefix(rest, room)
         rest = rest[len(piece.encode()) :]
         texts += [] if is_blank(piece) else [piece]
     groups = [files[start : start + FILES_PER_POST] for start in range(0, len(files), FILES_PER_POST)]

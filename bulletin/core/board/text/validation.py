@@ -21,6 +21,7 @@ from bulletin.core.limits import (
     NAME_BYTES_MAX,
     SECRET_BYTES_MAX,
 )
+from bulletin.core.utf8 import decode_prefix
 
 BLANK_CHARACTERS: Final = (
     r"\s\xad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f\u2800\u3164\ufeff\uffa0"
@@ -82,7 +83,7 @@ def check_length(text: str, bytes_max: int, field: str, subject: Subject | None 
     """Refuse a text with more than ``bytes_max`` bytes of UTF-8, and tell how many of its characters fit."""
     encoded = text[: bytes_max + 1].encode(errors="replace")
     if len(encoded) > bytes_max:
-        fitting = len(encoded[:bytes_max].decode(errors="ignore"))
+        fitting = len(decode_prefix(encoded, bytes_max))
         # The first code point that doesn't fit may belong to the character before it, which then doesn't count.
         fits = len(_COMPOSED.sub(".", text[: fitting + 1])) - 1
         raise Refusal(Code.INVALID_FIELD, field, Reason.TOO_LONG, subject=subject, fits=fits)

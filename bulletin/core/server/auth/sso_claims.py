@@ -21,6 +21,7 @@ from bulletin.core.operations.basics import Login
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import check_new_names
 from bulletin.core.server.auth.provider_keys import Claims
+from bulletin.core.utf8 import decode_prefix
 
 _NUMBERED_NAMES_MAX: Final = 50
 
@@ -151,7 +152,7 @@ def fixed_user_name(board: StateMachine, claimed: str) -> str:
 
 def _with_suffix(name: str, suffix: str) -> str:
     room = NAME_BYTES_MAX - len(suffix.encode(errors="replace"))
-    return name.encode(errors="replace")[:room].decode(errors="ignore").rstrip() + suffix
+    return decode_prefix(name.encode(errors="replace"), room).rstrip() + suffix
 
 
 def user_name_refusal(board: StateMachine, name: str) -> Refusal | None:
