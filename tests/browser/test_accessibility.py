@@ -160,6 +160,8 @@ class AccessibilityTests(BrowserCase):
         self.expect_spoken().to_match("marta.?: the answer")
         self.expect_spoken().to_match("outside this thread: @ana look")
         self.expect_spoken().not_to_contain("unrelated")
+        self.ana.run("location.hash = arguments[0]", f"#duvidas/{other}/replies")
+        self.expect_spoken().to_match(r"\b2 \w+: Other\?")
 
     def test_gif_waits_with_reduced_motion_and_states_survive_forced_colours(self):
         self.write("poll", channel="geral", question="Lunch?", options=["yes", "no"])

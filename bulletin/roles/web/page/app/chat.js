@@ -559,9 +559,9 @@ export class Chat {
       if (!conversation) return;
       const { chain, isThreaded } = conversation;
       this.threads.show(chain?.first);
-      speakOpenedThread(conversation, chain?.root);
       const { moderates, contactNotice } = this.topic;
       const thread = this.threads.threadOf(chain?.root);
+      speakOpenedThread(conversation, chain?.root, thread?.replies);
       this.threadButtons.show(chain?.root,
         { isThreaded, moderates, isReadOnly: Boolean(contactNotice) }, thread);
       this.prompt.show(this.threadButtons.mayResolve ? thread : undefined, conversation.posts);

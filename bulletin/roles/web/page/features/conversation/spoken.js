@@ -2,6 +2,7 @@
 // Tells a screen reader what changes in the open conversation, away from the focus.
 
 import { sentenceTable } from '../../basics/sentence-table.js';
+import { say as sayOfPage } from '../../basics/sentences.js';
 import { masked } from '../../model/folding.js';
 import { plainText } from '../../model/formatting/plain.js';
 import { speak } from '../../widgets/attention.js';
@@ -53,9 +54,11 @@ const announced = new WeakSet();
  * Says once which thread has opened, since the focus goes to a field that is the same for all threads.
  * @param {Shown} conversation
  * @param {Post | undefined} root Missing while it loads, and if no thread is open.
+ * @param {number} [count] The number of replies, if it is known.
  */
-export function speakOpenedThread(conversation, root) {
+export function speakOpenedThread(conversation, root, count) {
   if (!root || root.deleted || announced.has(conversation)) return;
   announced.add(conversation);
-  speak(`${say('opened', { author: spokenAuthor(root) })}: ${spokenText(root)}`);
+  const replies = count ? `, ${sayOfPage(count === 1 ? 'oneReply' : 'replies', { count })}` : '';
+  speak(`${say('opened', { author: spokenAuthor(root) })}${replies}: ${spokenText(root)}`);
 }

@@ -22,8 +22,10 @@ export class Section {
   constructor(name, title, redraw) {
     this.redraw = redraw;
     this.#more.setAttribute('aria-label', `${say('more')}: ${title}`);
-    this.node = element('section', { id: `home-${name}`, hidden: true },
-      element('h2', {}, title, ' ', this.#total), this.#list, this.#more);
+    // Tab skips headings, but a screen reader says the name of a section that the focus enters.
+    const heading = element('h2', { id: `home-${name}-heading` }, title, ' ', this.#total);
+    this.node = element('section', { id: `home-${name}`, hidden: true, 'aria-labelledby': heading.id },
+      heading, this.#list, this.#more);
   }
 
   /**

@@ -101,8 +101,8 @@ export function startWelcome(board) {
     element('div', {}, ...steps));
   const offer = element(
     'section',
-    { id: 'notification-offer', hidden: true },
-    element('p', {}, say(needsHomeScreen ? 'install' : 'offer')),
+    { id: 'notification-offer', hidden: true, 'aria-labelledby': 'notification-question' },
+    element('p', { id: 'notification-question' }, say(needsHomeScreen ? 'install' : 'offer')),
     element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) },
       say(needsHomeScreen ? 'dismiss' : 'decline')),
     needsHomeScreen

@@ -17,9 +17,10 @@ const say = sentenceTable(
 );
 
 export class ClassesWithoutTeacher {
-  #heading = element('h2');
+  #heading = element('h2', { id: 'home-classes-heading' });
   #titles = element('bdi');
-  node = element('section', { id: 'home-classes', hidden: true }, this.#heading,
+  node = element('section', { id: 'home-classes', hidden: true, 'aria-labelledby': this.#heading.id },
+    this.#heading,
     element('p', {}, this.#titles,
       element('button', { type: 'button', onclick: showClassesWithoutTeacher }, say('open'))));
 

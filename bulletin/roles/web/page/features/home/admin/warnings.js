@@ -42,7 +42,7 @@ async function readWarnings() {
 export class Warnings {
   #list = element('div', { role: 'status' });
   #shown = '';
-  node = element('section', { id: 'home-warnings', hidden: true },
+  node = element('section', { id: 'home-warnings', hidden: true, 'aria-label': say('warnings') },
     element('h2', {}, say('warnings')), this.#list);
 
   /**
