@@ -108,6 +108,7 @@ class TeamTests(BrowserCase):
         self.act("ana", "set", setting="avisos", which="noise", value="nada")
         for channel in ("design", "geral", "noise", "sales"):
             self.say("bia", f"@all in {channel}" if channel == "noise" else f"news in {channel}", channel)
+        self.say("bia", "a reply", "design", reply=1)
         self.say("bia", "@ana before", "noise")
         ana = self.ana()
         wait_for_texts(ana, UNREAD_CHANNELS, ["#design", "#geral", "#sales"])
@@ -118,6 +119,10 @@ class TeamTests(BrowserCase):
         self.check_screen(ana, "team-home")
         for place in ("#design", "#geral", "#sales", "#noise", "#@"):
             if place == "#geral":
+                ana.find(".thread-line").click()
+                ana.expect_text(".found .text").to_equal("a reply")
+                ana.driver.back()
+                ana.wait_until_gone(".found")
                 ana.find("#newest.next").click()
             else:
                 keys = ActionChains(ana.driver).key_down(Keys.ALT).key_down(Keys.SHIFT)

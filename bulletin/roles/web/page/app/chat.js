@@ -123,6 +123,7 @@ export class Chat {
     this.askedIn = null; // the list of threads in which a question was just sent
     this.problem = '';
     this.offline = false;
+    this.catchingUpIn = ''; // the last conversation with new posts, also after a visit to one of its threads
     this.next = ''; // the unread conversation to which the button above the field leads
     this.postHash = null; // the address that was opened last, if it is a post's
     this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved(), this.outbox.changes);
@@ -340,6 +341,7 @@ export class Chat {
     if (this.askedIn && name !== askedIn) this.go(name);
     const conversation = this.#ifOpen(name);
     if (conversation) conversation.reading.line = null;
+    if (!conversation?.chain) this.catchingUpIn = '';
     this.sender.add(entry);
     conversation?.toNewest(false);
     if (conversation && !entry.reply) this.threads.toNewest();
@@ -574,8 +576,10 @@ export class Chat {
       const skipped = !held && conversation.reading.hasSkipped();
       find('newest').classList.toggle('held', held);
       const isNearEnd = !held && !skipped && (!items.length || (atEnd && this.log.below() < this.log.height()));
-      // A phone has no key for the next unread conversation. Writing removes the line, and so the button.
-      const hasCaughtUp = isNearEnd && isTeam() && !chain && !below && (isThreaded || conversation.reading.line !== null);
+      // A phone has no key for the next unread conversation. Writing there removes the button.
+      if (conversation.reading.line !== null) this.catchingUpIn = conversation.name;
+      const hasCaughtUp = isNearEnd && isTeam() && !chain && !below
+        && (isThreaded || this.catchingUpIn === conversation.name);
       const next = hasCaughtUp ? nextUnread(this.board, this.sidebar.names(), conversation.name, 1) : HOME;
       this.next = next === HOME ? '' : next;
       find('newest').hidden = isNearEnd && !this.next;
