@@ -149,6 +149,7 @@ class HomeTests(BrowserCase):
         self.assertTrue(pupil.run(IS_IN_VIEW, pupil.find(oldest)))
         pupil.expect_text("#home-announcements .total").to_equal("9")
         self.assertRegex(pupil.find("#home-announcements").accessible_name, r"\w 9$")
+        pupil.expect_text("#" + pupil.find(f"{oldest} a").get_attribute("aria-describedby")).to_contain("9")
 
         self.ask("bia", "Física", "Meu segredo", "ask_anonymously")
         self.ask("marta", "Física", "Seu segredo está guardado.", reply=1)

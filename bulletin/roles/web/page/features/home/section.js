@@ -22,10 +22,9 @@ export class Section {
   constructor(name, title, redraw) {
     this.redraw = redraw;
     this.#more.setAttribute('aria-label', `${say('more')}: ${title}`);
-    // Tab skips headings, but a screen reader says the name of a section that the focus enters.
-    const heading = element('h2', { id: `home-${name}-heading` }, title, ' ', this.#total);
-    this.node = element('section', { id: `home-${name}`, hidden: true, 'aria-labelledby': heading.id },
-      heading, this.#list, this.#more);
+    this.headingId = `home-${name}-heading`;
+    this.node = element('section', { id: `home-${name}`, hidden: true, 'aria-labelledby': this.headingId },
+      element('h2', { id: this.headingId }, title, ' ', this.#total), this.#list, this.#more);
   }
 
   /**
@@ -37,7 +36,7 @@ export class Section {
     const shown = rows.slice(0, first + this.extra);
     this.node.hidden = !rows.length && !loadOlder;
     this.#total.textContent = total || '';
-    arrange(this.#list, shown, newItem, updateItem);
+    arrange(this.#list, shown, newItem.bind(null, this.headingId), updateItem);
     this.#more.hidden = shown.length === rows.length && !loadOlder;
     this.#more.onclick = async () => {
       if (shown.length === rows.length) await loadOlder?.();
@@ -54,10 +53,15 @@ export class Section {
   }
 }
 
-/** @param {import('./rows.js').Row} row */
-function newItem({ toggleResolved }) {
+/**
+ * @param {string} headingId
+ * @param {import('./rows.js').Row} row
+ */
+function newItem(headingId, { toggleResolved }) {
   const button = { type: 'button', className: 'plain icon', title: say('resolve') };
-  return element('li', {}, element('a'), toggleResolved ? element('button', button, icon(CHECK)) : '');
+  // Tab skips headings, and Orca doesn't name the section around a link.
+  const link = element('a', { 'aria-describedby': headingId });
+  return element('li', {}, link, toggleResolved ? element('button', button, icon(CHECK)) : '');
 }
 
 /**
