@@ -124,6 +124,12 @@ class TeamTests(BrowserCase):
                 ana.driver.back()
                 ana.wait_until_gone(".found")
                 ana.find("#newest.next").click()
+                for channel in (place, "#quiet", place):
+                    ana.find(f"#side [href='{channel}']").click()
+                    self.expect_place(ana, channel)
+                    ana.wait_until_idle()
+                ana.wait_for_posts(["news in geral"])
+                ana.wait_until_gone("#newest.next")  # nothing is new here any more
             else:
                 keys = ActionChains(ana.driver).key_down(Keys.ALT).key_down(Keys.SHIFT)
                 keys.send_keys(Keys.ARROW_DOWN).key_up(Keys.SHIFT).key_up(Keys.ALT).perform()

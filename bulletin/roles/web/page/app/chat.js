@@ -452,6 +452,7 @@ export class Chat {
     find('nothing').hidden = there || name === HOME || !board.ready;
     find('title').textContent = boardName();
     find('chain').hidden = !(there && chain);
+    if (!same) this.catchingUpIn = '';
     if (!same) for (const part of [this.topic, this.privacy]) part.open(there ? name : '');
     this.home.toggle(name === HOME);
     if (there) {

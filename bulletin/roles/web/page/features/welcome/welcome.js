@@ -86,7 +86,7 @@ export function startWelcome(board) {
     step('post', startPost),
     step('invite', () => find('open-invite')?.click()),
   ];
-  const list = element('section', { id: 'first-steps', hidden: true },
+  const list = element('section', { id: 'first-steps', hidden: true, 'aria-label': say('steps') },
     element('h2', {}, say('steps')),
     element(
       'button',
