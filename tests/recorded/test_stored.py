@@ -30,6 +30,7 @@ VERSIONS = (
     "format-21",
     "format-22",
     "format-23",
+    "format-24",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
