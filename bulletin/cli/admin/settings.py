@@ -28,7 +28,7 @@ from bulletin.core.board.settings import (
     USER_SHARE,
 )
 from bulletin.core.errors import N_
-from bulletin.core.limits import MIB
+from bulletin.core.limits import MIB, TEACHER_QUOTA_BYTES, USER_QUOTA_BYTES
 from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
@@ -119,12 +119,13 @@ _LIMITS: Final = _SIZES | _SHARES | _CAPACITY
 """The setting and the description of each option of ``limits``."""
 
 
-async def _keep_teacher_quota(admin: Admin, of_teachers: int, of_others: int) -> None:
-    """Restore the teachers' larger quota, which follows the accounts' once only that one is set.
-
-    The parameters are the quotas before the change.
-    """
-    if of_teachers > of_others and (await fetch_settings(admin))[TEACHER_QUOTA] < of_teachers:
+async def _keep_teacher_quota(admin: Admin, new_account_quota: int) -> None:
+    """Store the teachers' larger quota, which follows the accounts' once only that one is set."""
+    current = await fetch_settings(admin)
+    of_teachers = current.get(TEACHER_QUOTA, 0)
+    # With any other pair of values, the teachers' quota is stored already, or is the accounts'.
+    has_defaults = (current.get(USER_QUOTA), of_teachers) == (USER_QUOTA_BYTES, TEACHER_QUOTA_BYTES)
+    if has_defaults and new_account_quota < of_teachers:
         await send_request(admin, SetSetting("", TEACHER_QUOTA, "", "", of_teachers))
         message = N_(
             "Teachers and administrators keep their {size} MiB. To change that, use --teacher-space."
@@ -156,13 +157,13 @@ async def limits(
     for user, value in ((exempt, True), (unexempt, None)):
         if user is not None:
             await send_request(admin, SetSetting("", RATE_EXEMPT, "", user, value))
-    before = await fetch_settings(admin)
+    if given["account_space"] and not given["teacher_space"]:
+        # This comes first, because a command that is cut off must not leave the teachers' quota lowered.
+        await _keep_teacher_quota(admin, given["account_space"])
     for name, (setting, _) in _LIMITS.items():
         limit = given[name.replace("-", "_")]
         if limit is not None:
             await send_request(admin, SetSetting("", setting, "", "", limit))
-    if given["account_space"] and not given["teacher_space"]:
-        await _keep_teacher_quota(admin, before.get(TEACHER_QUOTA, 0), before.get(USER_QUOTA, 0))
     current = await fetch_settings(admin)
     # A server of an earlier version has no shares.
     known = {name: current[setting] for name, (setting, _) in _LIMITS.items() if setting in current}

@@ -11,7 +11,7 @@ from bulletin.cli.admin.audit_log import describe_entry
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import Console, Printer, format_time
-from bulletin.core.board.settings import AUDIT_ENTRY_FIELDS as FIELDS, MUTED, OWNER, ROLE
+from bulletin.core.board.settings import AUDIT_ENTRY_FIELDS as FIELDS, MUTED, OWNER, ROLE, USER_QUOTA
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import CommandLineError
 from tests.runtime.test_process import NO_SOCKETS
@@ -305,6 +305,26 @@ class AdminCommandTests(SynchronousTestCase):
         self.assertEqual(self.quotas(), (1, 16))
         self.assertEqual(self.quotas("--account-space", "2G"), (2, 16))
         self.assertEqual(self.quotas("--account-space", "3G", "--teacher-space", "4G"), (3, 4))
+
+    def test_keeping_a_stored_quota_is_not_logged_as_a_change(self):
+        self.quotas("--teacher-space", "4G")
+        _, before = self.admin("log")
+        self.assertEqual(self.quotas("--account-space", "2G"), (2, 4))
+        self.assertEqual(len(self.admin("log")[1]), len(before) + 1)
+
+    def test_teachers_keep_their_quota_if_the_command_is_cut_off(self):
+        self.admin("purpose", "school")
+
+        async def cut_off(admin, request, body):
+            async for reply in self.local_replies(admin, request, body):
+                if self.ask("settings", user="ana")["settings"][USER_QUOTA] == 2 << 30:
+                    raise UserError("The connection was lost.")
+                yield reply
+
+        self.patch(control_client, "_local_replies", cut_off)
+        self.assertEqual(self.admin("limits", "--account-space", "2G"), (1, []))
+        self.patch(control_client, "_local_replies", self.local_replies)
+        self.assertEqual(self.quotas(), (2, 16))
 
     def test_teachers_without_a_larger_quota_follow_the_account_quota(self):
         self.admin("purpose", "school")
