@@ -10,7 +10,7 @@ from typing import Final
 FIRST_LEVEL: Final = 18
 """The level of data and messages that state none. Older storage formats are migrated to it when opened."""
 
-NEWEST_LEVEL: Final = 25
+NEWEST_LEVEL: Final = 26
 """The highest level that this program supports. Raise it once per release."""
 
 SUPPORTED_LEVELS: Final = range(FIRST_LEVEL, NEWEST_LEVEL + 1)

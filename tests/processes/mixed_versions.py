@@ -23,9 +23,10 @@ RELEASE_OF_LEVEL = {
     22: "d6c2f866",
     23: "2f96ab17",
     24: "e9bd721e",
+    25: "b325e20d",
 }
 PREVIOUS_LEVEL = NEWEST_LEVEL - 1
-PREVIOUS_VERSION = "1.4.0"
+PREVIOUS_VERSION = "1.5.0"
 PASSWORD = "a long password"
 
 
