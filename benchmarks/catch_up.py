@@ -19,8 +19,8 @@ from benchmarks.database_filler import DatabaseFiller, copy_server_directory
 from benchmarks.memory import memory_of
 from bulletin.core.limits import MIB
 from bulletin.storage.store import StoreTuning
-from bulletin.torture.cluster import ProcessCluster, parse_metrics
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.torture.cluster import ProcessCluster, parse_metrics
+from tests.equipment.torture.raw_client import RawClient
 
 SERVERS = ("server1", "server2", "server3")
 POST_BYTES = 60_000

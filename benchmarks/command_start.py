@@ -17,7 +17,7 @@ import tempfile
 from pathlib import Path
 from statistics import median
 
-from bulletin.torture.cluster import free_base_port
+from tests.equipment.torture.cluster import free_base_port
 
 COMMANDS = ("--version", "--help", "post geral oi")
 

@@ -28,8 +28,8 @@ import zmq
 from benchmarks.crowd_pages import CHANNEL, Page
 from benchmarks.publish import cpu_seconds
 from benchmarks.warm_up import wait_until_idle
-from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
+from tests.equipment.torture.cluster import ProcessCluster
 
 INVITATION = "i" * 22
 JOINING = 300

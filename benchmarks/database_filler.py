@@ -11,11 +11,11 @@ from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.write_ahead_log import pack_record
-from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.storage.disk.log_files import LOG_FILE_PREFIX as LOG
 from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.storage.sql import database
 from bulletin.storage.store import SqliteStore
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 USERS = 100
 CHANNELS = 20

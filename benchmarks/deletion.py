@@ -32,8 +32,8 @@ from bulletin.core.operations.threads import MarkThread
 from bulletin.core.server.request_steps import slices
 from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.storage.sql.log_replay import load_state_machine
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.waiting import until
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 
 CLASSES = ("fisica", "quimica")
 GOAL_MS = 100

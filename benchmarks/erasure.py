@@ -18,7 +18,7 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 
 WORD = "xylophonequartz"
 WAIT_SECONDS = 900

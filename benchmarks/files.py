@@ -20,9 +20,9 @@ from pathlib import Path
 import zmq
 
 from benchmarks.memory import memory_of
-from bulletin.torture.cluster import ProcessCluster, RoleProcess, parse_metrics
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess, parse_metrics
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 
 MB = 1_000_000
 FILE_MB = 10

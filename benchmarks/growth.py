@@ -5,7 +5,7 @@ import time
 
 from benchmarks.database_filler import DatabaseFiller
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 
 RUNS = 5
 SLICES = 60

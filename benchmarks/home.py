@@ -22,7 +22,7 @@ from pathlib import Path
 from benchmarks.campus.deployment import Deployment, web_role
 from benchmarks.campus.pages import CampusPage
 from benchmarks.campus.population import COURSE_SIZE, Population, channels_of, user_name
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.recorded.sample_data import checkout_environment
 
 QUESTIONS = 200

@@ -20,7 +20,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from bulletin.torture.cluster import free_base_port
+from tests.equipment.torture.cluster import free_base_port
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 READY = "All roles are ready"

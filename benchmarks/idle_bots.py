@@ -13,7 +13,7 @@ from pathlib import Path
 from benchmarks.publish import cpu_seconds
 from bulletin.client import connect
 from bulletin.core.limits import BOTS_PER_OWNER_MAX
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
 
 SETTLE_SECONDS = 5
 

@@ -20,7 +20,7 @@ from pathlib import Path
 import zmq
 
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 
 START = 1_600_000_000
 AUTHORS = 50

@@ -24,7 +24,7 @@ from pathlib import Path
 import msgpack
 import zmq
 
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 
 IN_FLIGHT = 256
 STEP_SECONDS = 0.05

@@ -12,9 +12,9 @@ from pathlib import Path
 
 from benchmarks.crowd import JOINING, Hall
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.waiting import until
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 from tests.processes.mixed_versions import read_tables
 from tests.recorded.sample_data import checkout_environment
 

@@ -23,7 +23,7 @@ import time
 import uuid
 from pathlib import Path
 
-from bulletin.torture.cluster import free_base_port
+from tests.equipment.torture.cluster import free_base_port
 
 LOGIN_TIMEOUT_SECONDS = 60.0
 PASSWORD_CACHE_SECONDS = 31.0

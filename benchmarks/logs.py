@@ -21,8 +21,8 @@ import msgpack
 import zmq
 
 from benchmarks.publish import TEXT, drive, measure, summarize
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.etcd import ETCD_MISSING, EtcdCluster, is_etcd_installed
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.etcd import ETCD_MISSING, EtcdCluster, is_etcd_installed
 
 IN_FLIGHT = (1, 8, 64, 256)
 

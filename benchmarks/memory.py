@@ -19,7 +19,7 @@ import zmq
 
 from benchmarks.database_filler import CHANNELS, DatabaseFiller, copy_server_directory
 from benchmarks.publish import drive
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 
 LIMIT_MIB = 600
 SERVERS = ("server1", "server2", "server3")

@@ -24,9 +24,9 @@ from bulletin.core.board.reading.selections import ForUser, UnreadChannel, Unrea
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.server.reading.channel_queries import COUNTED_MAX
-from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.storage.indexes import search
 from bulletin.storage.store import StoreTuning
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 NAMESAKES = ["ana.silva", *(f"ana.{number}" for number in range(16))]
 UNREAD_POSTS = 10_000

@@ -19,9 +19,9 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.raw_client import RawClient
 from tests.recorded.sample_data import checkout_environment
 
 CLIENTS = 4

@@ -27,8 +27,8 @@ import zmq.asyncio
 
 from benchmarks.crowd_pages import CHANNEL, Page
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.cluster import ProcessCluster, parse_metrics
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster, parse_metrics
 
 TIMEOUT_SECONDS = 5.0
 RECOVERY_SECONDS = 10.0

@@ -13,9 +13,9 @@ from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 
-from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
 from tests.browser.everyday import LARGE, PHONE, READER, TEACHER, USUAL, GrowingBoard, Visitor
+from tests.equipment.torture.cluster import ProcessCluster
 
 FIRST_PORT_OFFSET = 11
 """A board of one server leaves the ports from here on free."""

@@ -13,10 +13,10 @@ from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.forked import run
 from tests.browser.driver import Person, WebRole
 from tests.browser.relay import Relay
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.forked import run
 
 SLOW_4G = {"offline": False, "latency": 150, "downloadThroughput": 200_000, "uploadThroughput": 93_750}
 """Lighthouse's profile: round trips of 150 ms, and 1.6 Mbit/s down."""

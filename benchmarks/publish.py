@@ -20,8 +20,8 @@ import msgpack
 import zmq
 
 from bulletin.runtime.key_options import create_key_file
-from bulletin.torture.cluster import ProcessCluster, free_base_port
 from bulletin.transport.curve import CurveKeys, encrypted_endpoint
+from tests.equipment.torture.cluster import ProcessCluster, free_base_port
 
 IN_FLIGHT = (1, 8, 64, 256)
 TEXT = "x" * 100

@@ -17,7 +17,7 @@ import msgpack
 import zmq
 
 from benchmarks.publish import cpu_seconds, drive
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.support.push_service import MockPushService
 
 DEVICES_PER_USER = 5

@@ -15,7 +15,7 @@ from pathlib import Path
 from queue import Empty, SimpleQueue
 
 from benchmarks.push import connect, subscribe
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.support.push_service import MockPushService
 
 SILENCE_SECONDS = 10

@@ -30,7 +30,7 @@ import zmq
 import zmq.asyncio
 
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.cluster import free_base_port
+from tests.equipment.torture.cluster import free_base_port
 
 EVENT = re.compile(rb"event: (\w+)\ndata: (.*)\n\n")
 RECONNECT_SECONDS = 0.5

@@ -19,8 +19,8 @@ from bulletin.core.board.handlers.posts import PostExtras
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import Thread, ThreadSizes
-from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.storage.store import StoreTuning
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 
 class DiscussionFiller(TextFiller):

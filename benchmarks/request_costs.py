@@ -18,8 +18,8 @@ from pathlib import Path
 
 from benchmarks.publish import cpu_seconds
 from bulletin.client import Code, Refused, connect
-from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.recorded.sample_data import RUN_SHORT, checkout_environment, command
 
 PHOTO_BYTES = 400_000

@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 from urllib.request import urlopen
 
-from bulletin.torture.cluster import LOOPBACK, free_base_port
+from tests.equipment.torture.cluster import LOOPBACK, free_base_port
 
 SCRAPES = 300
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from statistics import median
 
 from benchmarks.idle import READY, activity, process_tree
-from bulletin.torture.cluster import free_base_port
+from tests.equipment.torture.cluster import free_base_port
 
 IDLE_SAMPLE_SECONDS = 2
 

@@ -22,8 +22,8 @@ from threading import Lock, Thread
 from urllib.request import urlopen
 
 from benchmarks.files import MB, FileBoard
-from bulletin.torture.forked import run
 from tests.browser.driver import Person
+from tests.equipment.torture.forked import run
 
 
 def sleep_until(moment):

@@ -21,7 +21,7 @@ from urllib.request import ProxyHandler, Request, build_opener
 from benchmarks.files import MB, FileBoard, metric
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.pacing import CLIENT_CHUNK_SECONDS_MAX, Pacer
-from bulletin.torture.network import NamespaceNetwork
+from tests.equipment.torture.network import NamespaceNetwork
 
 IN_NAMESPACE = "BENCHMARK_IN_NAMESPACE"
 

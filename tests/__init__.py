@@ -13,6 +13,8 @@ gc.set_threshold(100_000, 50, 50)
 if trial := sys.modules.get("twisted.trial._synctest"):
     # Before each test, trial resets every module's cache of warnings. Its change of the filters does that too.
     trial._setWarningRegistryToNone = lambda _modules: None
+    # Trial leaves the checkout, but subprocesses import the test equipment. With -j, trial does this itself.
+    os.environ.setdefault("PYTHONPATH", str(Path(__file__).parents[1]))
     import_module("tests.support.message_check").check_messages()
     if "TEST_TIMES" in os.environ:
         import_module("tests.support.timing").record_times(Path(os.environ["TEST_TIMES"]))

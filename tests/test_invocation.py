@@ -17,7 +17,6 @@ from bulletin.cli.program import Options
 from bulletin.invocation import ADMIN, BOARD, CLIENT, command, program_path
 
 ROOT = Path(bulletin.__file__).parent
-FOR_DEVELOPERS = {"torture", "simulation", "linearizability"}
 PROGRAM = re.compile(r"(?:twistd|bulletin(?:-\w+)?) ([\w-]+)")
 
 
@@ -87,14 +86,9 @@ class MessageTests(SynchronousTestCase):
         """Messages must build command lines with the ``invocation`` module."""
         known = (*Options.load_commands(), *AdminOptions.load_commands())
         commands = {START.name, *(name for command in known for name in (command.name, command.short))}
-        files = (
-            path
-            for path in sorted(ROOT.rglob("*.py"))
-            if path.relative_to(ROOT).parts[0] not in FOR_DEVELOPERS
-        )
         found = [
             f"{path}: {text}"
-            for path in files
+            for path in sorted(ROOT.rglob("*.py"))
             for text in string_literals(ast.parse(path.read_text()))
             if any(word in commands or word.startswith(("-", "bulletin-")) for word in PROGRAM.findall(text))
         ]

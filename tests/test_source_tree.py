@@ -9,9 +9,10 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.catalogue import ENTRIES
 
 ROOT = Path(__file__).parent.parent
-PACKAGE = sorted((ROOT / "bulletin").rglob("*.py"))
+PACKAGE = sorted([*(ROOT / "bulletin").rglob("*.py"), *(ROOT / "tests/equipment").rglob("*.py")])
+"""The typed source: the product and the test equipment."""
 TEXT_FILES = [
-    *PACKAGE,
+    *sorted((ROOT / "bulletin").rglob("*.py")),
     *sorted((ROOT / "tests").rglob("*.py")),
     *sorted((ROOT / "docs").rglob("*.md")),
     *sorted(ROOT.glob("*.md")),
@@ -19,14 +20,14 @@ TEXT_FILES = [
 ALLOWED_UNIMPORTED = {
     # The public client library.
     "bulletin.client",
-    # The in-memory store. It is shipped so that it is checked against the real store's interface.
-    "bulletin.simulation.store",
+    # The in-memory store, which the tests of the core use.
+    "tests.equipment.simulation.store",
     # The fork server imports it by name.
-    "bulletin.torture.preload",
+    "tests.equipment.torture.preload",
     # The exhaustive search, against which the other history checkers are tested.
-    "bulletin.linearizability.search",
+    "tests.equipment.linearizability.search",
     # The checker that simulations use to verify a whole board against its log.
-    "bulletin.linearizability.log_order",
+    "tests.equipment.linearizability.log_order",
 }
 FORBIDDEN_NAMES = {"utils", "util", "helpers", "common", "misc"}
 POSSESSIVE_GROUP_END = r"\)(?:[*+?]|\{+[\d,]+\}+)\+"

@@ -14,8 +14,8 @@ from PIL import Image
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.select import Select
 
-from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.support import busy_week
 from tools.sample_class import ENGLISH, PASSWORD, PORTUGUESE, TEACHER, School
 

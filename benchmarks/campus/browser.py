@@ -11,8 +11,8 @@ from selenium.webdriver.common.keys import Keys
 
 from benchmarks.campus.population import ADMINISTRATOR, STUDENT
 from benchmarks.crowd_pages import Page
-from bulletin.torture.forked import run
 from tests.browser.driver import Person
+from tests.equipment.torture.forked import run
 
 QUIET_SECONDS = 4
 """A step ends after this long without a request. The feed is polled every two seconds."""

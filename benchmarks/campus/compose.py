@@ -10,9 +10,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from bulletin.storage.disk.server_directory import SEARCH_INDEX_FILE
-from bulletin.torture.waiting import until
 from tests.deployment.docker_engine import ROOT, run
 from tests.deployment.internet import eventually
+from tests.equipment.torture.waiting import until
 
 _ELECTION_SECONDS_MAX = 120
 _INDEXING_SECONDS_MAX = 3600

@@ -10,7 +10,7 @@ import attrs
 
 from benchmarks.campus.population import Population
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.cluster import LOOPBACK, ProcessCluster, RoleProcess
+from tests.equipment.torture.cluster import LOOPBACK, ProcessCluster, RoleProcess
 
 _WEB_PORT_OFFSETS = (12, 14, 16)
 _START_SECONDS_MAX = 600

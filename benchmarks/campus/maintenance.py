@@ -17,8 +17,8 @@ from benchmarks.campus.deployment import peak_mib, peak_mib_of
 from benchmarks.campus.population import PUBLIC_CHANNELS, STUDENT, Population
 from benchmarks.publish import cpu_seconds
 from bulletin.roles.supervisor.service import SHUTDOWN_TIMEOUT_SECONDS
-from bulletin.torture.cluster import ProcessCluster, RoleProcess, parse_metrics
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess, parse_metrics
+from tests.equipment.torture.raw_client import RawClient
 
 MEMORY_MIB_MAX = 3 * 1024
 WATCHDOG_SECONDS = 30

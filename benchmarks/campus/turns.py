@@ -22,8 +22,8 @@ from benchmarks.campus.population import ADMINISTRATOR, STUDENT, Population
 from benchmarks.push_burst import start_service
 from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.raft.node import TICK_SECONDS
-from bulletin.torture.cluster import TWISTD, ProcessCluster, parse_metrics
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.torture.cluster import TWISTD, ProcessCluster, parse_metrics
+from tests.equipment.torture.raw_client import RawClient
 
 GOAL_MS = 150
 PROBE = Path(__file__).with_name("turn_probe.py")

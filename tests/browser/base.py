@@ -4,8 +4,8 @@ import os
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.support.board_size import server_count
 from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 

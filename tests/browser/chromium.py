@@ -14,7 +14,7 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.remote.command import Command
 from selenium.webdriver.remote.switch_to import SwitchTo
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.support.optional import CHROMEDRIVER, CHROMIUM, HEADLESS_SHELL
 
 DEVTOOLS_TIMEOUT_SECONDS = 60

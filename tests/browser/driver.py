@@ -14,10 +14,10 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.remote.webelement import WebElement
 
-from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.waiting import until
 from tests.browser import chromium
 from tests.browser.expectation import Expectation
+from tests.equipment.torture.cluster import RoleProcess
+from tests.equipment.torture.waiting import until
 from tests.support.optional import AXE_CORE
 
 WAIT_TIMEOUT_SECONDS = 60.0

@@ -9,8 +9,8 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from bulletin.torture.cluster import free_base_port
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS, Person
+from tests.equipment.torture.cluster import free_base_port
 from tests.interop.program import RunningProgram
 
 LESSON = Path(__file__).parents[2] / "docs/teaching/lesson.md"

@@ -8,9 +8,9 @@ import sys
 from pathlib import Path
 
 from bulletin.roles.supervisor.layout import WEB_PORT_OFFSET
-from bulletin.torture.cluster import free_base_port
-from bulletin.torture.waiting import until
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS
+from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.waiting import until
 
 ROOT = Path(__file__).parents[2]
 BULLETIN = [sys.executable, "-c", "from bulletin.cli.main import main; main()"]

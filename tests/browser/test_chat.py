@@ -5,9 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.cluster import parse_metrics
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.cluster import parse_metrics
+from tests.equipment.torture.forked import run
 from tests.support.board_size import on_three_servers
 from tests.support.optional import AXE_CORE
 

@@ -1,8 +1,8 @@
 """An administrator restricts private messages, while a pupil's page is open."""
 
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
 from tests.browser.gestures import CONFIRM
+from tests.equipment.torture.forked import run
 
 PASSWORD = "segredos"
 

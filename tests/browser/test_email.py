@@ -8,10 +8,10 @@ from urllib.request import urlopen
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.forked import run
 from tests.support.smtp_server import SmtpServer, parse_mail
 
 ADDRESS, PASSWORD = "ana@school.invalid", "senha antiga"

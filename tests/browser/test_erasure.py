@@ -1,7 +1,7 @@
 """Tests what the page keeps of a private conversation after the other person is erased."""
 
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.forked import run
 
 
 class ErasureTests(BrowserCase):

@@ -1,7 +1,7 @@
 """Tests of imported posts in the page, with the real command and control socket."""
 
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.forked import run
 
 CHAT = """\
 25/12/2019 19:02 - Dora: @ana, qual é a sala?

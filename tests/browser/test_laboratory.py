@@ -16,8 +16,8 @@ from xml.etree import ElementTree as ET
 from selenium.webdriver.common.keys import Keys
 
 from bulletin.roles.laboratory.server_probe import DELAY_SECONDS
-from bulletin.torture.waiting import until
 from tests.browser.laboratory_board import FIRST_VISIBLE, LaboratoryBoard, Visitor
+from tests.equipment.torture.waiting import until
 from tests.support.causality import broken_clocks
 from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 

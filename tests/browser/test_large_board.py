@@ -6,8 +6,8 @@ from selenium.webdriver.common.keys import Keys
 
 from bulletin.core.server.feed.people import SMALL_BOARD_PEOPLE
 from bulletin.roles.web.presence import PUSHED_USERS_MAX
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.forked import run
 
 STRANGERS = {
     "rui": "Rui Prado",

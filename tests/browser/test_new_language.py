@@ -18,10 +18,10 @@ from urllib.request import Request, urlopen
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS, WebRole
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 from tests.support.push_service import MockPushService
 from tests.support.smtp_server import SmtpServer, parse_mail
 from tools import translations

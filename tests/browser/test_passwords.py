@@ -4,9 +4,9 @@ import unicodedata
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
 from tests.browser.gestures import fill
+from tests.equipment.torture.forked import run
 
 OVERLOADED = """
     const ask = fetch;

@@ -12,12 +12,12 @@ from selenium import webdriver
 from selenium.webdriver.common.keys import Keys
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS, WebRole
 from tests.browser.firefox_push_service import DELIVERED, FirefoxPushService
 from tests.browser.other_browsers import FirefoxPerson
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 from tests.support.optional import FIREFOX, GECKODRIVER, skip_reason
 
 ALERTS = "[...Services.wm.getEnumerator('alert:alert')].filter((alert) => !alert.closed)"

@@ -1,7 +1,7 @@
 """A pupil reports a private message and a post, and an administrator reviews them."""
 
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.forked import run
 
 TEXT, FILE = "<b>ninguém</b> gosta de você", "f" * 32
 

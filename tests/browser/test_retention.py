@@ -2,10 +2,10 @@
 
 import sys
 
-from bulletin.torture import cluster
-from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS
+from tests.equipment.torture import cluster
+from tests.equipment.torture.waiting import until
 
 SHORT_DAYS = """
 from bulletin.core.server import dates, retention

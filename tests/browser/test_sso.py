@@ -11,12 +11,12 @@ from selenium.webdriver.common.keys import Keys
 
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.core.errors import Reason
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WebRole
 from tests.browser.other_browsers import FirefoxPerson
 from tests.browser.relay import Relay
 from tests.browser.started_board import BULLETIN, ROOT
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
 from tests.support.optional import FIREFOX, GECKODRIVER, NODE, OIDC_PROVIDER, require
 
 SECRET = "s3cret with +/%:"

@@ -8,10 +8,10 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
 from tests.browser.driver import Person, WebRole
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 from tests.support.optional import CHROMEDRIVER, CHROMIUM, NGINX, skip_reason
 
 NGINX_CONFIG = """

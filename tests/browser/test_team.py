@@ -6,10 +6,10 @@ from collections import Counter
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.forked import run
 from tests.browser.base import SAVE_NOW, STORED, BrowserCase
 from tests.browser.page_contents import REQUESTS, SPOKEN, wait_for_texts
 from tests.browser.relay import Relay
+from tests.equipment.torture.forked import run
 
 PASSWORD = "segredo1"
 PHONE = (360, 700)

@@ -1,7 +1,7 @@
 """Home tells administrators of the board's problems."""
 
-from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.forked import run
 
 PASSWORD = "chalk and talk"
 

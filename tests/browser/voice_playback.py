@@ -8,10 +8,10 @@ import os
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
 from tests.browser.driver import Person
 from tests.browser.other_browsers import FirefoxPerson, WebKitPerson
+from tests.equipment.torture.waiting import until
 
 SECONDS = int(os.environ.get("RECORD_SECONDS", "30"))
 

@@ -24,11 +24,11 @@ from urllib.request import urlopen
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import free_base_port
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.forked import run
-from bulletin.torture.waiting import until
 from tests.deployment.docker_engine import documented_commands
+from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 from tests.support.fake_s3 import FakeS3
 from tests.support.optional import ETCD, PROMTOOL, require
 

@@ -4,7 +4,7 @@ import json
 from urllib.error import HTTPError
 from urllib.request import urlopen
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 
 TIMEOUT_SECONDS = 120
 TEMPORARY_STATUSES = {503, 504}

@@ -19,7 +19,6 @@ from contextlib import ExitStack
 from pathlib import Path
 from urllib.parse import urlencode
 
-from bulletin.torture.waiting import until
 from tests.deployment.docker_engine import (
     ROOT,
     SYSTEMD_CONTAINER_OPTIONS,
@@ -29,6 +28,7 @@ from tests.deployment.docker_engine import (
     run,
     with_global_options,
 )
+from tests.equipment.torture.waiting import until
 
 PAGE = "operating/internet.md"
 HOST = "board.example.test"

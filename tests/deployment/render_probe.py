@@ -4,8 +4,8 @@ import json
 import sys
 from base64 import b64encode
 
-from bulletin.torture.waiting import until
 from tests.deployment.fetching import fetch
+from tests.equipment.torture.waiting import until
 from tests.support.pictures import picture
 
 SOURCES = [["", "$x^2$"], ["python", "pass"]]

@@ -19,9 +19,9 @@ from itertools import cycle, islice, pairwise
 from pathlib import Path
 from threading import Event
 
-from bulletin.torture.waiting import until
 from tests.deployment.docker_engine import ROOT, run
 from tests.deployment.fetching import fetch
+from tests.equipment.torture.waiting import until
 
 ADDRESS = "127.0.0.1"
 CHANNEL = "escala"

@@ -17,9 +17,9 @@ from urllib.request import urlopen
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.monitoring.site import IDLE_TIMEOUT_SECONDS
-from bulletin.torture.cluster import free_base_port
-from bulletin.torture.waiting import until
 from tests.deployment.docker_engine import ROOT, run, with_global_options
+from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.waiting import until
 from tests.support.optional import CADDY, OPENSSL, PEBBLE, PEBBLE_DNS, skip_reason
 
 HOST = "board.example.test"

@@ -10,11 +10,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.waiting import until
 from tests.deployment import push_probe, render_probe
 from tests.deployment.docker_engine import ROOT, documented_commands, run, with_retries
 from tests.deployment.fetching import fetch
 from tests.deployment.scaling import ComposeBoard
+from tests.equipment.torture.waiting import until
 from tests.support.optional import DOCKER, require
 
 ADDRESS = "127.0.0.55"

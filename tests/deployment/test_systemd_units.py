@@ -5,7 +5,6 @@ import re
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.cluster.brokers import PAUSE_TIMEOUT_SECONDS
-from bulletin.torture.waiting import until
 from tests.deployment import push_probe
 from tests.deployment.docker_engine import (
     ROOT,
@@ -16,6 +15,7 @@ from tests.deployment.docker_engine import (
     run,
     with_retries,
 )
+from tests.equipment.torture.waiting import until
 from tests.support.optional import DOCKER, require
 
 SERVERS = ("one", "two", "node-3")

@@ -17,7 +17,7 @@ import traceback
 from collections.abc import Iterable
 from pathlib import Path
 
-from bulletin.simulation.cli_support import Parser, integer, run_main
+from tests.equipment.simulation.cli_support import Parser, integer, run_main
 from tests.fuzzing.guided import TOGETHER, feed_function, fuzz, select_target
 from tests.fuzzing.seeds import CORPUS, corpus, file_name, inputs
 from tests.fuzzing.targets import TARGETS

@@ -43,13 +43,13 @@ from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import broker, peers, publications, reference, refusals
 from bulletin.core.wire.envelope import Header
 from bulletin.core.wire.publications import Head
-from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.reference_state import _MAGIC
 from tests.core.board.command_builders import create, login, publish, send
 from tests.core.board.sample_commands import PAYLOADS, POST
 from tests.core.operations.sample_replies import RESULTS
 from tests.core.wire.sample_posts import post, published
 from tests.core.wire.sample_reference_messages import COMBINATIONS, REPLIES, REQUESTS, reference_message
+from tests.equipment.simulation.disk import SimulatedFiles
 from tests.fuzzing.stateful_targets import join_steps
 from tests.fuzzing.targets import publication_frames
 

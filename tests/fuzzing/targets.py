@@ -57,10 +57,10 @@ from bulletin.roles import (
 )
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
 from bulletin.runtime.errors import UsageError
-from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.disk.directory_lock import DirectoryLock
 from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
 from bulletin.transport.endpoints import EndpointError, parse_endpoint, parse_endpoints, parse_host_port
+from tests.equipment.simulation.disk import SimulatedFiles
 from tests.fuzzing import stateful_targets
 from tests.fuzzing.stateful_targets import InvariantError
 

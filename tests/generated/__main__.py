@@ -7,7 +7,7 @@ from contextlib import nullcontext
 from itertools import count
 from random import randrange
 
-from bulletin.simulation.cli_support import Parser, integer, positive_number, run_main
+from tests.equipment.simulation.cli_support import Parser, integer, positive_number, run_main
 from tests.generated.bugs import BUGS
 from tests.generated.campaign import run_seed
 

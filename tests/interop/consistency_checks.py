@@ -2,9 +2,9 @@
 
 import json
 
-from bulletin.torture.cluster import parse_metrics
-from bulletin.torture.forked import run
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import parse_metrics
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 from tests.interop.operations import call_and_check, fetch_page, make_channel, make_user
 from tests.interop.plain_client import TIMEOUT_SECONDS, Reply, unique_name
 

@@ -15,8 +15,8 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest
 
-from bulletin.torture.cluster import TWISTD, ProcessCluster
-from bulletin.torture.network import NamespaceNetwork
+from tests.equipment.torture.cluster import TWISTD, ProcessCluster
+from tests.equipment.torture.network import NamespaceNetwork
 from tests.interop.example_clients import EXAMPLES, c, go, javascript, python, shell
 from tests.interop.plain_client import UnansweredError
 from tests.interop.program import RunningProgram

@@ -9,8 +9,8 @@ import tempfile
 import threading
 from pathlib import Path
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.etcd import EtcdCluster
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.etcd import EtcdCluster
 
 RAM_DISK = Path("/dev/shm")
 RAM_DISK_MIN_FREE_BYTES = 512 * 2**20

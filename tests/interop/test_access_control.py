@@ -4,7 +4,7 @@ import secrets
 import time
 
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_name
 

@@ -7,7 +7,7 @@ from functools import partial
 import msgpack
 import zmq
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
 from tests.interop.plain_client import (

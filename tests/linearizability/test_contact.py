@@ -18,8 +18,8 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Reason
 from bulletin.core.operations.people import CreateLink
 from bulletin.core.operations.spaces import CreateSpace, JoinSpace, SetRoles, SpaceChannel
-from bulletin.linearizability.board_model import BoardModel
 from tests.core.board.command_builders import Driver, login
+from tests.equipment.linearizability.board_model import BoardModel
 
 USERS = ("ana", "bia", "caio", "dora", "edu")
 

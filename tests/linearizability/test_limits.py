@@ -18,8 +18,8 @@ from bulletin.core.board.settings import ARCHIVED, CHANNEL_LIMIT, FILE_LIMIT, GR
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import CODE_BY_WIRE_NAME
 from bulletin.core.operations.basics import CreateChannel
-from bulletin.linearizability.board_model import BoardModel
 from tests.core.board.command_builders import Driver, login
+from tests.equipment.linearizability.board_model import BoardModel
 
 USERS = ("ana", "bia", "caio", "dora", "edu")
 

@@ -6,9 +6,9 @@ from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.accounts import LinkChange, NewToken
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.linearizability.board_model import BoardModel
-from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, login
+from tests.equipment.linearizability.board_model import BoardModel
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 TOKEN, LINK = "a" * 32, "b" * 32
 

@@ -31,10 +31,10 @@ from bulletin.core.operations.basics import (
 from bulletin.core.operations.replies import ChannelNames, LoggedIn, Posted, UserNames
 from bulletin.core.operations.request_codec import result_of
 from bulletin.core.operations.table import ReadLevel
-from bulletin.linearizability.board_model import BoardModel
-from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
-from bulletin.linearizability.search import is_linearizable
 from tests.core.board import command_builders
+from tests.equipment.linearizability.board_model import BoardModel
+from tests.equipment.linearizability.log_order import ReadCall, WriteCall, check_log_order
+from tests.equipment.linearizability.search import is_linearizable
 
 USERS_MAX, CHANNELS_MAX = 3, 2
 NAMES = ["ana", "bia", "caio", "davi"]

@@ -4,8 +4,8 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.linearizability.names import Listing, Observation, Registration, check_names
-from bulletin.linearizability.search import is_linearizable
+from tests.equipment.linearizability.names import Listing, Observation, Registration, check_names
+from tests.equipment.linearizability.search import is_linearizable
 
 
 class NamesTests(SynchronousTestCase):

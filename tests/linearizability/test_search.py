@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.linearizability.search import is_linearizable
+from tests.equipment.linearizability.search import is_linearizable
 
 
 class Call(NamedTuple):

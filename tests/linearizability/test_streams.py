@@ -4,8 +4,14 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.linearizability.search import is_linearizable
-from bulletin.linearizability.streams import PostCall, StoredPost, StreamRead, Subscription, check_streams
+from tests.equipment.linearizability.search import is_linearizable
+from tests.equipment.linearizability.streams import (
+    PostCall,
+    StoredPost,
+    StreamRead,
+    Subscription,
+    check_streams,
+)
 
 
 def stored(*ids, stream="c"):

@@ -17,8 +17,8 @@ from bulletin.core.operations.basics import CreateChannel, Publish
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.spaces import AddSpaceChannel, CreateSpace, SetRoles, SpaceChannel
 from bulletin.core.operations.trash import DeleteTrashed, MoveToTrash, RestoreFromTrash
-from bulletin.linearizability.board_model import BoardModel
 from tests.core.board.command_builders import Driver, login
+from tests.equipment.linearizability.board_model import BoardModel
 
 USERS = ("ana", "bia", "root")
 OPERATOR = ("", AuthMethod.ADMINISTRATOR)

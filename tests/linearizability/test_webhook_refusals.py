@@ -9,8 +9,8 @@ from bulletin.core.log.interface import position_of
 from bulletin.core.operations.basics import CreateChannel, Login
 from bulletin.core.operations.replies import WebhookCreated
 from bulletin.core.operations.webhooks import CreateWebhook, PublishByWebhook
-from bulletin.linearizability.log_order import WriteCall, check_log_order
 from tests.core.board.command_builders import create, login, publish
+from tests.equipment.linearizability.log_order import WriteCall, check_log_order
 
 KEY = "bib_" + "k" * 32
 

@@ -16,5 +16,5 @@ The other modules::
                  rolling_upgrade
     helpers      hostile_*, library_uses, mixed_versions, roles_by_hand, seaweed, terminal
 
-For randomized fault injection, see ``python -m bulletin.torture``.
+For randomized fault injection, see ``python -m tests.equipment.torture``.
 """

@@ -25,11 +25,11 @@ from random import Random
 
 import zmq
 
-from bulletin.simulation import cli_support
-from bulletin.simulation.cli_support import Parser, positive_number, run_main
-from bulletin.torture import waiting
-from bulletin.torture.cluster import STOP_TIMEOUT_SECONDS, ProcessCluster, RoleProcess, free_base_port
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.simulation import cli_support
+from tests.equipment.simulation.cli_support import Parser, positive_number, run_main
+from tests.equipment.torture import waiting
+from tests.equipment.torture.cluster import STOP_TIMEOUT_SECONDS, ProcessCluster, RoleProcess, free_base_port
+from tests.equipment.torture.raw_client import RawClient
 
 SETTLE_TIMEOUT_SECONDS = 120.0
 """How long the bots may take to finish their writes and reads once the faults have stopped."""

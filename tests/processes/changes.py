@@ -17,11 +17,11 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.simulation.cli_support import Parser, positive_number
-from bulletin.torture.cluster import ExternalLog, ProcessCluster, RoleProcess
-from bulletin.torture.forked import run
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.reader import channel_streams, read_full_history
+from tests.equipment.simulation.cli_support import Parser, positive_number
+from tests.equipment.torture.cluster import ExternalLog, ProcessCluster, RoleProcess
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.reader import channel_streams, read_full_history
 
 WRITERS = 20
 TIMEOUT_SECONDS = 60.0

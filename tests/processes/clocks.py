@@ -20,9 +20,9 @@ from typing import IO
 import attrs
 import zmq
 
-from bulletin.simulation.cli_support import Parser, positive_number, run_main
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.simulation.cli_support import Parser, positive_number, run_main
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.raw_client import RawClient
 
 CHANNEL = "tempo"
 TIMEOUT_SECONDS = 30.0

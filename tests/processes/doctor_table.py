@@ -15,10 +15,10 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.forked import run
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 from tests.support.fake_s3 import CREDENTIALS, FakeS3
 from tests.support.optional import ETCD, require
 

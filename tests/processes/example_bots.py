@@ -15,9 +15,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from bulletin.client import connect
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.waiting import until
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 POSTS_PER_FAULT = 20

@@ -19,9 +19,9 @@ import attrs
 import zmq
 
 from bulletin.core.limits import MIB
-from bulletin.simulation.cli_support import Parser, integer, new_directory, positive_number, run_main
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.monitor import check_memory_limits
+from tests.equipment.simulation.cli_support import Parser, integer, new_directory, positive_number, run_main
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.monitor import check_memory_limits
 from tests.processes.hostile_attacks import ATTACKS, Arena, Attack
 from tests.processes.hostile_barrage import (
     Barrage,

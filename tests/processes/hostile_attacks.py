@@ -16,7 +16,7 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
 from tests.processes import hostile_payloads as junk
 from tests.processes.hostile_payloads import KIB, MIB
 from tests.processes.hostile_zmtp import GREETING, MORE, RawPeer, frame, greetings, invalid_frames, ready

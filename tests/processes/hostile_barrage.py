@@ -19,9 +19,9 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.monitor import memory_bytes
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.torture.cluster import RoleProcess
+from tests.equipment.torture.monitor import memory_bytes
+from tests.equipment.torture.raw_client import RawClient
 from tests.fuzzing.seeds import corpus
 from tests.processes import hostile_payloads as junk
 from tests.processes.hostile_attacks import Arena, Port

@@ -8,10 +8,10 @@ import attrs
 import zmq
 
 from bulletin.core.limits import MIB
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
-from bulletin.torture.monitor import ALARMING_LOG_PATTERN, memory_bytes
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.reader import channel_streams, read_full_history
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.monitor import ALARMING_LOG_PATTERN, memory_bytes
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.reader import channel_streams, read_full_history
 
 MAX_RETAINED_BYTES = 160 * MIB
 """The resident memory that a role may retain after an attack.

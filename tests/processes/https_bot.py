@@ -17,9 +17,9 @@ from itertools import cycle
 from pathlib import Path
 
 from bulletin.client import NoAnswer, connect
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.waiting import until
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 
 README = Path(__file__).parents[2] / "README.md"
 COMMANDS_PER_FAULT = 25

@@ -6,7 +6,7 @@
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.network import ip
+from tests.equipment.torture.network import ip
 from tests.processes.machines import TOLERANT, Site, isolate_clients, votes_of, wait_for
 
 TWO_VOTERS = "two voters"

@@ -27,7 +27,7 @@ from threading import Event, Thread
 from urllib.request import ProxyHandler, Request, build_opener
 
 from bulletin.client import run
-from bulletin.torture.network import NamespaceNetwork, ip
+from tests.equipment.torture.network import NamespaceNetwork, ip
 from tests.transport.namespaces import UNSHARE
 
 BULLETIN = str(Path(sys.executable).with_name("bulletin"))

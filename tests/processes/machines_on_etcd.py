@@ -11,7 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.etcd import EtcdCluster
+from tests.equipment.torture.etcd import EtcdCluster
 from tests.processes.machines import TIMEOUT_SECONDS, Site, in_own_namespaces, isolate_clients, wait_for
 
 

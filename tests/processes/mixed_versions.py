@@ -11,7 +11,7 @@ import apsw
 from bulletin.core.board.commands import token_id
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.operations.replies import TOKEN_PREFIX
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
 from tests.support.optional import commit, require
 

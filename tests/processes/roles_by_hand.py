@@ -7,7 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 
 README = Path(__file__).parents[2] / "README.md"
 BLOCKS = re.findall(r"^```sh\n(.*?)^```", README.read_text(), re.MULTILINE | re.DOTALL)

@@ -27,8 +27,8 @@ from selenium.webdriver.support.select import Select
 import bulletin
 from bulletin.client import run
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.torture.cluster import parse_metrics
 from tests.browser.driver import Person
+from tests.equipment.torture.cluster import parse_metrics
 from tests.processes.machines import (
     BULLETIN,
     TIMEOUT_SECONDS,

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.blobs.s3_bucket import Bucket
-from bulletin.torture.cluster import free_base_port
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.waiting import until
 from tests.support.fake_s3 import BUCKET, CREDENTIALS
 from tests.support.optional import SEAWEEDFS
 

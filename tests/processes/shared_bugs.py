@@ -23,7 +23,7 @@ from bulletin.cli.main import main
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.replica import Replica
-from bulletin.simulation.mutants import Bug
+from tests.equipment.simulation.mutants import Bug
 
 SECONDS_UNTIL_KILL = 15
 

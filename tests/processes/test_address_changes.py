@@ -7,11 +7,11 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.forked import run
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.reader import channel_streams, read_full_history
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.reader import channel_streams, read_full_history
+from tests.equipment.torture.waiting import until
 
 TIMEOUT_SECONDS = 60.0
 

@@ -11,9 +11,9 @@ from unittest.mock import patch
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
-from bulletin.torture.forked import run
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 
 TIMEOUT_SECONDS = 60.0
 OPERATING_DOCS = Path(__file__).parents[2] / "docs/operating"

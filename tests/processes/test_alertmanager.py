@@ -10,10 +10,10 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.forked import run
-from bulletin.torture.waiting import until
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 from tests.support.optional import ALERTMANAGER, skip_reason
 
 TIMEOUT_SECONDS = 60.0

@@ -8,11 +8,11 @@ from threading import Event, Thread
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster, parse_metrics
-from bulletin.torture.forked import run
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.reader import channel_streams, read_all_posts
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster, parse_metrics
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.reader import channel_streams, read_all_posts
+from tests.equipment.torture.waiting import until
 
 TIMEOUT_SECONDS = 120.0
 (GERAL,) = channel_streams("geral")

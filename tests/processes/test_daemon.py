@@ -17,9 +17,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, WEB_PORT_OFFSET
 from bulletin.runtime.daemon import is_running
 from bulletin.storage.disk.directory_lock import lock_file
-from bulletin.torture.cluster import free_base_port
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 from tests.support.optional import OTHER_USER, require
 
 TWISTD = [sys.executable, "-c", "from twisted.scripts.twistd import run; run()"]

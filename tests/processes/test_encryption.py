@@ -9,10 +9,10 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 from zmq.utils.monitor import recv_monitor_message
 
-from bulletin.torture.cluster import LOOPBACK, PORTS_PER_CLUSTER, ProcessCluster
-from bulletin.torture.forked import run
-from bulletin.torture.waiting import until
 from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET
+from tests.equipment.torture.cluster import LOOPBACK, PORTS_PER_CLUSTER, ProcessCluster
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 
 HANDSHAKE_FAILED = (
     zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL

@@ -7,9 +7,9 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.storage.prefixes import recorded_etcd_prefix
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.forked import run
-from bulletin.torture.waiting import until
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 from tests.processes.changes import Operator, Writers
 from tests.support.optional import ETCD, skip_reason
 

@@ -5,9 +5,9 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 
 
 class FailoverTests(SynchronousTestCase):

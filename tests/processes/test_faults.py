@@ -9,13 +9,13 @@ import msgpack
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.linearizability.streams import check_streams
-from bulletin.torture.capabilities import compile_library
-from bulletin.torture.cluster import ProcessCluster, RoleProcess
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.reader import channel_streams, read_full_history
-from bulletin.torture.waiting import until
-from bulletin.torture.workload import Workload
+from tests.equipment.linearizability.streams import check_streams
+from tests.equipment.torture.capabilities import compile_library
+from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.reader import channel_streams, read_full_history
+from tests.equipment.torture.waiting import until
+from tests.equipment.torture.workload import Workload
 from tests.support.optional import C_COMPILER, require
 
 TIMEOUT_SECONDS = 60.0

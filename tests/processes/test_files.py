@@ -10,8 +10,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.torture.forked import run
-from bulletin.torture.raw_client import RawClient
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.raw_client import RawClient
 from tests.processes.changes import TIMEOUT_SECONDS, Operator
 
 PIECES = 24

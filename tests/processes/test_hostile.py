@@ -6,7 +6,7 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.processes import hostile_attacks as attacks
 from tests.processes.hostile import barrage, run_each_once
 

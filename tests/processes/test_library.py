@@ -8,7 +8,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 
 BOT = """
 import sys

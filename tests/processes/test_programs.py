@@ -11,9 +11,9 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster, free_base_port
-from bulletin.torture.waiting import until
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster, free_base_port
+from tests.equipment.torture.waiting import until
 from tests.support.optional import CADDY, require
 
 BULLETIN = ("-c", "from bulletin.cli.main import main; main()")

@@ -12,8 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.client import Code, NoAnswer, Refused, connect
 from bulletin.client.web.session import CONNECTIONS_MAX
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import WebRole
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.support.proxies import (
     CASES,
     SUSPECT,

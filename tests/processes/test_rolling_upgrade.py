@@ -9,9 +9,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.settings import RULES
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.waiting import until
 from tests.processes.mixed_versions import Workload, install_previous_release, read_tables
 from tests.recorded.handover_data import add_subscriber
 from tests.recorded.sample_data import (

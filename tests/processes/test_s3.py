@@ -13,11 +13,11 @@ from unittest import mock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.forked import run
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 from tests.processes.changes import TIMEOUT_SECONDS, Operator
 from tests.processes.seaweed import Seaweed
 from tests.support.fake_s3 import CREDENTIALS, use_test_credentials

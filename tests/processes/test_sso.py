@@ -10,10 +10,10 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.supervisor.layout import WEB_PORT_OFFSET
-from bulletin.torture.cluster import free_base_port
-from bulletin.torture.forked import run
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.forked import run
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 from tests.support.http_provider import HttpProvider
 from tests.support.id_tokens import CLIENT, TokenIssuer
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 from tests.interop.plain_client import NATIVE, SERVICE, WIRE_FORMATS, PlainClient, Subscriber
 from tests.processes.first_release import RELEASED, check_out
 

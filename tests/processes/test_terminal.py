@@ -8,8 +8,8 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.torture.cluster import TWISTD, ProcessCluster
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import TWISTD, ProcessCluster
+from tests.equipment.torture.waiting import until
 from tests.processes.terminal import HEIGHT, PROMPT, WIDTH, Terminals
 from tests.support.optional import TMUX, require
 

@@ -6,10 +6,10 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.reader import channel_streams, read_full_history
-from bulletin.torture.writer import text_digest
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.reader import channel_streams, read_full_history
+from tests.equipment.torture.writer import text_digest
 from tests.processes.first_release import RELEASED, check_out
 
 TIMEOUT_SECONDS = 60.0

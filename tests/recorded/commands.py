@@ -18,7 +18,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.cluster import PORTS_PER_CLUSTER, ProcessCluster
+from tests.equipment.torture.cluster import PORTS_PER_CLUSTER, ProcessCluster
 from tests.recorded.sample_data import checkout_environment
 
 RECORDING = Path(__file__).with_name("commands.txt")

@@ -2,7 +2,7 @@
 
 import re
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 
 HERE = {"channel": "monitoria"}
 

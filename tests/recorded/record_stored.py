@@ -23,9 +23,9 @@ from argparse import ArgumentParser
 from contextlib import nullcontext
 from pathlib import Path
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
 from tests.recorded.handover_data import add_handover_data, add_subscriber
 from tests.recorded.question_data import add_question_data

@@ -5,10 +5,10 @@ import json
 import time
 
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
-from bulletin.torture import forked
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.etcd import EtcdCluster
-from bulletin.torture.waiting import until
+from tests.equipment.torture import forked
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.etcd import EtcdCluster
+from tests.equipment.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
 from tests.recorded.archives import unpack
 from tests.recorded.sample_data import (

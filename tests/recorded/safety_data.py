@@ -4,7 +4,7 @@ import re
 import time
 from contextlib import contextmanager
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.recorded.school_data import SPACE
 
 TRASHED_SPACE, LONE_CHANNEL, QUESTIONS = "quimica", "jogado", "plantao"

@@ -13,9 +13,9 @@ import sys
 import msgpack
 import zmq
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.raw_client import RawClient
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 from tests.recorded.handover_data import observe_handover_data
 from tests.recorded.question_data import observe_question_data
 from tests.recorded.safety_data import observe_safety_data

@@ -6,7 +6,7 @@ import time
 from contextlib import ExitStack
 from types import SimpleNamespace
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.support.http_provider import HttpProvider
 from tests.support.id_tokens import PROVIDER, TokenIssuer
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import TWISTD
+from tests.equipment.torture.cluster import TWISTD
 from tests.support.optional import MEMORY_DENY_WRITE_EXECUTE, OPENSSL, TLS, skip_reason
 
 skip = skip_reason(TLS, OPENSSL, MEMORY_DENY_WRITE_EXECUTE)

@@ -1,10 +1,10 @@
-"""Runs a few seeds of the board tier. :mod:`bulletin.simulation.mutants` shows that its checks find bugs."""
+"""Runs a few seeds of the board tier. :mod:`tests.equipment.simulation.mutants` shows that its checks find bugs."""
 
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.board_tier.options import BoardOptions
-from bulletin.simulation.board_tier.run import BoardRun
+from tests.equipment.simulation.board_tier.options import BoardOptions
+from tests.equipment.simulation.board_tier.run import BoardRun
 from tests.simulation.seed_tests import make_seed_test, regressions
 
 SEEDS = (*range(4), 5, 47, 992625462939)

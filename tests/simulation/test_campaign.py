@@ -10,10 +10,10 @@ from pathlib import Path
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation import command
-from bulletin.simulation.cli_support import INTERRUPTED
-from bulletin.simulation.mutants import BUGS
-from bulletin.simulation.tiers import TIERS
+from tests.equipment.simulation import command
+from tests.equipment.simulation.cli_support import INTERRUPTED
+from tests.equipment.simulation.mutants import BUGS
+from tests.equipment.simulation.tiers import TIERS
 from tests.simulation.capture import capture_main
 
 ROOT = Path(__file__).parents[2]
@@ -52,7 +52,7 @@ class CampaignTests(SynchronousTestCase):
             violation = re.search(r"seed \d+ of tier log violates (S\d+): ", output)
             self.assertRegex(output, r"smallest failing run of \d+ tried: ")
             self.assertRegex(output, r"\d+\.\d{4} s  \d -> \d: AppendEntries\(term \d")
-            found = re.search(r"to reproduce: python -m bulletin.simulation (.*)", output)
+            found = re.search(r"to reproduce: python -m tests.equipment.simulation (.*)", output)
             status, again, _errors = run(*found[1].split(), "--no-shrinking")
             self.assertEqual(status, 1, again)
             self.assertIn(f"violates {violation[1]}: ", again)
@@ -87,7 +87,9 @@ class CampaignTests(SynchronousTestCase):
 
     def test_seed_gives_the_same_trace_in_every_process(self):
         """The trace depends neither on string hashing nor on earlier runs in the same process."""
-        command = "-m bulletin.simulation --seed 12 --seeds 2 --seconds 0.5 --trace --no-shrinking --jobs"
+        command = (
+            "-m tests.equipment.simulation --seed 12 --seeds 2 --seconds 0.5 --trace --no-shrinking --jobs"
+        )
         traces = []
         for jobs in ("1", "2"):
             result = subprocess.run(
@@ -119,4 +121,4 @@ class UsageErrorTests(SynchronousTestCase):
         ):
             status, output, errors = run(*arguments)
             self.assertEqual((status, output), (2, ""), arguments)
-            self.assertRegex(errors, r"^python -m bulletin.simulation: [^\n]+\n$")
+            self.assertRegex(errors, r"^python -m tests.equipment.simulation: [^\n]+\n$")

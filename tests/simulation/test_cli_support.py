@@ -11,8 +11,8 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation import clocks
-from bulletin.simulation.cli_support import (
+from tests.equipment.simulation import clocks
+from tests.equipment.simulation.cli_support import (
     INTERRUPTED,
     Parser,
     integer,
@@ -72,7 +72,16 @@ class InterruptTests(SynchronousTestCase):
 
     def test_closed_stdout_ends_the_command_silently(self):
         """With ``| head -1``, only the exit status shows that the command did not finish."""
-        command = ("-m", "bulletin.simulation", "--tier", "log", "--seed", "1", "--trace", "--no-shrinking")
+        command = (
+            "-m",
+            "tests.equipment.simulation",
+            "--tier",
+            "log",
+            "--seed",
+            "1",
+            "--trace",
+            "--no-shrinking",
+        )
         with subprocess.Popen(
             (sys.executable, "-u", *command, "--seeds", "100"),
             cwd=ROOT,
@@ -87,8 +96,8 @@ class InterruptTests(SynchronousTestCase):
     def test_ctrl_c_ends_a_parallel_campaign_and_removes_its_temporary_files(self):
         """The signal goes to the whole process group, as it does from a terminal."""
         for command in (
-            ["bulletin.simulation.mutants", "--jobs", "2"],
-            ["bulletin.simulation", "--minutes", "5", "--jobs", "2", "--tier", "log"],
+            ["tests.equipment.simulation.mutants", "--jobs", "2"],
+            ["tests.equipment.simulation", "--minutes", "5", "--jobs", "2", "--tier", "log"],
         ):
             folder = Path(self.mktemp()).absolute()
             folder.mkdir()

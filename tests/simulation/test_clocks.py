@@ -6,14 +6,14 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import clocks
 from bulletin.core.reference import clock_sync
-from bulletin.simulation.clocks import ClockCluster, campaign
+from tests.equipment.simulation.clocks import ClockCluster, campaign
 
 SECONDS = 60.0
 
 
 class ClockTests(SynchronousTestCase):
     def test_simulated_clocks_agree_and_timestamps_stay_within_their_error_bounds(self):
-        """Reproduce a failing seed with ``python -m bulletin.simulation.clocks --seeds N:N+1``."""
+        """Reproduce a failing seed with ``python -m tests.equipment.simulation.clocks --seeds N:N+1``."""
         clusters = list(campaign(range(4), 2 * SECONDS))
         self.assertTrue(any(cluster.options.lies for cluster in clusters))
         self.assertTrue(any(cluster.counts["outages"] for cluster in clusters))

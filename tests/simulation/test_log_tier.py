@@ -2,10 +2,10 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.log_tier.liveness import check_recovery
-from bulletin.simulation.log_tier.options import LogOptions
-from bulletin.simulation.log_tier.run import LogRun
-from bulletin.simulation.log_tier.server import RaftServer
+from tests.equipment.simulation.log_tier.liveness import check_recovery
+from tests.equipment.simulation.log_tier.options import LogOptions
+from tests.equipment.simulation.log_tier.run import LogRun
+from tests.equipment.simulation.log_tier.server import RaftServer
 from tests.simulation.seed_tests import make_seed_test, regressions
 
 SEEDS = range(16)

@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation import mutants
+from tests.equipment.simulation import mutants
 from tests.simulation.capture import capture_main
 
 

@@ -4,8 +4,8 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.network import Network, NetworkQuality, Packet
-from bulletin.simulation.time import SimulatedTime
+from tests.equipment.simulation.network import Network, NetworkQuality, Packet
+from tests.equipment.simulation.time import SimulatedTime
 
 
 class NetworkTests(SynchronousTestCase):

@@ -6,9 +6,9 @@ from random import Random
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.network import Network, NetworkQuality
-from bulletin.simulation.network_faults import NetworkFaults, both_ways
-from bulletin.simulation.time import SimulatedTime
+from tests.equipment.simulation.network import Network, NetworkQuality
+from tests.equipment.simulation.network_faults import NetworkFaults, both_ways
+from tests.equipment.simulation.time import SimulatedTime
 
 
 @attrs.frozen

@@ -13,10 +13,10 @@ from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.storage.disk.environment import StoreEnvironment
 from bulletin.storage.recovery.restore import restore
 from bulletin.storage.store import SqliteStore, StoreTuning
+from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.storage.harness import SqliteHarness, ignore_progress
 from tests.support.unsynced_files import UnsyncedFiles
 

@@ -9,12 +9,12 @@ from random import Random
 import attrs
 
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from bulletin.storage.disk.environment import StoreEnvironment
 from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.sql.database import open_reader
 from bulletin.storage.sql.tables import read_applied_state, read_board, read_bootstrap_document
 from bulletin.storage.store import SqliteStore, StoreTuning
+from tests.equipment.simulation.store import SimulatedDisk, SimulatedStore
 from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 from tests.support.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk
 from tests.support.simulated_disk.host import Host

@@ -14,7 +14,7 @@ A board stamps posts with its own clock, so all of them have today's date.
 from random import Random
 from typing import Any, Final, NamedTuple
 
-from bulletin.torture.forked import run
+from tests.equipment.torture.forked import run
 
 READER: Final = "ana"
 ADMINISTRATOR: Final = "bia"

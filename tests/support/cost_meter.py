@@ -7,8 +7,8 @@ from contextlib import contextmanager
 from functools import partial
 
 from bulletin.core.server.reading import reads
-from bulletin.simulation import store
 from bulletin.storage.sql import tables
+from tests.equipment.simulation import store
 
 _TRACED = (
     "bulletin.core.board.",

@@ -14,7 +14,7 @@ from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.write_ahead_log import pack_record
 from bulletin.core.store.interface import OpenedStore
-from bulletin.linearizability.command_kinds import CommandKind
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 CLUSTER = b"cluster-16-bytes"
 

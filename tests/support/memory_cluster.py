@@ -25,7 +25,7 @@ from bulletin.core.server.replica import Replica
 from bulletin.core.server.server import ServerCore as Core
 from bulletin.core.store.errors import StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
-from bulletin.simulation.store import SimulatedDisk, SimulatedStore
+from tests.equipment.simulation.store import SimulatedDisk, SimulatedStore
 
 TICK = 0.05
 """The interval between ticks of the broker and the reference, in seconds."""

@@ -23,7 +23,7 @@ from pathlib import Path
 import attrs
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.torture.etcd import is_etcd_installed
+from tests.equipment.torture.etcd import is_etcd_installed
 
 ROOT = Path(__file__).parents[2]
 MAY_LACK_VARIABLE = "TESTS_MAY_LACK"

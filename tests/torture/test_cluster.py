@@ -18,7 +18,7 @@ EXIT_TIMEOUT_SECONDS = 30.0
 HOLDER = """
 import sys
 from pathlib import Path
-from bulletin.torture.cluster import ProcessCluster
+from tests.equipment.torture.cluster import ProcessCluster
 board = ProcessCluster(Path(sys.argv[1]))
 board.proxy.start()
 board.proxy.wait_ready()

@@ -11,8 +11,8 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.cli_support import INTERRUPTED
-from bulletin.torture.command import SECONDS, main, parser
+from tests.equipment.simulation.cli_support import INTERRUPTED
+from tests.equipment.torture.command import SECONDS, main, parser
 from tests.support.optional import ETCD, require
 
 ROOT = Path(__file__).parent.parent.parent
@@ -21,7 +21,7 @@ CAMPAIGN_TIMEOUT_SECONDS = 240.0
 
 def torture(*arguments, **environment):
     return subprocess.run(
-        [sys.executable, "-m", "bulletin.torture", *arguments],
+        [sys.executable, "-m", "tests.equipment.torture", *arguments],
         capture_output=True,
         text=True,
         cwd=ROOT,
@@ -92,7 +92,7 @@ class CampaignTests(SynchronousTestCase):
     def test_sigterm_ends_the_campaign_and_removes_its_files(self):
         with tempfile.TemporaryDirectory(prefix="bulletin-torture-") as folder:
             process = subprocess.Popen(
-                [sys.executable, "-m", "bulletin.torture", "--seed", "7"],
+                [sys.executable, "-m", "tests.equipment.torture", "--seed", "7"],
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 text=True,

@@ -14,10 +14,10 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.log.interface import encode_batch, index_of
 from bulletin.core.store.records import encode_setting, setting_key
-from bulletin.torture.disk_check import differences, read_disk
-from bulletin.torture.final_checks import DiskReport, check_disks
-from bulletin.torture.recording import Change, Receipt
 from tests.core.board.command_builders import create, publish
+from tests.equipment.torture.disk_check import differences, read_disk
+from tests.equipment.torture.final_checks import DiskReport, check_disks
+from tests.equipment.torture.recording import Change, Receipt
 from tests.storage.harness import SqliteHarness
 
 

@@ -5,13 +5,13 @@ from math import inf
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
-from bulletin.linearizability.anomaly import Kind
-from bulletin.linearizability.names import Listing, Observation, Registration
-from bulletin.linearizability.streams import PostCall, StoredPost
-from bulletin.torture import final_checks
-from bulletin.torture.final_checks import Spans, check_listings, unexcused_delays, unexcused_errors
-from bulletin.torture.flood import USER
-from bulletin.torture.recording import UNANSWERED, Failure, LateCall, Recording
+from tests.equipment.linearizability.anomaly import Kind
+from tests.equipment.linearizability.names import Listing, Observation, Registration
+from tests.equipment.linearizability.streams import PostCall, StoredPost
+from tests.equipment.torture import final_checks
+from tests.equipment.torture.final_checks import Spans, check_listings, unexcused_delays, unexcused_errors
+from tests.equipment.torture.flood import USER
+from tests.equipment.torture.recording import UNANSWERED, Failure, LateCall, Recording
 
 
 def failure(code, invoked=10.0, returned=12.0):

@@ -6,8 +6,8 @@ from random import Random
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.flood import message, targets
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.flood import message, targets
 
 
 class FloodTests(SynchronousTestCase):

@@ -5,7 +5,7 @@ from pathlib import Path
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.machine_lag import AFTERMATH_SECONDS, BEAT_SECONDS, StallDetector
+from tests.equipment.torture.machine_lag import AFTERMATH_SECONDS, BEAT_SECONDS, StallDetector
 
 
 class StallDetectorTests(SynchronousTestCase):

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import MIB
-from bulletin.torture.monitor import Monitor, memory_bytes
+from tests.equipment.torture.monitor import Monitor, memory_bytes
 
 
 def page(*, index=7, digest="ab", term=3, leads=False, written=None, commit=None):

@@ -7,8 +7,8 @@ from types import SimpleNamespace
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.faults.base import Fault
-from bulletin.torture.nemesis import RECOVERY_TIMEOUT_SECONDS, Nemesis
+from tests.equipment.torture.faults.base import Fault
+from tests.equipment.torture.nemesis import RECOVERY_TIMEOUT_SECONDS, Nemesis
 from tests.torture.fake_role import FakeRole
 
 

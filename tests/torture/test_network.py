@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.network import CutCounts
+from tests.equipment.torture.network import CutCounts
 
 AB, BA, AC = ("a", "b"), ("b", "a"), ("a", "c")
 

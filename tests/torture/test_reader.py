@@ -6,8 +6,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
-from bulletin.torture import reader
-from bulletin.torture.reader import (
+from tests.equipment.torture import reader
+from tests.equipment.torture.reader import (
     HistoryReader,
     UnreadableError,
     channel_streams,
@@ -15,9 +15,9 @@ from bulletin.torture.reader import (
     read_full_history,
     read_full_listing,
 )
-from bulletin.torture.recording import Change, Recording
-from bulletin.torture.registrar import USERS
-from bulletin.torture.writer import text_digest, text_of
+from tests.equipment.torture.recording import Change, Recording
+from tests.equipment.torture.registrar import USERS
+from tests.equipment.torture.writer import text_digest, text_of
 from tests.torture.fake_caller import FakeCaller
 
 NEWEST_DRAW = reader.OLDER_SHARE

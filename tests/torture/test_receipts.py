@@ -7,9 +7,9 @@ from bulletin.core.board.commands import IdScope
 from bulletin.core.board.dedup import DedupWindow, operation_key, operation_record
 from bulletin.core.board.outcome import Answer
 from bulletin.core.log.interface import position_of
-from bulletin.torture.disk_check import DiskContents, DiskPost
-from bulletin.torture.receipts import check_term_order, mismatched_receipts
-from bulletin.torture.recording import Receipt
+from tests.equipment.torture.disk_check import DiskContents, DiskPost
+from tests.equipment.torture.receipts import check_term_order, mismatched_receipts
+from tests.equipment.torture.recording import Receipt
 
 
 def receipt(seq, index, term):

@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.recording import CONTENT_VIOLATIONS_MAX, Recording
+from tests.equipment.torture.recording import CONTENT_VIOLATIONS_MAX, Recording
 
 
 class RecordTests(SynchronousTestCase):

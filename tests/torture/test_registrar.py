@@ -3,9 +3,9 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
-from bulletin.linearizability.names import Listing
-from bulletin.torture.recording import Recording
-from bulletin.torture.registrar import CHANNELS, NAMES_MAX, USERS, Registrar
+from tests.equipment.linearizability.names import Listing
+from tests.equipment.torture.recording import Recording
+from tests.equipment.torture.registrar import CHANNELS, NAMES_MAX, USERS, Registrar
 from tests.torture.fake_caller import FakeCaller, refused
 
 

@@ -13,7 +13,7 @@ EXIT_TIMEOUT_SECONDS = 120.0
 
 CAMPAIGN = """
 import os, signal, sys, time
-from bulletin.torture import signal_forwarding
+from tests.equipment.torture import signal_forwarding
 try:
     signal_forwarding.watch_parent()
     print("up", flush=True)
@@ -27,7 +27,7 @@ except KeyboardInterrupt:
 
 COMMAND = f"""
 import os, sys
-from bulletin.torture import signal_forwarding
+from tests.equipment.torture import signal_forwarding
 sys.exit(signal_forwarding.run([sys.executable, "-c", {CAMPAIGN!r}], os.environ))
 """
 

@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.slow_link import QUEUE_PACKETS_MAX, DelayQueue, Quality
+from tests.equipment.torture.slow_link import QUEUE_PACKETS_MAX, DelayQueue, Quality
 
 
 def quality(**fields):

@@ -6,11 +6,11 @@ import msgpack
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture import subscriber as subscriber_module
-from bulletin.torture.reader import channel_streams
-from bulletin.torture.recording import Recording
-from bulletin.torture.subscriber import Subscriber
-from bulletin.torture.waiting import until
+from tests.equipment.torture import subscriber as subscriber_module
+from tests.equipment.torture.reader import channel_streams
+from tests.equipment.torture.recording import Recording
+from tests.equipment.torture.subscriber import Subscriber
+from tests.equipment.torture.waiting import until
 
 BROKER, PROXY = "inproc://broker", "inproc://proxy"
 

@@ -5,9 +5,9 @@ from unittest import mock
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture import workload_client
-from bulletin.torture.recording import UNANSWERED, LateCall, Recording
-from bulletin.torture.workload_client import WorkloadClient
+from tests.equipment.torture import workload_client
+from tests.equipment.torture.recording import UNANSWERED, LateCall, Recording
+from tests.equipment.torture.workload_client import WorkloadClient
 
 
 class SlowCaller:

@@ -5,8 +5,8 @@ from unittest import mock
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.recording import Receipt, Recording
-from bulletin.torture.writer import FILE_EVERY, Writer, text_digest, text_of
+from tests.equipment.torture.recording import Receipt, Recording
+from tests.equipment.torture.writer import FILE_EVERY, Writer, text_digest, text_of
 from tests.torture.fake_caller import FakeCaller, refused
 
 RECEIPT = {"indice": 9, "termo": 2, "hash": "ab" * 32}

@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.cluster import TWISTD, ProcessCluster
+from tests.equipment.torture.cluster import TWISTD, ProcessCluster
 
 
 class SameHost:

@@ -12,9 +12,9 @@ import zmq
 from twisted.internet import reactor
 from twisted.internet.task import LoopingCall
 
-from bulletin.torture.network import NamespaceNetwork
 from bulletin.transport.bounds import SUBSCRIBER_PORT_BOUNDS
 from bulletin.transport.sockets import ZEROMQ
+from tests.equipment.torture.network import NamespaceNetwork
 from tests.interop.program import RunningProgram
 
 PORT = 5558

@@ -13,9 +13,9 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import ProcessCluster
-from bulletin.torture.waiting import until
 from tests.client.documented_bot import BOT
+from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 from tests.processes.https_bot import Site, bot_program
 from tests.processes.terminal import Terminals
 from tests.support.optional import CADDY, ROOT, TMUX, WINE, require

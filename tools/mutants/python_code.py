@@ -16,15 +16,13 @@ from tools.branch_coverage import ROOT, TIMES
 from tools.mutants import TRIAL, Mutant
 from tools.translations import KEYWORDS
 
-TEST_EQUIPMENT = ("linearizability", "simulation", "torture")
-
 CATALOGUE_TESTS = "tests.test_translations.CatalogueTests"
 """They notice a changed message, which loses its translation, by reading the code instead of running it."""
 
 
 def files() -> list[str]:
     paths = (path.relative_to(ROOT) for path in (ROOT / "bulletin").rglob("*.py"))
-    return sorted(str(path) for path in paths if path.parts[1] not in TEST_EQUIPMENT)
+    return sorted(map(str, paths))
 
 
 @cache

@@ -8,5 +8,5 @@
     records      the encoding of table rows, with a checksum over table, key and body
     snapshots    the chunks in which a snapshot is sent to a peer
 
-:mod:`bulletin.storage` implements the store on disk, and :mod:`bulletin.simulation.store` in memory.
+:mod:`bulletin.storage` implements the store on disk, and :mod:`tests.equipment.simulation.store` in memory.
 """

@@ -15,7 +15,7 @@ from bulletin.core.board.dedup import (
 from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.rows import OperationRow, PostRow, SessionsRow, SettingRow, StoredState, StreamRow
 from bulletin.core.log.interface import position_of
-from bulletin.linearizability.command_kinds import CommandKind
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 SALT = bytes(range(16))
 

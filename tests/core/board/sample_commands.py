@@ -8,8 +8,8 @@ from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
-from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import login, publish
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 POST = publish("1a:5", "ana", "geral", "olá")
 LOGIN = login("p", "ana")

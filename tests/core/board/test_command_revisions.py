@@ -11,8 +11,8 @@ from bulletin.core.board.commands import AuthMethod, Findings
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, create, login, publish
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 HEART, RED_HEART = "\u2764", "\u2764\ufe0f"
 

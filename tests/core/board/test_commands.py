@@ -12,9 +12,9 @@ from bulletin.core.board.gates import REVISION
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.state_machine import COMMAND_RULES
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import create, drawn_commands, send
 from tests.core.board.sample_commands import LOGIN, PAYLOADS, POST
+from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.support.properties import given, settings
 
 

@@ -17,8 +17,8 @@ from bulletin.core.board.handlers.posts import PostEdit
 from bulletin.core.board.setting_rules import Key, Scope, Writer
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, MemoryTables, create, login, publish
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 USERS = ("ana", "bia", "caio")
 CHANNELS = ("geral", "rust")

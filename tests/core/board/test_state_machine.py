@@ -27,7 +27,6 @@ from bulletin.core.errors import Code
 from bulletin.core.limits import CLOCK_MAX, DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import position_of
 from bulletin.core.store.records import applied_state_values
-from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import (
     KINDS,
     NAMES,
@@ -41,6 +40,7 @@ from tests.core.board.command_builders import (
     publish,
     send,
 )
+from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.support.properties import given, settings
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX

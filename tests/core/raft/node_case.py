@@ -10,7 +10,7 @@ from bulletin.core.log.membership import Member, Membership
 from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
-from bulletin.simulation.disk import SimulatedFiles
+from tests.equipment.simulation.disk import SimulatedFiles
 
 ANA, BIA, CAIO, *MORE = (bytes([number]) * 16 for number in range(1, 8))
 

@@ -5,7 +5,7 @@ from random import Random
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.raft.write_ahead_log import LogDamaged, WriteAheadLog, pack_record
-from bulletin.simulation.disk import SimulatedFiles
+from tests.equipment.simulation.disk import SimulatedFiles
 
 SECTOR = 512
 

@@ -11,7 +11,7 @@ from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.core.raft.write_ahead_log import WriteAheadLog, pack_record
-from bulletin.simulation.disk import SimulatedFiles
+from tests.equipment.simulation.disk import SimulatedFiles
 
 TIMEOUT_SECONDS = 2.5
 

@@ -7,8 +7,8 @@ from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.messages import AppendEntries, LogTrimmed, ReadIndexRequest, VoteGranted
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.write_ahead_log import WriteAheadLog, pack_record
-from bulletin.simulation.disk import SimulatedFiles
 from tests.core.raft.node_case import ANA, BIA, CAIO, MORE, NodeTestCase
+from tests.equipment.simulation.disk import SimulatedFiles
 
 
 class NodeTests(NodeTestCase):

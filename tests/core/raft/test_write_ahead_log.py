@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.raft.write_ahead_log import LogDamaged, WriteAheadLog, pack_record
-from bulletin.simulation.disk import SimulatedFiles
+from tests.equipment.simulation.disk import SimulatedFiles
 from tests.support.properties import given
 
 START_INDEX = 7

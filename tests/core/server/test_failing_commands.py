@@ -7,7 +7,7 @@ from bulletin.core.board.failures import format_position
 from bulletin.core.errors import Reason
 from bulletin.core.log.interface import index_of
 from bulletin.core.repairs.command_names import kind_names
-from bulletin.simulation.store import SimulatedStore
+from tests.equipment.simulation.store import SimulatedStore
 from tests.processes.shared_bugs import FAILING_COMMAND
 from tests.support.memory_cluster import MemoryCluster, MemoryServer
 from tests.support.memory_etcd_cluster import EtcdCluster

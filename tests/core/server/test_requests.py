@@ -24,8 +24,8 @@ from bulletin.core.server.requests import (
     Requests,
 )
 from bulletin.core.wire import broker
-from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import Driver, create, login
+from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.support.properties import given, settings
 
 NOW = Instant(50.0, 1_700_000_000.0)

@@ -15,7 +15,7 @@ from bulletin.core.cluster_fence import ClusterFence
 from bulletin.core.server.cluster.brokers import Brokers
 from bulletin.roles.machine.topology import Topology
 from bulletin.roles.supervisor import identity
-from bulletin.simulation.mutants import Bug
+from tests.equipment.simulation.mutants import Bug
 
 
 def _keep_machines(original, topology, board, cluster):

@@ -1,6 +1,6 @@
 """Checks what ``doctor`` says against what the campaign knows."""
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.processes.machines import TIMEOUT_SECONDS
 from tests.processes.operator.faults import make_unreachable
 from tests.processes.operator.host import records

@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from http.client import HTTPException
 from pathlib import Path
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.processes.machines import TIMEOUT_SECONDS, Machine, wait_for
 from tests.processes.operator.ledger import require
 from tests.processes.operator.writers import CHANNEL

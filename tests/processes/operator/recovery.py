@@ -2,7 +2,7 @@
 
 import time
 
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.processes.machines import TIMEOUT_SECONDS, TOLERANT, wait_for
 from tests.processes.operator.diagnosis import ALL_IS_WELL, findings_of
 from tests.processes.operator.faults import bring_back

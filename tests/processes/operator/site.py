@@ -7,8 +7,8 @@ from itertools import count
 
 import attrs
 
-from bulletin.torture.network import NamespaceNetwork
-from bulletin.torture.waiting import until
+from tests.equipment.torture.network import NamespaceNetwork
+from tests.equipment.torture.waiting import until
 from tests.processes.machines import TIMEOUT_SECONDS
 from tests.processes.operator.host import Host
 from tests.processes.operator.ledger import Ledger, Violation

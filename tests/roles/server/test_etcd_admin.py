@@ -18,7 +18,7 @@ from bulletin.roles.server.leftovers import CLAIM_AGE_MAX_SECONDS, PrefixState, 
 from bulletin.roles.server.options import LOG
 from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.storage.offline.provenance import successor_id
-from bulletin.torture.etcd import EtcdCluster
+from tests.equipment.torture.etcd import EtcdCluster
 from tests.support.fake_etcd import MemoryEtcd
 from tests.support.fake_s3 import FakeS3
 from tests.support.optional import ETCD, skip_reason

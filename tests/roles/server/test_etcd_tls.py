@@ -17,8 +17,8 @@ from bulletin.core.etcd.requests import EtcdRequest
 from bulletin.roles.server.etcd_client import EtcdClient
 from bulletin.roles.server.options import LOG, check_certificates
 from bulletin.runtime.errors import UsageError
-from bulletin.torture.cluster import free_base_port
-from bulletin.torture.waiting import until
+from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.waiting import until
 from tests.support.optional import ETCD, OPENSSL, skip_reason
 
 skip = skip_reason(ETCD, OPENSSL)

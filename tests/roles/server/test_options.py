@@ -13,7 +13,7 @@ from bulletin.roles.server import Options, options as server_options
 from bulletin.roles.server.options import LOG, EtcdAddress, detect_advertised_endpoint
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.reservations import reserve_port
-from bulletin.torture.cluster import free_base_port
+from tests.equipment.torture.cluster import free_base_port
 
 
 class UnnamedServerTests(SynchronousTestCase):

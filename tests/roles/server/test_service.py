@@ -54,8 +54,8 @@ from bulletin.roles.server.service import DISK_CHECK_INTERVAL_SECONDS, ServerRol
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.runtime.version import installed_version, version
-from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from bulletin.transport.bounds import INTERNAL_BOUNDS, SERVER_TO_BROKERS_BOUNDS
+from tests.equipment.simulation.store import SimulatedDisk, SimulatedStore
 from tests.support.memory_sockets import Sockets
 from tests.support.metric_samples import values_of
 

@@ -33,7 +33,7 @@ from bulletin.storage.disk import filesystem
 from bulletin.storage.disk.directory_lock import lock_file
 from bulletin.storage.recovery.rescue import inspect_server, rescue
 from bulletin.storage.reference_state import ReferenceStore
-from bulletin.torture.cluster import free_base_port
+from tests.equipment.torture.cluster import free_base_port
 from tests.storage.harness import SqliteHarness
 from tests.support.command_process import TWISTD
 from tests.support.key_files import any_key_file

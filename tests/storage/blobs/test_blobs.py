@@ -20,13 +20,13 @@ from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable, NoRoomForBlobs
 from bulletin.core.store.errors import StoreFull
 from bulletin.i18n import UserError
-from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.storage.blobs.blob_directory import BlobDirectory, prevent_removal
 from bulletin.storage.recovery.backup import back_up
 from bulletin.storage.recovery.restore import find_missing_files, restore
 from bulletin.storage.sql import inline_pieces
 from bulletin.storage.sql.database import BACKUP_APPLICATION_ID
 from bulletin.storage.sql.tables import verify_tables
+from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.storage.harness import SimulatedHarness, SqliteHarness, ignore_progress
 from tests.storage.system_calls import failing, open_files, record_syncs
 from tests.support.simulated_disk.power_loss import everything, nothing, some

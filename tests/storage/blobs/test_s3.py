@@ -29,7 +29,7 @@ from bulletin.storage.blobs.s3_switch import (
 )
 from bulletin.storage.recovery.backup import back_up
 from bulletin.storage.recovery.rescue import inspect_server, rescue
-from bulletin.torture.waiting import until
+from tests.equipment.torture.waiting import until
 from tests.storage.board_with_files import BoardWithFiles, contents_of
 from tests.storage.harness import ignore_progress
 from tests.support.fake_s3 import FakeS3

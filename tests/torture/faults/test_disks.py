@@ -6,9 +6,9 @@ from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.faults import disks
-from bulletin.torture.faults.disks import Full, SyncFails, reports_full_disk
-from bulletin.torture.waiting import WaitTimeoutError
+from tests.equipment.torture.faults import disks
+from tests.equipment.torture.faults.disks import Full, SyncFails, reports_full_disk
+from tests.equipment.torture.waiting import WaitTimeoutError
 from tests.torture.fake_role import FakeRole
 
 FULL = "The disk is full: free 18 MiB there."

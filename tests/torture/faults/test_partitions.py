@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.capabilities import Capabilities
-from bulletin.torture.faults import KINDS
-from bulletin.torture.faults.base import Conditions
-from bulletin.torture.faults.partitions import Edges, Halves, Isolate, OneWay, Partial
+from tests.equipment.torture.capabilities import Capabilities
+from tests.equipment.torture.faults import KINDS
+from tests.equipment.torture.faults.base import Conditions
+from tests.equipment.torture.faults.partitions import Edges, Halves, Isolate, OneWay, Partial
 
 
 class FakeNetwork:

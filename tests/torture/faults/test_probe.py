@@ -6,9 +6,9 @@ from unittest import mock
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.faults import probe
-from bulletin.torture.faults.probe import Probe
-from bulletin.torture.recording import UNANSWERED, LateCall
+from tests.equipment.torture.faults import probe
+from tests.equipment.torture.faults.probe import Probe
+from tests.equipment.torture.recording import UNANSWERED, LateCall
 
 REFUSED = {"status": "erro", "erro": "sem_lider", "definitivo": True}
 

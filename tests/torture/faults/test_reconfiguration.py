@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.faults.reconfiguration import Clock, Forget, Move
+from tests.equipment.torture.faults.reconfiguration import Clock, Forget, Move
 from tests.torture.fake_role import FakeRole
 
 

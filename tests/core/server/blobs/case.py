@@ -12,8 +12,8 @@ from bulletin.core.server.config import ServerConfig
 from bulletin.core.server.reporting.counters import ServerCounters
 from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.store.blobs import BlobsUnavailable
-from bulletin.simulation.blobs import SimulatedBlobs, SimulatedBlobStore
 from tests.core.server.fakes import at
+from tests.equipment.simulation.blobs import SimulatedBlobs, SimulatedBlobStore
 
 BLOBS = dict(sorted((blob_hash(data), data) for data in (b"blob %d" % number for number in range(12))))
 HASHES = list(BLOBS)

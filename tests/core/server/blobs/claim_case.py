@@ -2,9 +2,9 @@
 
 from bulletin.core.server.blobs.claim import RENEWAL_SECONDS, START_DELAY_SECONDS
 from bulletin.core.server.cluster.membership_messages import ListServers
-from bulletin.simulation.blobs import SimulatedBlobs
 from tests.core.server.blobs.cluster_case import HASHES, RESERVATION_SECONDS, BlobTestCase
 from tests.core.server.case import PHOTO
+from tests.equipment.simulation.blobs import SimulatedBlobs
 from tests.support.memory_cluster import MemoryCluster
 
 

@@ -8,8 +8,8 @@ from bulletin.core.limits import MIB
 from bulletin.core.server import replica
 from bulletin.core.server.cluster import snapshot_transfer
 from bulletin.core.server.cluster.membership_messages import Answer, ListServers
-from bulletin.simulation import store
 from tests.core.server.case import BoardTestCase, CatchUpCase
+from tests.equipment.simulation import store
 from tests.support.memory_cluster import MemoryCluster, MemoryServer
 from tests.support.memory_etcd_cluster import EtcdCluster
 

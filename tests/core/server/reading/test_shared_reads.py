@@ -4,10 +4,10 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.blobs.shared_reads import BATCH_BLOBS, CACHE_BLOBS_MAX, CACHE_SECONDS, SharedReads
 from bulletin.core.server.blobs.shared_writes import TOO_SLOW
-from bulletin.simulation.blobs import SimulatedBlobStore
 from tests.core.server.blobs.claim_case import ClaimCase
 from tests.core.server.blobs.cluster_case import DATA, HASHES
 from tests.core.server.case import PHOTO
+from tests.equipment.simulation.blobs import SimulatedBlobStore
 
 
 def blobs(numbers):

@@ -4,11 +4,11 @@ from bulletin.core.board.commands import NO_FINDINGS
 from bulletin.core.board.handlers import threads
 from bulletin.core.server.upgrades import Upgrades
 from bulletin.core.server.writing import post_inspection
-from bulletin.simulation.store import SimulatedStore
 from bulletin.storage.indexes import thread_index
 from tests.core.server.case import AWKWARD_CHANNEL
 from tests.core.server.push.push_case import PushCase
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.equipment.simulation.store import SimulatedStore
 from tests.support.board_size import on_three_servers
 
 
