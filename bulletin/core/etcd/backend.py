@@ -93,11 +93,6 @@ class EtcdBackend:
         """Whether etcd has deleted log entries that this server lacks."""
         return self._registry.trimmed == NEEDS_SNAPSHOT
 
-    @property
-    def is_full(self) -> bool:
-        """Whether etcd has exceeded its quota, and so refuses writes and read barriers."""
-        return self._scheduler.is_full
-
     def holds_log_of(self, cluster: bytes) -> bool:
         """Return whether etcd has confirmed that the prefix belongs to this cluster."""
         start = self._registry.log_start

@@ -11,6 +11,7 @@ from contextlib import suppress
 from math import inf
 from typing import Final
 
+from bulletin.core.errors import Reason
 from bulletin.core.etcd.erasure import Eraser
 from bulletin.core.etcd.keys import (
     PAGE_BATCHES_MIN,
@@ -117,6 +118,8 @@ class EtcdNode:
     :param retain_seconds: how long etcd keeps the entries that an absent server lacks.
     """
 
+    is_stored_locally = False
+    discovers_members = True
     has_lost_entries = False
     is_membership_committed = True
 
@@ -189,6 +192,14 @@ class EtcdNode:
         """Entries up to this index are deleted from etcd even if a server needs them, to fit `BUDGET_BYTES`."""
         self._eraser = Eraser(scheduler, registry, lambda: self.propose(EntryKind.NOOP, b""))
         scheduler.run(self._read())
+
+    @property
+    def is_out_of_space(self) -> bool:
+        return self._scheduler.is_full
+
+    @property
+    def leaderless_reason(self) -> Reason:
+        return Reason.ETCD_FULL if self.is_out_of_space else Reason.ETCD_UNAVAILABLE
 
     @property
     def is_leader(self) -> bool:

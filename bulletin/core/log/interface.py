@@ -11,6 +11,7 @@ from typing import Final, Protocol
 
 import msgpack
 
+from bulletin.core.errors import Reason
 from bulletin.core.limits import LOG_BUDGET_BYTES
 from bulletin.core.log.compaction_holds import Holds
 from bulletin.core.log.membership import Membership
@@ -120,6 +121,22 @@ class Log(Protocol):
 
     It is valid only while :attr:`snapshot_source` is set.
     """
+
+    @property
+    def is_stored_locally(self) -> bool:
+        """Whether the entries are on this server's disk, where a restart or a rescue finds them."""
+
+    @property
+    def discovers_members(self) -> bool:
+        """Whether the log lists the running servers itself. Otherwise the leader adds those that the reference lists."""
+
+    @property
+    def is_out_of_space(self) -> bool:
+        """Whether storage that all servers share is full, so that none of them can lead."""
+
+    @property
+    def leaderless_reason(self) -> Reason | None:
+        """What to blame while there is no leader, or None if elections depend only on the servers."""
 
     @property
     def holds(self) -> Holds:

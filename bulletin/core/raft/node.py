@@ -60,6 +60,11 @@ class Node(Elector):
     :param events: counts elections and other events, by name.
     """
 
+    is_stored_locally = True
+    discovers_members = False
+    is_out_of_space = False
+    leaderless_reason = None
+
     def __init__(
         self,
         member: bytes,

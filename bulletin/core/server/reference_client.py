@@ -30,7 +30,7 @@ class ReferenceClient:
     It passes the reference's messages to `Bootstrap` and `ClockSync`, and queues the requests that these two
     make.
 
-    :param uses_etcd: whether the log is in etcd. If so, etcd bootstraps the board and lists its servers.
+    :param may_bootstrap: whether a server without data, and so without a log, asks the reference for its board.
     """
 
     def __init__(
@@ -41,14 +41,14 @@ class ReferenceClient:
         time: CorrectedClock,
         upgrades: Upgrades,
         *,
-        uses_etcd: bool,
+        may_bootstrap: bool,
     ) -> None:
         self._context: Final = context
         self._bootstrap: Final = bootstrap
         self._clock_sync: Final = clock_sync
         self._time: Final = time
         self._upgrades: Final = upgrades
-        self._uses_etcd: Final = uses_etcd
+        self._may_bootstrap: Final = may_bootstrap
         self.installed_version: str | None = None
         self.backup_problem = self.password_failure = ""
         self.listed: tuple[ListedServer, ...] = ()
@@ -81,7 +81,7 @@ class ReferenceClient:
         if listed := self._bootstrap.drain_listed():
             self.listed, self.listed_at = listed, now.monotonic
             self._upgrades.update_from_reference(listed, now)
-        if listed and replica is not None and not self._uses_etcd:
+        if listed and replica is not None and not replica.log.discovers_members:
             self._context.addresses.update_from_reference(listed)
             replica.membership_manager.update_from_reference(listed, now)
 
@@ -110,10 +110,8 @@ class ReferenceClient:
             request = bootstrap.tick(now, state, condition, replica.membership if log.is_leader else None)
         elif self._log_state is not None:
             request = bootstrap.tick(now, attrs.evolve(self._log_state, leader=None), condition)
-        elif self._uses_etcd:
-            request = None  # The reference must not bootstrap a board.
         else:
-            request = bootstrap.tick(now, None, condition)
+            request = bootstrap.tick(now, None, condition) if self._may_bootstrap else None
         if request is not None:
             self._outbox.append(bootstrap.wrap(request, context.lamport.value, self._time.read(now)))
         round_request = self._clock_sync.tick(

@@ -55,7 +55,7 @@ LOCAL_READS_AFTER_SECONDS: Final = 2.0
 LEADERSHIP_TRANSFER_RETRY_SECONDS: Final = 1.0
 
 FETCH_BEFORE_RETRY_SECONDS: Final = 5.0
-"""How long a server may read etcd before it retries a failed command. A long log doesn't fit into memory."""
+"""How long a server may fetch a remote log before it retries a failed command. A long log doesn't fit into memory."""
 
 COMMANDS_PER_TURN: Final = 1000
 """The number of ordinary commands applied in one reactor turn.
@@ -127,7 +127,6 @@ class Replica:
         assert board is not None
         stored = board.applied_state()
         self._context: Final = context
-        self._etcd: Final = etcd
         self.cluster: Final = document.cluster
         self.peers: Final = Peers(document.cluster, context.member, context.addresses, context.notices)
         self.membership = self._reported_membership = Membership.from_stored(document, stored.membership)
@@ -274,17 +273,9 @@ class Replica:
             self.is_caught_up = True
 
     def _has_joined(self) -> bool:
-        # A restarted server cannot register in an etcd that is full or down.
-        has_etcd_data = self._etcd is not None and self.applied > BOOTSTRAP_INDEX
-        return has_etcd_data or self.membership.find(self._context.member) is not None
-
-    @property
-    def uses_etcd(self) -> bool:
-        return self._etcd is not None
-
-    @property
-    def is_etcd_full(self) -> bool:
-        return self._etcd is not None and self._etcd.is_full
+        # A log that is full or unreachable cannot discover a restarted server.
+        was_member = self.log.discovers_members and self.applied > BOOTSTRAP_INDEX
+        return was_member or self.membership.find(self._context.member) is not None
 
     # Applying entries
 
@@ -328,7 +319,8 @@ class Replica:
         self._is_applying_paused = False
 
     def _retry_failed_command(self, failure: CommandFailure, now: Instant) -> None:
-        if self.uses_etcd and self._catch_up_index is None and now.monotonic < self._retry_at:
+        is_fetching = not self.log.is_stored_locally and self._catch_up_index is None
+        if is_fetching and now.monotonic < self._retry_at:
             return  # If the command fails again, a rescue needs all later entries to list what it cuts.
         self._apply(now)
         if self.applied >= index_of(failure.position):
@@ -375,7 +367,7 @@ class Replica:
         :param before: the applied state before the failing entry.
         """
         store, earlier = self._context.store, self._earlier_failure
-        # These rows may be acknowledged, and a rescue can't replay them from etcd.
+        # These rows may be acknowledged, and a rescue can't replay them from a remote log.
         complete = (each for each in self._unwritten if index_of(each.position) < entry.index)
         rows = tuple(row for outcome in complete for row in outcome.rows)
         store.write(WriteBatch(rows, before), self._applied_term, lambda: None)
@@ -383,14 +375,15 @@ class Replica:
         if earlier is not None and earlier.position == error.position:
             was_new, servers = earlier.was_new, servers.union(earlier.servers)
         else:
-            # Until etcd has listed the servers, a rescue could not tell whose data it lacks.
+            # Until the log has discovered the servers, a rescue could not tell whose data it lacks.
             started_at = self._catch_up_index if servers else None
             was_new = started_at is not None and entry.index > started_at
         kind = summarise_command(error.encoded).kind
         is_behind = self._catch_up_index is None or self.log.commit < self._catch_up_index
-        lacks_entries = self.uses_etcd and is_behind and not was_new
+        is_remote = not self.log.is_stored_locally
+        lacks_entries = is_remote and is_behind and not was_new
         failure = CommandFailure(error.position, kind, error.cause, was_new, sorted(servers), lacks_entries)
-        store.record_failure(failure, [entry, *self.log.drain_committed()] if self.uses_etcd else [])
+        store.record_failure(failure, [entry, *self.log.drain_committed()] if is_remote else [])
 
     def check_digests(self, now: Instant) -> None:
         """Compare the servers' state hashes, and stop this server if the majority disagrees with its hash.
@@ -539,10 +532,10 @@ class Replica:
             context.publisher.publish_election(context.config.name, now)
 
     def is_leaderless(self, seconds: float, now: Instant) -> bool:
-        """Return whether no leader has been known for at least ``seconds``, or a full etcd allows none."""
+        """Return whether no leader has been known for at least ``seconds``, or a full log allows none."""
         if self.log.leader is not None:
             return False
-        return now.monotonic - self._leader_seen_at >= seconds or self.is_etcd_full
+        return now.monotonic - self._leader_seen_at >= seconds or self.log.is_out_of_space
 
     def try_leadership_transfer(self, now: Instant) -> bool:
         """Start a leadership transfer if this server leads, and return whether a successor is taking over.

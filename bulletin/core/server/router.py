@@ -307,14 +307,12 @@ class RequestRouter:
     def _encode_reply(
         self, request: Request, result: Result | Refusal, now: Instant
     ) -> broker_wire.ForwardedReply:
-        lacks_leader = isinstance(result, Refusal) and result.code is Code.NO_LEADER
-        if lacks_leader and self.replica is not None and self.replica.uses_etcd:
-            assert isinstance(result, Refusal)
-            if self.replica.is_etcd_full:
-                # No other server would do better, and with this code the broker tries none.
-                result = Refusal(Code.DISK_FULL, reason=Reason.ETCD_FULL, definite=result.definite)
-            else:
-                result = Refusal(Code.NO_LEADER, reason=Reason.ETCD_UNAVAILABLE, definite=result.definite)
+        if isinstance(result, Refusal) and result.code is Code.NO_LEADER and self.replica is not None:
+            log = self.replica.log
+            if log.leaderless_reason is not None:
+                # With a full log no other server would do better, and after DISK_FULL the broker tries none.
+                code = Code.DISK_FULL if log.is_out_of_space else Code.NO_LEADER
+                result = Refusal(code, reason=log.leaderless_reason, definite=result.definite)
         return self._requests.reply(request, result, now)
 
     # Forwarding to the leader

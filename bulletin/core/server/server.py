@@ -236,7 +236,7 @@ class ServerCore:
             self.clock_sync,
             self.time,
             self._upgrades,
-            uses_etcd=etcd is not None,
+            may_bootstrap=etcd is None,
         )
         self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync, etcd)
         provider_keys = ProviderKeys(fetch_keys, now, self.notices)
@@ -606,7 +606,7 @@ class ServerCore:
             self.notices.add_rate_limited("old copy", STALE_DATA_DIRECTORY, now, urgent=True)
         if (fork := describe_fork(replica)) is not None:
             self.notices.add_rate_limited("fork", fork, now, urgent=True)
-        elif replica.is_leaderless(NO_LEADER_WARNING_SECONDS, now) and self._etcd is None:
+        elif replica.is_leaderless(NO_LEADER_WARNING_SECONDS, now) and log.leaderless_reason is None:
             self.notices.add_rate_limited(
                 "leaderless", status.no_leader_reason(replica, now), now, urgent=True
             )

@@ -626,7 +626,7 @@ class WrongEtcdTests(LogCase):
             server.kill()
         cluster.run(6.0)
         cluster.start()
-        cluster.until(lambda: all(server.replica.is_etcd_full for server in cluster.servers))
+        cluster.until(lambda: all(server.replica.log.is_out_of_space for server in cluster.servers))
         cluster.cut_off_from_etcd, cluster.etcd.write_error = {cluster.servers[0].name}, ""
         cluster.run(10.0)
         self.assertEqual({cluster.ask("history", canal="geral").get("erro") for _ in range(6)}, {None})
