@@ -76,7 +76,7 @@ def _check_send(board: BoardState, actor: Actor, command: Command, _extras: obje
     _require_recipients(board, [actor.user, command.target], "receptor")
 
 
-def _check_edit(board: BoardState, actor: Actor, command: Command, edit: posts.PostEdit) -> None:
+def _check_edit_recipients(board: BoardState, actor: Actor, command: Command, edit: posts.PostEdit) -> None:
     if command.message and edit.inbox:
         _require_conversation(board, [actor.user, command.target], "receptor")
     elif command.message:
@@ -146,7 +146,7 @@ def _check_setting(board: BoardState, actor: Actor, _command: Command, change: S
 _CHECKS: Final[dict[CommandRule[Any], Callable[[BoardState, Actor, Command, Any], None]]] = {
     posts.PUBLISH: _check_publish,
     posts.SEND: _check_send,
-    posts.EDIT: _check_edit,
+    posts.EDIT: _check_edit_recipients,
     marks.REACT: _check_reaction,
     marks.CAST_VOTE: _check_vote,
     group_conversations.OPEN_GROUP: _check_group,
