@@ -13,11 +13,13 @@
     finding, threads, unread          search, pins and mentions; threads; unread posts
     channels, moderation              list and create channels; change their settings
     members, profile                  lists of people and group conversations; names and notifications
+    blocking, reports, quiet          ``block`` and ``unblock``; ``report`` and ``reports``; ``quiet``
     bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``
     spaces/, signs_of_use             ``space`` and ``trash``; the doubtful rows of a bulk preview
     last_teacher                      warns before a class loses its last teacher
     lists/, archive                   read files of people; read a folder or a ZIP within limits
     output, progress                  print results, and show progress
+    pasted_tables                     aligns the cells of a pasted table for a terminal
     post_warnings                     warns of unreachable mentions, archives and unprotected inboxes
     anonymity                         keeps an anonymous asker's name out of their own thread
     outage_notice, start_advice       report outages, and name the command that starts a missing role

@@ -19,10 +19,11 @@ their fields. Its modules are internal:
 
     api, runner               `Board`; `connect` and `run`
     program, loop_reactor     a connection inside another program's event loop
-    bots, cursor_file         the methods of `Board` for bots; ``activity`` wakes their stream
+    bots, cursor_file         the methods of `Board` for bots; where a bot resumes
+    activity                  tells a bot's stream when there may be new posts
     dispatcher, outages       the tasks of `Board.serve`; retries during an outage
     arguments, mistakes       checks of arguments; warnings
-    web                       the transport over HTTP
+    web/                      the transport over HTTP
     community, links          the methods of `Board` for setup, people and pins; the keys and URLs of links
     conversations, polls      its methods for threads, votes, group conversations and read positions;
                               refused poll options
@@ -30,10 +31,13 @@ their fields. Its modules are internal:
     spaces, space_names       its methods for spaces; resolving a space's name, and ``SPACE/TITLE``
     channel_paths             replaces ``SPACE/TITLE`` in its requests
     trash                     its methods that trash, restore and delete spaces and channels
+    deletions                 waits for a permanent deletion that outlasts its request
     reports                   its methods that report posts and review reports
     connection, reactor       sockets and timers; Twisted on asyncio
-    broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
+    broker_pool               the connections to brokers
+    known_machines            remembers their addresses
     config, options           saved settings and tokens; the connection options
+    renewal                   renews a login while it is in use
     attachments, downloads    transferring files; saving them
     outgoing_files            the resumable uploads of a post
     request_window            limits the requests of one kind that are in flight

@@ -1,5 +1,12 @@
 """Health and metrics endpoints of the roles, an HTTP client for them, and the checks behind alerts.
 
+::
+
+    site                           serves the endpoints
+    health, metrics                a role's readiness; samples in the Prometheus text format
+    http_client, control_socket    fetches an endpoint; the path of a server's control socket
+    checks/                        the checks behind alerts
+
 The number of connections and the size of requests are limited, and requests are not logged.
 
 ::

@@ -6,6 +6,7 @@
     data_pool                   assigns directories to servers that share a command line
     reference_state             the reference's data
     import_spool                sorts the posts of an import
+    prefixes                    records the prefixes that a board uses in etcd and S3
     disk/                       directories, locks, the files of the Raft log, and the threads that write them
     sql/                        the SQLite database: its schema, reads, migrations and snapshots
     blobs/                      the contents of attachments, in a directory or in an S3 bucket

@@ -1,8 +1,12 @@
 """The differences between Linux, macOS and Windows that concern clients. The roles run only on Linux.
 
-Client code uses `SYSTEM` instead of asking which system it runs on. ``interface.py`` says what that provides,
-and ``unix.py`` and ``windows.py`` implement it. Both can be imported on every system.
-``paths.py`` hides a difference between versions of Python, and ``time_zone.py`` names the local time zone.
+Client code uses `SYSTEM` instead of asking which system it runs on. ::
+
+    interface        what `SYSTEM` provides
+    unix, windows    its implementations. Both can be imported on every system
+    paths            hides a difference between versions of Python
+    shortages        recognizes errors that come from this process's limits
+    time_zone        names the local time zone
 """
 
 import sys

@@ -1,8 +1,14 @@
 """Wraps ZeroMQ sockets for Twisted, on top of txZMQ. No other package of a board imports ZeroMQ.
 
-`connection` has the base class of all sockets and the loop that reads them; `sockets` has the socket types
-that the roles use, and `binding` binds them to endpoints. `tap` lets the laboratory intercept their messages.
-`blocking` serves the few requests that are made without the reactor.
+::
+
+    connection               the base class of all sockets, and the loop that reads them
+    sockets, reconnecting    the socket types that the roles use; those that reconnect by themselves
+    endpoints, binding       parses endpoints; binds sockets to them
+    bounds, curve            the limits and counters of sockets; the keys for encryption
+    rate_limited_log         limits the log lines that untrusted peers can trigger
+    tap                      lets the laboratory intercept messages
+    blocking                 the few requests that are made without the reactor
 
 Pitfalls:
 

@@ -6,10 +6,11 @@ The commands::
 
     backup, recovery                    ``backup``; ``restore`` and ``rescue``
     doctor, upgrade                     check a board; follow and finish a rolling upgrade
+    storage, confirm_date               where the disk space goes; resumes expiry after a gap in the date
     servers, machines, keys             the membership; adding and removing machines; encryption keys
     users, personal_data, links         accounts; their export and erasure; setup and invitation links
     departures, departure_preview       removes or erases the people of a file; shows who they are
-    contact                             who may write privately
+    contact, institution                who may write privately; the purpose, teachers and privacy notice
     policy, channel_policy, settings    who may join; who may create channels; name, URL and limits
     sso, mail                           single sign-on; e-mail
     webhooks, audit_log                 all webhooks; the audit log
@@ -19,10 +20,14 @@ The commands::
 What they build on::
 
     command_runner, control_client    runs a command; reaches the servers' control sockets
+    default_board, waiting            finds the board without ``--data``; paces a command that polls
     cluster_view, health_check        collect the state of the servers, and of the other roles
     diagnosis/, busiest               what ``doctor`` says; the busiest accounts
+    lockouts, sso_secret_probe        the locked accounts; checks a web role's client secret
+    old_copies, leftovers             copies of the board on this machine; abandoned prefixes in etcd and S3
     tolerance, attachment_copies      which losses the board would survive
     backup_status                     the times of the last and the next backup
+    restore_checks                    chooses and checks the backup before a restore changes anything
     recovery_steps, upgrade_steps     what the operator must do next
     repairs                           what a recovery leaves out to get past a bug
     votes                             asks the leader to change the membership

@@ -2,25 +2,26 @@
 
 ::
 
-    service.py          runs a session, prompts for a user name, and returns the exit status
-    session.py          logs in, and executes input lines
-    first_channel.py    chooses the channel that a first session opens
-    line_parser.py      parses and completes input lines
-    slash_commands.py   the commands that exist only in sessions; conversation_commands.py has those for threads,
-                        polls and group conversations
-    outbox.py           queues writes until the board acknowledges them
-    subscriptions.py    follows channels and the inbox, and tracks read positions
-    read_positions.py   exchanges read positions with the board
-    groups.py           follows the group conversations that have unread posts
-    people.py           fetches display names and the user's settings
-    replies_for_user.py asks the board which replies are for the user
-    presence.py         tracks who is online
-    retrying_client.py  a client that caches names and retries while the board is unreachable
-    renderer.py         formats posts, notices and errors
-    terminal.py         the prompt, on prompt_toolkit; terminal_device.py reads and writes for it
-    pasting.py          repairs text that was copied from a PDF
-    draft_warning.py    warns, while the user types, that ``@all`` will notify nobody
-    local_state.py      the files that persist between sessions
+    service                      runs a session, prompts for a user name, and returns the exit status
+    session                      logs in, and executes input lines
+    first_channel                chooses the channel that a first session opens
+    line_parser                  parses and completes input lines
+    slash_commands               the commands that exist only in sessions
+    conversation_commands        those for threads, polls and group conversations
+    outbox                       queues writes until the board acknowledges them
+    subscriptions                follows channels and the inbox, and tracks read positions
+    read_positions               exchanges read positions with the board
+    groups                       follows the group conversations that have unread posts
+    people                       fetches display names and the user's settings
+    replies_for_user             asks the board which replies are for the user
+    presence                     tracks who is online
+    retrying_client              a client that caches names and retries while the board is unreachable
+    renderer                     formats posts, notices and errors
+    terminal, terminal_device    the prompt, on prompt_toolkit; its input and output
+    pasting                      repairs text that was copied from a PDF
+    draft_warning                warns, while the user types, that ``@all`` will notify nobody
+    contact_warning              warns that the contact rule would refuse a message
+    local_state                  the files that persist between sessions
 
 - **There is one event loop.** prompt_toolkit needs asyncio, so at a terminal Twisted runs on asyncio's loop
   (`bulletin.client.reactor.install_asyncio_reactor`).

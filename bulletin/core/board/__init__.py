@@ -9,7 +9,10 @@
     failures                    a command that raises
     state, streams, model       users, channels and posts
     settings                    declares everything else that is stored
-    setting_rules, _values      the terms of a declaration; the compound values
+    setting_rules               the terms of a declaration
+    setting_values              the compound values
+    mail_values                 those for e-mail
+    identity_provider           those for single sign-on
     change_rules                how a subject declares the checks and effects of changing a setting
     settings_store              the table of current values
     board_settings              that table, with the lookups of all subjects
@@ -26,6 +29,7 @@
     legacy_mentions             the mentions of old posts, which store none
     legacy_reasons              the reasons of old refusals, which record none
     subjects/                   the lookups and indexes of the settings, with one module per subject
+    compact/                    mappings that hold the bulkiest settings in little memory
     text/                       the rules for names and texts: validation, look-alikes and mentions
     content/                    how attachments, polls, reactions and the hash chain are stored
     reading/                    queries for posts: pages of history, searches and other selections

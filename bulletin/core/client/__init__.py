@@ -1,6 +1,11 @@
-"""The client's protocol logic, without I/O: `caller` sends requests, and `reader` follows streams.
+"""The client's protocol logic, without I/O.
 
-`streams` identifies a stream, and `naming` normalizes the names that users type.
+::
+
+    caller     sends requests, and retries them
+    reader     follows streams
+    streams    identifies a stream
+    naming     normalizes the names that users type
 
 Pitfalls:
 

@@ -7,4 +7,5 @@ The state machine doesn't repeat these checks, so they may change between versio
     imitations         refuses a name that resembles an existing one
     chosen_text        refuses invisible or deceptive characters, whatever names exist
     email_addresses    validates an address
+    yes_no             the spellings of yes and no
 """

@@ -11,8 +11,20 @@ is answered in :mod:`bulletin.core.server.reading`. ::
     budgets, english    the operations' cost limits; their English names
     basics              logins, lists, posts, history and search
     feed                the operation ``changes``, and its events
-    *_replies           the results of ``channels``, ``people`` and ``spaces``
-    the other modules   one subject each, such as ``polls``
+
+The other subjects::
+
+    channels, channel_replies       pins, attachments, mentions and unread posts; their results
+    people, people_replies          setup, invitations, resets and group conversations; their results
+    spaces, space_replies           spaces; their results
+    threads, polls, anonymous       threads; polls; anonymous questions
+    files, receipts, home           attachments; read receipts; a user's questions and announcements
+    settings, trash, reports        settings; the trash; reports of posts
+    directory, contact, teachers    finding people; who may write privately; the list of teachers
+    logins, sso, email              renewing and ending logins; single sign-on; a user's address
+    bots, webhooks, push            bots; webhooks; Web Push
+    accounts, erasure, imports      for the operator: all accounts; export and erasure; imports
+    mail, traffic, warnings         the sending of mail; the busiest accounts; what the board needs help with
 
 ``request_codec.read`` never raises: it returns the refusal, together with the header that the reply needs.
 """

@@ -1,6 +1,10 @@
 """The logic of the reference, without I/O: ranks, liveness, cluster bootstrap and clock synchronization.
 
-``coordinator`` handles the servers' requests, ``registration`` has its data, and ``clock_sync`` runs the rounds.
+::
+
+    coordinator     handles the servers' requests
+    registration    its data
+    clock_sync      runs the rounds of clock synchronization
 
 Servers need the reference to bootstrap a cluster, to discover each other, and for the board's time. A running
 cluster keeps working while the reference is down.

@@ -4,7 +4,8 @@
 
     server, replica, context    inputs and turns; applying and storing the log; what they share
     config, interfaces          the configuration; what the host process provides
-    router, request*            a request from its arrival to its reply
+    router, requests            a request from its arrival to its reply; turns it into steps
+    request_steps               what a request can wait for
     features, refusals          how a feature adds steps to a request; what a refusal may reveal
     file_requests               the steps of uploads and downloads
     retention, upgrades         the leader's background jobs

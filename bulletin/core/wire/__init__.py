@@ -16,8 +16,14 @@ Between clients and the board::
     machines        how a client asks a broker for the board's machines
     pacing          the size of the chunks in which files travel
 
-``broker``, ``peers`` and ``reference`` have the messages between the roles. What clients can request is in
-:mod:`bulletin.core.operations`, which the broker, the proxy and the reference never load.
+Between the roles::
+
+    broker       requests and replies between brokers and servers
+    peers        the messages between servers
+    reference    the requests to the reference, and its replies
+
+What clients can request is in :mod:`bulletin.core.operations`, which the broker, the proxy and the reference
+never load.
 
 For any input, a decoder either returns a value or raises a :class:`~bulletin.core.errors.Refusal`, and it checks sizes
 before it allocates (:mod:`bulletin.core.codec`).

@@ -5,10 +5,12 @@ The agents gossip the topology, so it needs no quorum and no machine is special.
 local copy: servers connect to every broker and proxy in it, brokers announce it to clients, references choose
 the active one among them, and the supervisor runs the servers that it assigns to this machine.
 
-- ``topology.py`` defines the topology and how copies merge, and ``topology_file.py`` stores it.
-- ``invitations.py`` creates and redeems the one-time secrets with which a machine joins.
-- ``following.py`` applies the leader's decisions to it; see :mod:`bulletin.core.server.cluster.placement`.
-- ``service.py`` is the agent, which does the I/O for all of these, and ``options.py`` has its options.
+::
+
+    topology, topology_file    the topology, and how copies merge; stores it
+    invitations                creates and redeems the one-time secrets with which a machine joins
+    following                  applies the decisions of :mod:`bulletin.core.server.cluster.placement`
+    service, options           the agent, which does the I/O for all of these; its options
 
 Only the supervisor starts this role, so it has no ``twistd`` command.
 """

@@ -2,6 +2,21 @@
 
 If the disk fails, an invariant is violated or its state diverges from the majority's, the server stops
 sending, prints an error message and exits with status 1.
+
+::
+
+    service, options, sockets            runs one server; its options; its connections to the other roles
+    configured_settings                  stores the board's settings that come from options
+    control                              the control socket, through which ``bulletin-admin`` reaches a server
+    takeover                             lets a learner's process run a voter that has lost its own
+    etcd_client, etcd_tls, etcd_admin    the client for etcd; its TLS; single requests for administration
+    password_hashing, key_fetcher        derives keys from passwords; fetches the keys for single sign-on
+    push_gateway, push_sender            loads Web Push on first use; posts the pushes from threads
+    push_crypto                          encrypts and signs them
+    metrics, summary                     the server's metrics; describes the board at the start
+    probes, self_check                   try out what a server depends on; export the findings as metrics
+    warning_checks                       the findings for the supervisor's terminal and for administrators
+    leftovers                            finds the prefixes that a recovered board has left in etcd and S3
 """
 
 import gc

@@ -10,6 +10,7 @@ what they missed from the history.
     http_channel, body, twisted_check       parse requests; stream their bodies; test both at startup
     eager_writes                            sends responses and events with fewer system calls
     routes, api, errors                     map paths to handlers; forward operations; answer errors
+    batch                                   answers a page's opening reads in one request
     visitor_connection, people_list         carry all visitors' requests; share reads of the list of people
     origins, cookies                        check ``Host`` and ``Origin`` (CORS); tokens and cookies
     page_origin                             learns the host name in the board's links

@@ -20,16 +20,17 @@ known, a greedy walk (:mod:`~tests.equipment.linearizability.real_time`) is exac
 
 The checkers return a list of :class:`~tests.equipment.linearizability.anomaly.Anomaly`, most severe first, which is
 empty for a correct history. The sequential model (:mod:`~tests.equipment.linearizability.board_model`) is written
-from the documentation. It shares only value types with :mod:`bulletin.core.board`, and no rules.
-:mod:`~tests.equipment.linearizability.account_model` has its rules for passwords, roles and other settings,
-:mod:`~tests.equipment.linearizability.thread_model` those for threads and polls,
-:mod:`~tests.equipment.linearizability.report_model` those for reports,
-:mod:`~tests.equipment.linearizability.contact_model` those for who may write privately,
-:mod:`~tests.equipment.linearizability.link_model` those for links,
-:mod:`~tests.equipment.linearizability.trash_model` those for the trash,
-:mod:`~tests.equipment.linearizability.retry_model` those for retries,
-:mod:`~tests.equipment.linearizability.request_content` its own translation of requests into commands, and
-:mod:`~tests.equipment.linearizability.command_kinds` its own numbers for the commands.
+from the documentation. It shares only value types with :mod:`bulletin.core.board`, and no rules. ::
+
+    log_order, streams, names, search    the checkers
+    real_time, anomaly                   the greedy walk; what the checkers report
+    board_model                          the sequential model
+    account_model, identity_model        its rules for passwords, roles and other settings; for single sign-on
+    thread_model, anonymity_model        for threads and polls; for anonymous questions
+    report_model, contact_model          for reports; for who may write privately
+    space_model, trash_model             for spaces; for the trash
+    link_model, retry_model              for links; for retries
+    request_content, command_kinds       its own translation of requests into commands, and their numbers
 
 If one attempt of a call is definitely refused while an earlier attempt with the same id may still take
 effect, the call must be recorded as one that never returned.

@@ -5,7 +5,7 @@ less reliable than real ones.
 
 ::
 
-    log_tier, board_tier       the two tiers: the replicated log alone, and all roles with clients
+    log_tier/, board_tier/     the two tiers: the replicated log alone, and all roles with clients
     tiers, run                 the table of tiers, and the base class of their runs
     time, network, machine     the simulated clock, network and processes
     disk, store, blobs         a server's log files, tables and attachments, in memory

@@ -13,8 +13,17 @@
     final_checks    tests.equipment.linearizability on the recording, disk_check and receipts on the disks
 
 The command re-executes itself in network, mount and PID namespaces, so that everything it creates disappears
-when it exits. The other modules are::
+when it exits. The modules::
 
+    command, campaign                  the command; one campaign
+    cluster, network                   the processes; their namespaces, and the router between them
+    workload, recording                runs the clients; all that they sent and saw
+    writer, reader, subscriber         clients that post, read the history, and follow it
+    registrar                          clients that race to create users and channels
+    nemesis, faults/                   chooses the faults; their kinds
+    monitor, machine_lag               watch the roles, and the machine
+    final_checks                       checks the recording
+    disk_check, receipts               compare the servers' disks with each other, and with the receipts
     capabilities, signal_forwarding    detect what this machine supports; pass interruptions on
     forked, preload, etcd              start roles from a fork server; run etcd
     slow_link, flood, disk.c           helper processes; a library, preloaded into servers, for disk faults

@@ -6,12 +6,14 @@ The checks that also raise alerts are in :mod:`bulletin.monitoring.checks`.
 
 ::
 
-    evidence        collects the evidence; ``broker_probe`` asks another machine which board it serves
+    evidence        collects the evidence
+    broker_probe    asks another machine which board it serves
     report          runs all checks, and orders their results
     presence        every expected machine, server and role answers as part of this board
     copies          every server has the latest posts and all attachments, and S3 works
     bugs            no server has recorded a failing command or an unreadable row
     classes         every active class has a teacher
     clocks          the clocks agree
+    erasures        every erasure was finished
     room            there is room on the disks and under the board-wide limits
 """

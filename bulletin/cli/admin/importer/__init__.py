@@ -2,7 +2,8 @@
 
 ::
 
-    slack, whatsapp             the readers, which yield the channels and messages of ``model``
+    model                       the channels and messages of an export, in any format
+    slack, whatsapp             the readers, which yield them
     slack_coverage              finds content of a message that its post lacks
     json_list                   reads a large JSON file in bounded memory
     whatsapp_phrases            what WhatsApp itself writes into a chat

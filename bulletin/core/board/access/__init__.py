@@ -1,1 +1,13 @@
-"""Permissions, quotas, invitation links and the audit log."""
+"""Permissions, quotas, invitation links and the audit log.
+
+::
+
+    permissions                        who may do what
+    contact, blocking                  who may write privately to whom; block lists
+    anonymity, reviewers               protects anonymous askers; who reviews a report
+    identities                         links accounts to identities at the provider of single sign-on
+    links, join_links, mailed_links    links for setup, invitations and resets; for joining a space; by e-mail
+    grants                             a user's bot tokens, webhooks and links, which outlast a login
+    quotas, shares                     the attachment quotas; each user's share of the board's limits
+    audit_log                          records what administrators and moderators do
+"""

@@ -1,8 +1,10 @@
 """Converts the messages of Slack's incoming webhooks to posts.
 
-- ``payload.py`` decodes a request body to a message.
-- ``message.py`` collects the visible parts of a message: its text, blocks and attachments.
-- ``mrkdwn.py`` converts Slack's inline markup, and ``emoji.py`` its short codes.
-- ``marks.py`` writes links, mentions and code so that the board reads them as such.
-- ``colors.py`` represents an attachment's colour by an emoji.
+::
+
+    payload          decodes a request body to a message
+    message          collects the visible parts of a message: its text, blocks and attachments
+    mrkdwn, emoji    convert Slack's inline markup, and its short codes
+    marks            writes links, mentions and code so that the board reads them as such
+    colors           represents an attachment's colour by an emoji
 """

@@ -9,6 +9,7 @@
     abusive_clients    subscribers that never read, and message floods
     etcd               etcd members are killed or paused, or servers are cut off from them
     probe              checks the replies of a degraded cluster
+    base               the base class of faults
 
 To add a fault, subclass :class:`~tests.equipment.torture.faults.base.Fault` and list it in :data:`KINDS`. ``pick``
 chooses the victims within the budget of broken servers. ``begin`` and ``end`` are called from one thread, and
