@@ -81,7 +81,7 @@ class CommandRunner(Job):
         )
         self.link.reader.skips_bulk_deleted = not show.json  # programs get every number
         self.link.on_warning = show.notice
-        # `_resolve_paths` is stricter than the library: it refuses a channel that imitates a path.
+        # `_resolve_paths` resolves the arguments once, so that all of a command's requests mean one channel.
         self.board = Board(self.link, options["user"] or "", careful=not options["exact"], paths=False)
         self.board.secret = options.secret
         self._posting = False

@@ -49,7 +49,7 @@ from bulletin.client.connection import (
 from bulletin.client.deletions import outlast_deletion
 from bulletin.client.downloads import save
 from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown_arguments
-from bulletin.client.outages import retry_in_handler
+from bulletin.client.outages import outlast_outage, retry_in_handler
 from bulletin.client.outgoing_files import (
     Descriptions,
     Files,
@@ -154,8 +154,8 @@ class Board(ReportOperations, TrashOperations, BotOperations):
     :param default_secret: replaces an empty `secret`, the string that authorizes editing a post without a
         password. It is not used for a post whose id the caller supplies: another machine may retry such a
         post, and a retry must carry the same secret.
-    :param paths: whether a careful client takes ``SPACE/TITLE`` for a channel. An existing channel's exact
-        name always wins.
+    :param paths: whether a careful client takes ``SPACE/TITLE`` for a channel. A name with several
+        readings is refused.
     """
 
     def __init__(
@@ -203,7 +203,7 @@ class Board(ReportOperations, TrashOperations, BotOperations):
 
         The name is returned unchanged if no earlier reply has revealed another spelling.
         """
-        return (self._paths.latest.get(name) if self._paths else None) or self._corrected(name)
+        return (self._paths.last_meaning(name) if self._paths else None) or self._corrected(name)
 
     def _corrected(self, name: str) -> str:
         return self._spellings.get(name, name)
@@ -318,7 +318,7 @@ class Board(ReportOperations, TrashOperations, BotOperations):
     ) -> bool:
         """Create a channel, unless it exists. An existing channel keeps its kind.
 
-        The name is never read as ``SPACE/TITLE``. For a channel in a space, use `add_space_channel`.
+        To create a channel in a space, use `add_space_channel`.
 
         :param private: whether only its members can read it. This needs a login with a password.
         :param announcements: whether only its owners, moderators and webhooks can post. So does this.
@@ -785,7 +785,7 @@ class Board(ReportOperations, TrashOperations, BotOperations):
         """
         events: DeferredQueue[Event | None] = DeferredQueue()
         subscribe = partial(self._subscribe, events, since, last)
-        for name in channels:
+        for name in [await self._channel_to_follow(each) for each in channels]:
             subscribe(StreamKind.CHANNEL, name)
         if not channels:
             subscribe(StreamKind.INBOX, self.user)
@@ -799,24 +799,21 @@ class Board(ReportOperations, TrashOperations, BotOperations):
                     if events not in self._followers.values():
                         return
                     continue
-                if isinstance(event, Failed) and isinstance(event.why, Refusal):
-                    retried = await self._name_to_retry(event.stream, event.why)
-                    if retried is not None:
-                        self._unfollow(event.stream)
-                        subscribe(event.stream.kind, retried)
-                        continue
+                if (
+                    isinstance(event, Failed)
+                    and isinstance(event.why, Refusal)
+                    and self._recover_from(Refused(event.why, "", event.stream.name))
+                ):
+                    self._unfollow(event.stream)
+                    subscribe(event.stream.kind, event.stream.name)
+                    continue
                 yield event
         finally:
             for stream in [each for each, queue in self._followers.items() if queue is events]:
                 self._unfollow(stream)
 
-    async def _name_to_retry(self, stream: Stream, refusal: Refusal) -> str | None:
-        """Return the name under which to follow a refused stream again, or None if that would not help."""
-        if self._paths and stream.kind is StreamKind.CHANNEL and refusal.retry_after is None:
-            self._paths.exact_names.discard(stream.name)
-            if (channel := await self._paths.resolve(stream.name)) != stream.name:
-                return channel
-        return stream.name if self._recover_from(Refused(refusal, "", stream.name)) else None
+    async def _channel_to_follow(self, name: str) -> str:
+        return await outlast_outage(self.link, partial(self._paths.resolve, name)) if self._paths else name
 
     def _subscribe(
         self, events: DeferredQueue[Event | None], since: int | None, last: int, kind: StreamKind, name: str
@@ -896,8 +893,6 @@ class Board(ReportOperations, TrashOperations, BotOperations):
             self.link.caller.token = None  # if an administrator has freed the name, it needs no token
             self._has_invalid_token = True
             return True
-        if self._paths and refused.name and refused.refusal.code is Code.NO_SUCH_CHANNEL:
-            self._paths.exact_names.discard(refused.name)
         return self.learn(refused)
 
     def learn(self, refused: Refused) -> bool:

@@ -14,6 +14,12 @@ OMITTED: Final = object()
 """The default of an argument for which None has a meaning."""
 
 
+class PermanentName(str):
+    """A channel's name that came from the board, and so is never read as ``SPACE/TITLE``."""
+
+    __slots__ = ()
+
+
 def wrong_type(expected: str, given: object) -> TypeError:
     """Return the error for an argument of the wrong type."""
     found = "None" if given is None else type(given).__name__
@@ -43,7 +49,7 @@ def locate(post: object) -> tuple[Stream, int]:
     """Return the stream and the number of a post, or of the result of posting."""
     if not (isinstance(post, Published | Posted) and post.stream):
         raise wrong_type("a post, the result of posting one, or a channel and a post's number", post)
-    return Stream(post.kind, post.stream), post.seq
+    return Stream(post.kind, PermanentName(post.stream)), post.seq
 
 
 def check_seq(seq: Any) -> Any:

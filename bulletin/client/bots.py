@@ -13,7 +13,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.client.arguments import clean_text, wrong_type
+from bulletin.client.arguments import PermanentName, clean_text, wrong_type
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import ConversationOperations
 from bulletin.client.cursor_file import CursorFile
@@ -278,7 +278,7 @@ class BotOperations(ConversationOperations):
         label = self._count_reply(post) if key is None else f"key {key}"
         seed = "\0".join((self.user, post.stream, str(post.seq), post.id, str(label)))
         id_ = sha256(seed.encode()).hexdigest()[:32]
-        request: Publish | Send = Publish(self.user, post.stream, text, reply=post.seq)
+        request: Publish | Send = Publish(self.user, PermanentName(post.stream), text, reply=post.seq)
         if post.channel is None:
             partner = post.stream if post.user == self.user else post.user
             request = Send(self.user, partner, text, reply=post.clock)

@@ -1,29 +1,34 @@
 """Lets the methods of `Board` take ``SPACE/TITLE`` in place of a channel's name."""
 
-from functools import partial
 from typing import Any, Final
 
 import attrs
 
+from bulletin.client.arguments import PermanentName
 from bulletin.client.connection import Refused
-from bulletin.client.outages import retry_in_handler
-from bulletin.client.space_names import fetch_space_names, is_valid_name
+from bulletin.client.space_names import fetch_space_names
 from bulletin.client.trash import TrashOperations
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.setting_rules import Key
-from bulletin.core.board.settings import RULES
+from bulletin.core.board.settings import RULES, SPACE_TITLE
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.operations.basics import CreateChannel, History
-from bulletin.core.operations.replies import PublishedPage
+from bulletin.core.operations.basics import History
+from bulletin.core.operations.people import SetUp
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 
+_AMBIGUOUS: Final = (
+    "{channel!r} can mean several channels: {names}. "
+    "Use one of these names. If it has a slash, connect with exact=True."
+)
+
 
 def _channel_attribute(request: Any) -> str:
-    """Return the attribute with which a request may name an existing channel, or an empty string."""
-    if isinstance(request, CreateChannel) or getattr(request, "inbox", False):
+    """Return the attribute with which a request may name a channel by its path, or an empty string."""
+    names_space = getattr(request, "whole_space", False) or getattr(request, "what", "") == SPACE_TITLE
+    if names_space or isinstance(request, SetUp) or getattr(request, "inbox", False):
         return ""
     if isinstance(request, PageQuery) and request.kind is not StreamKind.CHANNEL:
         return ""
@@ -35,15 +40,16 @@ def _channel_attribute(request: Any) -> str:
 class ChannelPaths:
     """Resolves paths before a request is sent. The board would remember a refusal under the request's id.
 
-    A path is looked up every time, because titles change, and a new channel's exact name must win.
+    A path is looked up every time, because titles change, and anybody can give it a second reading.
     """
 
     def __init__(self, board: TrashOperations) -> None:
         self._board: Final = board
-        self.exact_names: Final[set[str]] = set()
-        """The existing channels that have a slash in their own names. They need no further lookup."""
-        self.latest: Final[dict[str, str]] = {}
-        """The channel that each path meant when it was last used."""
+        self._latest: Final[dict[str, str]] = {}
+
+    def last_meaning(self, name: str) -> str | None:
+        """Return the channel that a path meant when it was last used."""
+        return None if isinstance(name, PermanentName) else self._latest.get(name)
 
     async def resolve_in(self, request: Any) -> Any:
         """Return a request with its path replaced by the channel's name."""
@@ -59,40 +65,19 @@ class ChannelPaths:
     async def resolve(self, name: str, level: ReadLevel = ReadLevel.LINEARIZABLE) -> str:
         """Return the channel that a path means. Any other name is returned unchanged.
 
-        :raises Refused: the path is ambiguous.
+        :raises Refused: the name has several readings.
         """
-        if "/" not in name or name in self.exact_names or self._board.link.caller.token is None:
-            return name
-        channel = None
-        if await self._is_unknown(name, level):
-            try:
-                channel = (
-                    await fetch_space_names(self._board, name, local=level is ReadLevel.LOCAL)
-                ).resolve(name)
-            except UserError as ambiguous:
-                refused = Refused(Refusal(Code.NO_SUCH_CHANNEL, "canal"), "", name)
-                refused.add_note(f"Name: {name!r}")
-                refused.add_note(f"Candidates: {ambiguous.values['names']}")
-                raise refused from None
-        if channel is None:
-            self.latest.pop(name, None)
-            return name
-        self.latest[name] = channel
-        return channel
-
-    async def _is_unknown(self, name: str, level: ReadLevel) -> bool:
-        """Return whether no channel has exactly this name, not even one that the user can't read."""
-        if not is_valid_name(name):
-            return True
-        link, probe = (
-            self._board.link,
-            History(level, PageQuery(StreamKind.CHANNEL, name, None, None, None, 1)),
-        )
+        if isinstance(name, PermanentName) or "/" not in name or self._board.link.caller.token is None:
+            return str(name)
         try:
-            await retry_in_handler(link, partial(link.ask, probe, PublishedPage))
-        except Refused as refused:
-            if refused.refusal.retry_after is not None:
-                raise
-            return refused.refusal.code is Code.NO_SUCH_CHANNEL  # The request itself reports anything else.
-        self.exact_names.add(name)
-        return False
+            names = await fetch_space_names(self._board, name, local=level is ReadLevel.LOCAL)
+            channel = names.resolve(name)
+        except UserError as ambiguous:
+            refused = Refused(Refusal(Code.INVALID_FIELD, "canal"), "", name)
+            refused.args = (_AMBIGUOUS.format(**ambiguous.values),)
+            raise refused from None
+        if channel is None:
+            self._latest.pop(name, None)
+            return name
+        self._latest[name] = channel
+        return channel

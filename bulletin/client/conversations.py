@@ -4,6 +4,7 @@ from abc import abstractmethod
 from collections.abc import Iterable, Mapping
 from typing import Final, Literal, get_args
 
+from bulletin.client.arguments import PermanentName
 from bulletin.client.connection import Refused
 from bulletin.client.directory import DirectoryOperations
 from bulletin.core.board.model import StreamKind, split_post_key
@@ -235,7 +236,7 @@ class ConversationOperations(DirectoryOperations):
         for key, read in settings.get(THREAD_READ, {}).items():
             stream, root = split_post_key(key)
             if stream == name and root < seq and min(read, seq - 1) > old.read:
-                await self.mark_thread(name, root, min(read, seq - 1))
+                await self.mark_thread(PermanentName(name), root, min(read, seq - 1))
 
     async def mark_read(self, channel: str | None = None) -> list[str]:
         """Mark a channel as read, with all its threads. Without one, mark all channels and private messages.
@@ -257,7 +258,7 @@ class ConversationOperations(DirectoryOperations):
         states = (await self.unread_state()).conversations or ()
         marked = [(state.name, root) for state in states if state.name in heads for root in state.marked]
         for name, root in marked:
-            await self.mark_thread_unread(name, root, remove=True)
+            await self.mark_thread_unread(PermanentName(name), root, remove=True)
         return [name for name in behind | dict(marked) if name in heads]
 
     async def seen_by(self, channel: str, seq: int) -> SeenBy:

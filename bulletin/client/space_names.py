@@ -30,8 +30,9 @@ LISTED_CHANNELS_MAX: Final = 1_000_000
 
 
 def folded(name: str) -> str:
-    """Return a name without case, accents and extra blanks. Punctuation stays: 1.12 is not 11.2."""
-    return re.sub("[\u0300-\u036f]| (?=/)|(?<=/) ", "", normalize("NFD", " ".join(name.casefold().split())))
+    """Return a name without case, accents, extra blanks and invisible characters. 1.12 is still not 11.2."""
+    visible = validation.visible_form(name)
+    return re.sub("[\u0300-\u036f]| (?=/)|(?<=/) ", "", normalize("NFD", visible.casefold()))
 
 
 def is_valid_name(text: str) -> bool:
@@ -110,6 +111,8 @@ class SpaceNames:
 
     channels: dict[str, SpaceChannel] = attrs.Factory(dict)
     readable: list[str] = attrs.Factory(list)
+    managed: set[str] = attrs.Factory(set)
+    """The channels that are named like a typed path, and that an administrator may change but not read."""
     unavailable: set[str] = attrs.Factory(set)
     """The typed names of spaces that must not be corrected; see `unavailable_names`."""
 
@@ -148,7 +151,8 @@ class SpaceNames:
             for name in self._with_path(wanted)
             if self.channels[name].typed_space(typed) not in self.unavailable
         ]
-        others = [name for name in self.readable if found and name not in found and folded(name) == wanted]
+        named = (*self.readable, *self.managed) if found else ()
+        others = [name for name in named if name not in found and folded(name) == wanted]
         if len(found + others) > 1:
             message = N_(
                 "{channel} can mean several channels: {names}. Use one of these names, with --exact."
@@ -193,7 +197,7 @@ class SpaceNames:
 async def fetch_space_names(board: TrashOperations, *paths: str, local: bool = False) -> SpaceNames:
     """Load the user's own spaces. An administrator also gets any other that one of ``paths`` begins with.
 
-    A path that means no other channel can mean one in the user's trash.
+    A path that means no channel of these spaces can mean one in the user's trash.
     """
     names, level = SpaceNames(), ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE
     while len(names.readable) < LISTED_CHANNELS_MAX:  # A broker might always report more.
@@ -205,9 +209,8 @@ async def fetch_space_names(board: TrashOperations, *paths: str, local: bool = F
             names.channels[channel] = SpaceChannel(space, label, page.titles.get(channel, channel))
         if not (page.more and page.names):
             break
-    unresolved = [folded(path.removeprefix("#")) for path in paths if "/" in path and not names.resolve(path)]
-    if unresolved and not local:
-        await _add_unlisted(board, names, unresolved)
+    if (typed := [path for path in paths if "/" in path]) and not local:
+        await _add_unlisted(board, names, typed)
     for listed in await _look_up(board, names.corrected_spaces(paths), level):
         names.unavailable.update(listed.unavailable)
         for each in listed.spaces:  # An administrator may have typed the exact name of somebody else's.
@@ -216,12 +219,18 @@ async def fetch_space_names(board: TrashOperations, *paths: str, local: bool = F
 
 
 async def _add_unlisted(board: TrashOperations, names: SpaceNames, paths: list[str]) -> None:
-    """Add the spaces of other people, and the trashed channels, that these folded paths may mean."""
-    if (await board.settings(mine=True))[ADMINISTRATOR]:
+    """Add the readings of these paths that the user can't read: trashed channels, and other people's."""
+    unresolved = {folded(path.removeprefix("#")) for path in paths if not names.resolve(path)}
+    for path in filter(is_valid_name, paths):
+        named = await board.ask(ListChannels(ReadLevel.LINEARIZABLE, which=path), ChannelNames)
+        names.managed.update(set(named.names).difference(names.readable))
+    if (unresolved or names.managed) and not (await board.settings(mine=True))[ADMINISTRATOR]:
+        names.managed.clear()
+    elif unresolved:
         for each in await if_supported(board.spaces(everything=True)) or ():
             prefixes = f"{folded(each.name)}/", f"{folded(each.title or each.name)}/"
-            if any(path.startswith(prefixes) for path in paths):
+            if any(path.startswith(prefixes) for path in unresolved):
                 names.add(each)
-    if unknown := set(paths).difference(map(folded, names.readable)):
+    if unresolved:
         for item in await if_supported(board.trashed()) or ():
-            names.add_trashed(item, unknown)
+            names.add_trashed(item, unresolved)

@@ -286,7 +286,11 @@ class SpaceTests(SpaceCase):
     def test_channel_that_imitates_a_path_gets_no_post(self):
         self.run_as("bia", "create --exact 7A/Avisos")
         self.run_as("ana", "publish 7A/Avisos gabarito", status=1)
-        self.assertEqual(self.records("bia", "history 7A/Avisos"), [])
+        self.run_as("ana", "channel 7A-duvidas trash --yes")
+        self.run_as("bia", "create 7A/Dúvidas")
+        self.run_as("ana", "publish 7A/Dúvidas gabarito", status=1)
+        for imitation in "7A/Avisos", "7A/Dúvidas":
+            self.assertEqual(self.records("bia", "history", imitation), [])
 
 
 class ChatTests(SessionTestCase):

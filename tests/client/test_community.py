@@ -78,7 +78,7 @@ class SpaceTests(SynchronousTestCase):
         self.patch(space_queries, "SPACES_PER_PAGE", 1)
         self.successResultOf(self.run_term(CoreBoard().with_page()))
 
-    def test_path_names_a_channel_unless_another_has_that_exact_name(self):
+    def test_path_names_a_channel(self):
         self.successResultOf(self.use_paths(Board(DirectLink(CoreBoard()), "ana")))
 
     async def use_paths(self, ana):
@@ -93,10 +93,7 @@ class SpaceTests(SynchronousTestCase):
             await ana.trash_channel(path)
             await ana.restore(path)
             self.assertEqual([post.text for post in (await ana.history(path)).posts], ["olá"])
-        self.assertTrue(await ana.create(path))
-        self.assertEqual((await ana.publish(path, "oi")).stream, path)
-        for ambiguous_or_unknown in "calc/Lab", "calc/nada":
-            self.failureResultOf(ana.publish(ambiguous_or_unknown, "oi"), Refused)
+        self.failureResultOf(ana.publish("calc/nada", "oi"), Refused)
 
     def test_mistakes_are_corrected_or_named(self):
         self.successResultOf(self.make_mistakes(CoreBoard()))

@@ -209,9 +209,9 @@ class ArgumentTests(RequestCase):
         renamed.assert_called_once_with(".a", path)
 
     def test_path_of_a_local_read_is_resolved_without_a_quorum(self):
-        self.outcome(self.board.history("Turma/Avisos", local=True), refused(Code.NO_SUCH_CHANNEL))
+        self.outcome(self.board.history("Turma/Avisos", local=True))
         self.assertEqual({request.level for request in self.sent}, {LOCAL})
-        self.assertGreater(len(self.sent), 2)
+        self.assertGreater(len(self.sent), 1)
 
     def test_mistakes_name_the_value_and_send_nothing(self):
         for call, error, value in (
