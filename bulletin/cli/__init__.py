@@ -7,6 +7,7 @@
     catalogue, overview               the list of all commands; ``bulletin --help``
     parser, arguments                 how commands are declared and loaded; their shared arguments
     command_runner, foreground_job    run one command, and set the exit status
+    command_job                       what ``--yes`` answers
     connect, connect_address, login   saving a board; choosing its transport; passwords and devices
     take_back                         revoking bots, webhooks and links after a new password
     posting, reading, polls           write posts; show and follow them; vote

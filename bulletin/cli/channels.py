@@ -127,9 +127,7 @@ async def channel(
         await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)
         return
     if change:
-        await moderation.apply_subcommand(
-            client, channel, change, values, users, GroupChoice(only or {}, yes)
-        )
+        await moderation.apply_subcommand(client, channel, change, values, users, GroupChoice(only or {}))
         if author:
             await moderation.delete_recent(client, author)
     try:

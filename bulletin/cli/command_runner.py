@@ -13,7 +13,7 @@ from twisted.internet.defer import CancelledError
 
 from bulletin import invocation
 from bulletin.cli.client_options import Options
-from bulletin.cli.foreground_job import Job
+from bulletin.cli.command_job import CommandJob
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser, load_command
 from bulletin.cli.progress import Progress
@@ -59,12 +59,14 @@ _PATH_HINT: Final = N_("To list a space's channels, run: {space} show SPACE")
 _CHANNEL_PARAMETERS: Final = ("channel", "channels", "names")
 
 
-class CommandRunner(Job):
+class CommandRunner(CommandJob):
     """Runs one client command against a board, and explains its failures.
 
     :param options: the parsed command line.
     :param random_bytes: the source of the session id; tests replace it.
     """
+
+    options: Options
 
     def __init__(
         self,

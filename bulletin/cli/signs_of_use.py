@@ -38,6 +38,11 @@ class SignsOfUse(NamedTuple):
         return cls(tuple(filter(applies.get, _DOUBTS)), last_post_at)
 
     @property
+    def is_in_use(self) -> bool:
+        """Whether a bulk change leaves the row out. A recent post doesn't count: every term ends with some."""
+        return any(each != "recent" for each in self.doubts)
+
+    @property
     def sort_key(self) -> tuple[list[bool], float]:
         """The key that sorts the gravest doubts first, and then the latest posts."""
         return [each not in self.doubts for each in _DOUBTS], -(self.last_post_at or 0)
@@ -50,13 +55,15 @@ class SignsOfUse(NamedTuple):
         return f"! {line} ({self.describe_doubts(show)})" if self.doubts else line
 
 
-def names_another_term(name: str, title: str) -> bool:
-    """Return whether a title has a year or a term other than the one in the permanent name.
+def names_another_term(name: str, title: str, expected_title: str = "") -> bool:
+    """Return whether a title has a year or a term other than those of the name and the expected title.
 
     A different title alone means nothing, since ``space sync`` gives one to every class of an export.
     """
-    own, shown = ({re.sub(r"\D", "", term) for term in _TERM.findall(text)} for text in (name, title))
-    return bool(own) and any(not any(term.startswith(each) for term in own) for each in shown)
+    own, shown, expected = (
+        {re.sub(r"\D", "", term) for term in _TERM.findall(text)} for text in (name, title, expected_title)
+    )
+    return bool(own) and any(not any(term.startswith(each) for term in own) for each in shown - expected)
 
 
 def format_date(seconds: float | None) -> str:

@@ -11,6 +11,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations.basics import History
 from bulletin.core.operations.table import Write
 from bulletin.runtime.errors import CommandLineError
+from tests.cli.answers import answer_with
 from tests.cli.conversation_case import ConversationTestCase
 
 
@@ -60,13 +61,37 @@ class BulkTests(BulkCase):
     def test_preview_begins_with_the_spaces_in_use(self):
         self.do(*(f"space create {each}2026-1" for each in "ABC"))
         self.do("space rename C2026-1 C2027-1", "publish B2026-1/chat oi")
-        plans = self.records("ana", "space archive *2026-1 --dry-run")
+        plans = self.records("ana", "space archive *2026-1 C2026-1 --dry-run")
         self.assertEqual(
             [(each["title"], each["doubts"], each["last_post_at"] is not None) for each in plans],
             [("C2027-1", ["renamed"], False), ("B2026-1", ["recent"], True), ("A2026-1", [], False)],
         )
-        self.do("space archive *2026-1 --yes")
-        self.assertIn("C2027-1", self.run_as("ana", "space delete *2026-1 --dry-run")[0])
+        self.do("space archive *2026-1 C2026-1 --yes")
+        self.assertIn("C2027-1", self.run_as("ana", "space delete *2026-1 C2026-1 --dry-run")[0])
+
+    def test_pattern_skips_and_names_a_retitled_space_until_it_is_named(self):
+        self.do("space create A2026-1", "space create C2026-1", "space rename C2026-1 C2027-1")
+        self.do("publish A2026-1/chat oi")
+        for line in "space archive {}", "space keep-days {} 9", "space trash {}", "trash delete {}":
+            skipped, plan, *_ = self.records("ana", line.format("*2026-1 --yes"))
+            self.assertEqual(skipped, {"type": "skipped", "reason": "in_use", "names": ["C2026-1"]})
+            self.assertIn("C2027-1", self.screen.stderr_lines[0])
+            self.assertEqual((plan["title"], plan["doubts"]), ("A2026-1", ["recent"]))
+            self.do(line.format("C2026-1 --yes"))
+        self.assertEqual((self.spaces(), self.records("ana", "trash")), ([], []))
+
+    def test_pattern_never_deletes_a_retitled_space_even_after_a_typed_yes(self):
+        self.do("space create A2026-1", "space create C2026-1", "space rename C2026-1 C2027-1")
+        self.do("space archive A2026-1 C2026-1")
+        answer_with(self, b"y\n")
+        self.do("space delete *2026-1")
+        self.do("space delete *2026-1 --yes", status=1)
+        self.assertEqual(self.spaces(), ["C2026-1"])
+
+    def test_pattern_that_gives_something_back_skips_nothing(self):
+        self.do("space create C2026-1", "space rename C2026-1 C2027-1", "space archive C2026-1")
+        self.do("space trash C2026-1 --yes", "space restore *2026-1 --yes")
+        self.do("space keep-days *2026-1 0 --yes", "space unarchive *2026-1 --yes", "publish C2026-1 oi")
 
     def test_dry_run_shows_a_plan_and_sends_no_write(self):
         self.do("space create 7A", "create --private lab")

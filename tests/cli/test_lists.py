@@ -217,8 +217,7 @@ class GroupTests(SynchronousTestCase):
         text = "space,user,role,Perfil\n7A,ana,,Aluno\n7A,bia,,Responsável"
         for choice, statuses in (
             (GroupChoice(), [Status.ACTIVE, Status.ACTIVE]),
-            (GroupChoice(yes=True), [Status.ACTIVE, Status.ACTIVE]),
-            (GroupChoice(ONLY.kind.parse("Perfil=Responsável"), yes=True), [Status.UNKNOWN, Status.ACTIVE]),
+            (GroupChoice(ONLY.kind.parse("Perfil=Responsável")), [Status.UNKNOWN, Status.ACTIVE]),
         ):
             self.assertEqual([row.status for row in EnrolmentReader(choice=choice).read(text).rows], statuses)
 

@@ -82,7 +82,6 @@ users [--latest-space]
 users [--keep-webhooks] bia remove
 users [--yes] bia erase
 users [--names-from people.csv] remove
-users --names-from people.csv --ignore-columns next,friend [--unless-in-use] remove
 users --names-from people.csv [--columns user=friend] [--ignore-columns next,friend] erase
 users --names-from people.csv --ignore-columns next,friend [--skip-lines 2] [--dry-run] [--yes] erase
 contact [--yes] classmates
@@ -100,8 +99,8 @@ limits [--board-files 5] [--rate off] [--exempt bia] [--unexempt bia]
 TESTED_ELSEWHERE = re.compile(
     r"(add-machine|backup|clocks|doctor|download|export|import|rescue|restore|storage|upgrade) .*"
     r"|.* --(delete-recent|description|discard-evidence|everything|receipt|revoke-all|unlink)"
-    r"|space sync --(adopt|remove-left)|users --map|vote --remove"
-    r"|(purpose|space (member|moderator|owner|allow-invites)|sso (setup|optional)|webhook) --yes|webhook --invite"
+    r"|space sync --(adopt|remove-left)|users --(map|unless-in-use)|vote --remove"
+    r"|(purpose|sso (setup|optional)|webhook) --yes|webhook --invite"
 )
 """These act on files or other processes, after a successful write, or only on rare data."""
 

@@ -8,9 +8,7 @@ from unittest.mock import AsyncMock
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli import foreground_job
 from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
-from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.last_teacher import warn_before_revocation
 from bulletin.cli.lists.enrolments import Enrolment, EnrolmentReader
 from bulletin.cli.moderation import RECEIPTS_NOTICE
@@ -25,6 +23,7 @@ from bulletin.core.operations.space_replies import Space, SpaceList
 from bulletin.core.operations.spaces import SetRoles
 from bulletin.core.operations.trash import ListTrash
 from bulletin.i18n import Language, UserError
+from tests.cli.answers import answer_with
 from tests.cli.conversation_case import ConversationTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import CapturedConsole
@@ -170,9 +169,8 @@ class SpaceTests(SpaceCase):
         table = "user,Perfil\nbia,Aluno\ncaio,Responsável"
         self.run_as("ana", "create --private lab")
         for options, added in (
-            ("", ["bia", "caio"]),
+            ("--only Perfil=Aluno,Perfil=Responsável", ["bia", "caio"]),
             ("--only Perfil=Aluno,Perfil=Professor", ["bia"]),
-            ("--yes", ["bia", "caio"]),
             ("--yes --only perfil=aluno", ["bia"]),
             ("--only Perfil=Responsavel", ["caio"]),
         ):
@@ -186,24 +184,24 @@ class SpaceTests(SpaceCase):
         self.run_as("caio", "history lab")
         self.run_as("bia", "history lab", status=1)
 
-    def test_doubtful_groups_stop_a_command_at_a_terminal_until_the_user_chooses(self):
-        def add(options, table, status):
-            terminal = CapturedConsole()
-            terminal.console.err.isatty = lambda: True
-            self.run_as("ana", f"space member 7A {options}", table, console=terminal.console, status=status)
-            return str(terminal.stderr_lines)
-
+    def test_doubtful_groups_stop_a_command_until_the_user_chooses(self):
+        self.run_as("ana", "create --private lab")
         for table, option in (
             ("user,Perfil\nbia,Aluno\ncaio,Mãe", "--only Perfil=Aluno"),
             ("user,Role\nbia,Students\ncaio,Guardian", "--only Role=Students"),
         ):
-            self.assertIn(option, add("", table, 1))
+            for line in "space member 7A", "space member 7A --yes", "channel lab member --yes":
+                self.run_as("ana", line, table, status=1)
+                self.assertIn(option, self.screen.stderr_lines[-1])
             self.assertEqual(list(self.roster("7A")), ["ana"])
-            add(option, table, 0)
+            self.run_as("ana", f"space member 7A {option}", table)
             self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
             self.run_as("ana", "space remove 7A bia")
-        add("--yes", "user,Post\nbia,Student\ncaio,Prefect", 0)
-        self.assertEqual(list(self.roster("7A")), ["ana", "bia", "caio"])
+
+    def test_doubtful_groups_stop_a_command_that_cannot_choose(self):
+        self.run_as("ana", "group", "user,Perfil\nbia,Aluno\ncaio,Mãe", status=1)
+        self.assertIn("Perfil", self.screen.stderr_lines[-1])
+        self.assertEqual(self.records("ana", "group"), [])
 
     def test_roles_and_end_dates_leave_nobody_out_unless_the_caller_is_adding(self):
         text = "user,role,end_date\nbia,student,1969-06-30\ncaio,guardian,"
@@ -258,9 +256,8 @@ class SpaceTests(SpaceCase):
             self.run_as("bia", f"history {channel}", status=1)
 
     def test_only_a_yes_in_either_language_confirms(self):
-        self.patch(foreground_job, "can_prompt", lambda: True)
         for answer, status in ("y", 0), (" YES", 0), ("s", 0), ("Sim", 0), ("", 1), ("n", 1), ("yn", 1):
-            self.patch(CommandRunner, "read_line", AsyncMock(return_value=f"{answer}\r\n".encode()))
+            answer_with(self, f"{answer}\r\n".encode())
             self.run_as("ana", "space keep-days 7A 30", status=status)
 
     def test_moving_a_channel_in_needs_a_confirmation(self):
@@ -339,6 +336,46 @@ class SyncTests(SpaceCase):
         self.assertEqual(self.roster("7A"), {"bia": "owner"})
         self.run_as("bia", "space rename 7A Sétimo")
         self.assertNotIn("plan", [each["type"] for each in self.sync(rows, "")])
+
+    def test_doubtful_group_stops_it_despite_yes(self):
+        sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Responsável", header="space,user,role,Perfil")
+        sync(status=1)
+        (option,) = re.findall(r"--only \S+", self.screen.stderr_lines[-1])
+        self.assertEqual(self.records("ana", "space list --all"), [])
+        sync(f"--yes {option}")
+        self.assertEqual(self.roster("7A"), {"bia": "member"})
+
+    def test_group_whose_rows_enrol_nobody_is_no_doubt(self):
+        self.sync("7A,bia,student,Aluno 7A,caio,observer,Responsável", header="space,user,role,Perfil")
+        self.assertEqual(self.roster("7A"), {"bia": "member"})
+
+    def test_only_a_second_answer_syncs_a_class_that_was_retitled_for_another_term(self):
+        self.sync("F2026-1,bia,member A2026-1,bia,member")
+        self.run_as("ana", "space rename F2026-1 F2027-1")
+        rows = "F2026-1,caio,member A2026-1,caio,member"
+        unread = answer_with(self, b"y\n")
+        records = self.sync(rows, "--remove-missing --yes", status=1)
+        self.assertEqual(
+            [(each["type"], each["space"]) for each in records if "space" in each],
+            [("refused", "F2026-1"), ("plan", "A2026-1")],
+        )
+        self.assertEqual((unread, self.roster("A2026-1")), ([b"y\n"], {"caio": "member"}))
+        for answer, status, member in (b"\n", 1, "bia"), (b"y\n", 0, "caio"):
+            answer_with(self, b"y\n", answer)
+            self.sync(rows, "--remove-missing", status=status)
+            self.assertEqual(self.roster("F2026-1"), {member: "member"})
+
+    def test_term_in_the_exports_own_title_is_no_doubt(self):
+        folder = Path(self.mktemp())
+        folder.mkdir()
+        (folder / "classes.csv").write_text("sourcedId,title\nF2026,Physics 2026/2027", "utf-8")
+        (folder / "users.csv").write_text("sourcedId,username\n1,bia\n2,caio", "utf-8")
+        for user in 1, 2:
+            rows = f"classSourcedId,userSourcedId,role\nF2026,{user},student"
+            (folder / "enrollments.csv").write_text(rows, "utf-8")
+            self.run_as("ana", "space sync --yes", str(folder))
+        self.assertEqual(self.values("title", "ana", "space list --all"), ["Physics 2026/2027"])
+        self.assertEqual(list(self.roster("F2026")), ["bia", "caio"])
 
     def test_exports_of_other_systems_enrol_only_those_who_are_still_there(self):
         exports = {

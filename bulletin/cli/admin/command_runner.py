@@ -12,7 +12,8 @@ from twisted.internet.threads import deferToThread
 from bulletin import invocation
 from bulletin.cli.admin.default_board import find_default_boards
 from bulletin.cli.catalogue import ADMIN_ENTRIES
-from bulletin.cli.foreground_job import ForegroundService, Job, standard_console
+from bulletin.cli.command_job import CommandJob
+from bulletin.cli.foreground_job import ForegroundService, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, CommandParser
 from bulletin.cli.progress import Progress
@@ -61,7 +62,7 @@ class UnavailableError(UserError):
     """No answer arrived in time. The message names the role and says what to do."""
 
 
-class Admin(Job):
+class Admin(CommandJob):
     """Runs one admin command.
 
     The command's coroutine receives this object, and is cancelled on an interrupt. It may raise `UserError`
@@ -72,6 +73,7 @@ class Admin(Job):
 
     label = "command"
     program = invocation.ADMIN
+    options: Options
 
     def __init__(self, options: Options, show: Printer, **arguments: Any) -> None:
         super().__init__(show, **arguments)

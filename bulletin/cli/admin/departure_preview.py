@@ -67,8 +67,7 @@ class Preview:
         account = self._accounts[name]
         if account.person.owner in self._accounts:  # A bot is removed or erased together with its owner.
             return self._is_in_use(account.person.owner)
-        # A recent post doesn't count, since most graduates have one. An erasure that has begun must finish.
-        return bool(set(self._signs[name].doubts) - {"recent"}) and not account.is_erased
+        return self._signs[name].is_in_use and not account.is_erased  # An erasure that has begun must finish.
 
     def print(self) -> None:
         show = self._admin.show

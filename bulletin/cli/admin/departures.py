@@ -34,7 +34,6 @@ from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.offline.offline_reader import find_server_directories
 
 _REMOVAL: Final = N_("This ends the logins, roles and bots of these people ({number}). Their posts stay.")
@@ -43,8 +42,7 @@ _ERASURE: Final = N_(
     "reactions, votes, bots and settings."
 )
 _SECOND_QUESTION_FOLLOWS: Final = N_(
-    "A second question asks about the accounts that may still be in use ({number}): {users}. "
-    "--yes includes them, unless you also add --unless-in-use."
+    "A second question asks about the accounts that may still be in use ({number}): {users}"
 )
 
 
@@ -136,8 +134,8 @@ async def remove_or_erase_listed(
 ) -> None:
     """Remove or erase the people in a file, after showing who they are.
 
-    A second question asks about the accounts that may still be in use. With ``unless_in_use``, they are
-    skipped instead. With only ``yes``, they are included.
+    A second question asks about the accounts that may still be in use. With ``unless_in_use``, or if nobody
+    can be asked, they are skipped instead.
     """
     show, text = admin.show, read_list_file(file)
     accounts = (await fetch_accounts(admin)).accounts
@@ -177,12 +175,11 @@ async def remove_or_erase_listed(
         )
     preview = await Preview.fetch(admin, chosen, text, user_by_line)
     preview.print()
-    spared = preview.in_use if unless_in_use else []
+    spared, doubtful = ([], preview.in_use) if admin.can_ask and not unless_in_use else (preview.in_use, [])
     planned = _without(chosen, spared)
     show.record(type="plan", users=list(planned), columns=leavers.columns._asdict(), **preview.fields())
-    doubtful = [] if yes or unless_in_use else preview.in_use
     # Staff are always doubtful. If a second question follows, the warning about their roles belongs there.
-    if not doubtful or dry_run or not can_prompt():
+    if not doubtful or dry_run:
         await warn_of_lost_roles(admin, planned)
     _say_spared(admin, spared)
     if doubtful:
@@ -223,6 +220,7 @@ def _say_spared(admin: Admin, names: Sequence[str]) -> None:
     if names:
         message = N_("Skipped, because these accounts may still be in use ({number}): {users}")
         admin.show.notice(message, number=len(names), users=name_list(names, len(names)))
+        admin.show.notice(N_("To include somebody, give that name instead of --names-from."))
         admin.show.record(type="skipped", reason="in_use", users=names)
 
 

@@ -8,6 +8,7 @@ import re
 from collections.abc import Mapping
 from enum import StrEnum, auto
 from functools import lru_cache
+from itertools import zip_longest
 from typing import Final, NamedTuple
 
 import attrs
@@ -86,6 +87,7 @@ class Enrolments:
     :param titles: by the name of the space.
     :param is_delta: whether the export declares that it has only changes.
     :param footers: the file and line of each row that only counts the others.
+    :param active_groups: the groups with a row that enrols somebody.
     """
 
     rows: list[Enrolment] = attrs.Factory(list)
@@ -95,6 +97,7 @@ class Enrolments:
     is_delta: bool = False
     footers: list[str] = attrs.Factory(list)
     groups: list[Group] = attrs.Factory(list)
+    active_groups: set[Group] = attrs.Factory(set)
 
 
 class Record(NamedTuple):
@@ -146,29 +149,28 @@ class EnrolmentReader:
             table.rows.remove(row)
             result.footers.append(self._place(row))
         used = {index for each in courses.values() for index in each.values()}
-        result.groups, unchosen = self._choose_groups(table, used)
-        for row in table.rows:
+        result.groups, groups_of_rows = join_columns(sort_by_other_columns(table, table.rows, used))
+        left_out = self.choice.left_out(result.groups)
+        for row, of_row in zip_longest(table.rows, groups_of_rows):
             check_shape(table, row)
+            groups = {position: result.groups[position] for position in of_row or ()}
+            doubts = [
+                Doubt(Cause.GROUP, each.value, each.heading) for i, each in groups.items() if i in left_out
+            ]
             for course, positions in courses.items():
                 cells = {kind: tidy(row.cell(index)) for kind, index in positions.items()}
                 if cells[Column.SPACE] or not course:
                     verdict = table.verdict(row, statuses[course])
                     enrolment = self._enrolment(
-                        row, cells, verdict, is_canvas=is_canvas, unchosen=unchosen.get(row.line)
+                        row, cells, verdict, is_canvas=is_canvas, unchosen=doubts[-1] if doubts else None
                     )
                     result.rows.append(self._checked(row, enrolment))
+                    if enrolment.status is Status.ACTIVE:
+                        result.active_groups.update(groups.values())
         result.columns[self.file] = table.column_use(used)
         if self.users is None and user not in header.find(Column.USER, Column.STUDENT_NUMBER):
             result.id_heading = table.heading(user)
         return result
-
-    def _choose_groups(self, table: Table, used: set[int]) -> tuple[list[Group], dict[int, Doubt]]:
-        """Return the groups in the other columns, and by line number the group that leaves a row out."""
-        groups, positions = join_columns(sort_by_other_columns(table, table.rows, used))
-        left_out = self.choice.left_out(groups)
-        doubts = {i: Doubt(Cause.GROUP, groups[i].value, groups[i].heading) for i in left_out}
-        rows = zip(table.rows, positions, strict=False)
-        return groups, {row.line: doubts[i] for row, of_row in rows for i in of_row if i in doubts}
 
     def _place(self, row: Row) -> str:
         return f"{self.file}:{row.line}".removeprefix(":")

@@ -1,7 +1,7 @@
 """Chooses among the groups of a table's rows, and prints the choice.
 
-A command doesn't apply the web UI's default choice. So a preview, the real run and a script all choose the
-same people.
+A command doesn't apply the web UI's default choice, which is a guess. If that would choose other people, the
+command stops until ``--only`` decides. So a preview, the real run and a script all choose the same people.
 """
 
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
@@ -18,17 +18,23 @@ from bulletin.i18n import UserError
 _NO_GROUPS: Final = N_(
     "Nothing was changed, because --only matches no group under '{heading}'. Correct it, or remove it."
 )
+_DOUBTFUL: Final = N_(
+    "Nothing was changed, because these may be the wrong groups. To take those that the web UI would, "
+    "add --only {option}"
+)
+_DOUBTFUL_WITHOUT_OPTION: Final = N_(
+    "Nothing was changed, because these may be the wrong groups. "
+    "Keep only the rows to add, and delete these columns: {headings}"
+)
 
 
 class GroupChoice(NamedTuple):
     """The options with which the user chose among a table's groups.
 
     :param only: the value of ``--only``: the keywords of the chosen groups, by that of their heading.
-    :param yes: whether ``--yes`` was given.
     """
 
     only: Mapping[str, Collection[str]] = {}
-    yes: bool = False
 
     def left_out(self, groups: Sequence[Group], withheld: Container[int] = ()) -> set[int]:
         """Return the positions of the groups that are not chosen.
@@ -50,12 +56,17 @@ class GroupChoice(NamedTuple):
 
 
 def review_groups(
-    show: Printer, groups: Sequence[Group], choice: GroupChoice | None, left_out: Container[int]
+    show: Printer,
+    groups: Sequence[Group],
+    choice: GroupChoice | None,
+    left_out: Container[int],
+    idle: Container[Group] = (),
 ) -> None:
     """Print each column's groups, and how to choose others.
 
     :param choice: None if the command has no options for that.
-    :raises UserError: the board suggests other groups, and somebody is at the terminal to decide.
+    :param idle: the groups whose rows add nobody anyway.
+    :raises UserError: the board suggests other groups.
     """
     empty = show.translate(N_("(empty)"))
     for heading, of_column in groupby(range(len(groups)), lambda position: groups[position].heading):
@@ -67,19 +78,19 @@ def review_groups(
             if found := [groups[each] for each in positions if (each in left_out) == is_left_out]:
                 counts = ", ".join(f"{each.value or empty} ({each.rows})" for each in found)
                 show.notice(template, heading=heading, groups=counts)
-    if choice is None:
-        return
+    only = choice.only if choice else {}
     doubtful = {
         group.heading
         for position, group in enumerate(groups)
-        if group.is_chosen == (position in left_out) and keyword(group.heading) not in choice.only
+        if group.is_chosen == (position in left_out)
+        and keyword(group.heading) not in only
+        and group not in idle
     }
     if doubtful:
         option = _as_option(each for each in groups if each.is_chosen and each.heading in doubtful)
-        show.notice(N_("These may be the wrong groups. If so, add --only {option}"), option=option)
-        if not choice.yes and show.console.err.isatty():
-            raise UserError(N_("Nothing was changed. Choose groups with --only, or accept these with --yes."))
-    elif groups and not choice.only:
+        headings = ", ".join(sorted(doubtful))
+        raise UserError(_DOUBTFUL if choice else _DOUBTFUL_WITHOUT_OPTION, option=option, headings=headings)
+    if groups and choice and not only:
         show.notice(
             N_("To choose the groups yourself, list them as in --only {option}"),
             option=_as_option(groups[:1]),

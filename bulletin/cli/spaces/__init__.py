@@ -7,7 +7,7 @@
     defaults           the channels of a new space
     clearing           archives, limits, trashes and deletes whole spaces
     trash              lists, restores and deletes trashed spaces and channels
-    selection          finds the spaces that names and patterns mean
+    selection          finds the spaces that names and patterns mean, and skips the doubtful matches
     preview            shows them before a bulk change
     sync_plan          compares a registrar's file with the board
     sync_preview       shows the plan, and the rows that it skips

@@ -98,9 +98,8 @@ async def _people(
     *,
     removes: bool,
     only: Mapping[str, set[str]] | None = None,
-    yes: bool = False,
 ) -> list[Person]:
-    people = await resolve_people(client, words, removes=removes, choice=GroupChoice(only or {}, yes))
+    people = await resolve_people(client, words, removes=removes, choice=GroupChoice(only or {}))
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return people

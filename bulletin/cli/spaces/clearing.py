@@ -44,7 +44,7 @@ def _each(client: CommandRunner, spaces: Sequence[Space]) -> Iterator[Space]:
 async def archive(
     client: CommandRunner, spaces: Sequence[str], *, archived: bool, yes: bool, dry_run: bool
 ) -> None:
-    chosen = await select_spaces(client, spaces, archived=not archived)
+    chosen = await select_spaces(client, spaces, archived=not archived, restores=not archived)
     if not archived:
         warn_of_no_teacher(client.show, [each.name for each in chosen if each.lacks_teacher])
     if dry_run or any(is_pattern(client, each) for each in spaces):
@@ -67,7 +67,7 @@ async def set_retention(
 ) -> None:
     """Run ``keep-days`` or ``keep-posts`` on every channel of some spaces."""
     setting, limit = setting_for(change, {"NUMBER": number})
-    chosen = await select_spaces(client, spaces, archived=True)
+    chosen = await select_spaces(client, spaces, archived=True, restores=not limit)
     _preview(client, chosen, warns=bool(limit))
     client.show.say(N_("This replaces each channel's own limit, even a stricter one."))
     if limit:

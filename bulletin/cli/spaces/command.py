@@ -20,7 +20,7 @@ _SPACES: Final = Argument(N_("SPACE"), "spaces", many=True)
 _USERS: Final = Argument(N_("USER"), "words", many=True)
 _TITLE: Final = Argument(N_("TITLE"), "title")
 _NUMBER: Final = Argument(N_("NUMBER"), "number")
-_ADDING: Final = DRY_RUN, ONLY, YES
+_ADDING: Final = DRY_RUN, ONLY
 
 _ROSTER_CHANGES: Final = (
     ("member", MEMBER, N_("add users as members")),

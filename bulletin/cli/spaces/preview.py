@@ -11,11 +11,20 @@ from bulletin.cli.signs_of_use import (
     names_another_term,
     say_doubtful,
 )
-from bulletin.cli.spaces.selection import path_of
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
 from bulletin.core.operations.space_replies import Space
 from bulletin.core.operations.trash import TrashedItem
+
+
+def path_of(item: TrashedItem) -> str:
+    """Return ``SPACE/TITLE`` for a channel that was trashed without its space, or else an empty string."""
+    return f"{item.space}/{item.title or item.name}" if item.space else ""
+
+
+def signs_of(client: CommandRunner, item: Space | TrashedItem, *, is_active: bool = False) -> SignsOfUse:
+    is_renamed = names_another_term(item.name, item.title)
+    return SignsOfUse.of(item.last_post_at, client.now().wall, renamed=is_renamed, active=is_active)
 
 
 def label_of(show: Printer, item: Space | TrashedItem) -> str:
@@ -36,10 +45,9 @@ def show_spaces(
     :param active: the spaces to mark because they are not archived.
     :param warns: whether to mark any. A change that brings spaces back needs no warning.
     """
-    show, now, signs = client.show, client.now().wall, {}
+    show, signs = client.show, {}
     for each in spaces:
-        is_renamed = names_another_term(each.name, each.title)
-        found = SignsOfUse.of(each.last_post_at, now, renamed=is_renamed, active=each.name in active)
+        found = signs_of(client, each, is_active=each.name in active)
         signs[each.name] = found if warns else found._replace(doubts=())
     spaces = sorted(spaces, key=lambda each: signs[each.name].sort_key)
     for each in spaces:

@@ -2,9 +2,11 @@
 
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
+from typing import TypeVar
 
 from bulletin import invocation
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.spaces.preview import label_of, path_of, signs_of
 from bulletin.client.directory import if_supported
 from bulletin.client.space_names import (
     fetch_space_names,
@@ -20,6 +22,8 @@ from bulletin.core.errors import N_
 from bulletin.core.operations.space_replies import Space
 from bulletin.core.operations.trash import TrashedItem
 from bulletin.i18n import UserError
+
+T = TypeVar("T", Space, TrashedItem)
 
 
 def is_pattern(client: CommandRunner, typed: str) -> bool:
@@ -68,28 +72,48 @@ async def select_spaces(
     archived: bool,
     skips_unknown: bool = False,
     exact: bool = False,
+    restores: bool = False,
 ) -> list[Space]:
     """Return the spaces that these names and patterns mean, once each.
 
     :param archived: whether a pattern matches only archived spaces, or only active ones.
     :param skips_unknown: whether to go on after an unknown name, which an interrupted run may have deleted.
     :param exact: as for `resolve_space`.
+    :param restores: as for `_combine`.
     :raises UserError: nothing was selected.
     """
-    chosen = []
+    named = []
     patterns = [each for each in words if is_pattern(client, each)]
     for typed in (each for each in words if each not in patterns):
         try:
-            chosen.append(await resolve_space(client, typed, exact=exact))
+            named.append(await resolve_space(client, typed, exact=exact))
         except UserError as error:
             if not skips_unknown:
                 raise
             client.show.notice(error.template, **error.values)
-    if patterns:
-        chosen += await _match_managed(client, patterns, archived=archived)
+    matched = await _match_managed(client, patterns, archived=archived) if patterns else []
+    return _combine(client, named, matched, restores=restores)
+
+
+def _combine(client: CommandRunner, named: Sequence[T], matched: Sequence[T], *, restores: bool) -> list[T]:
+    """Add what patterns matched to what was named, but skip and name the matches that may still be in use.
+
+    :param restores: whether the change only gives something back, and so harms no class that is in use.
+    :raises UserError: nothing is left.
+    """
+    show, chosen, skipped = client.show, {each.name: each for each in named}, []
+    message = N_("Skipped, because it may still be in use: {space} ({doubts}). To include it, give its name.")
+    for each in {each.name: each for each in matched if each.name not in chosen}.values():
+        if (signs := signs_of(client, each)).is_in_use and not restores:
+            show.notice(message, space=label_of(show, each), doubts=signs.describe_doubts(show))
+            skipped.append(each.name)
+        else:
+            chosen[each.name] = each
+    if skipped:
+        show.record(type="skipped", reason="in_use", names=skipped)
     if not chosen:
         raise UserError(N_("Nothing was changed."))
-    return list({each.name: each for each in chosen}.values())
+    return list(chosen.values())
 
 
 async def _match_managed(client: CommandRunner, patterns: Sequence[str], *, archived: bool) -> list[Space]:
@@ -109,21 +133,23 @@ async def _match_managed(client: CommandRunner, patterns: Sequence[str], *, arch
     return chosen
 
 
-def path_of(item: TrashedItem) -> str:
-    """Return ``SPACE/TITLE`` for a channel that was trashed without its space, or else an empty string."""
-    return f"{item.space}/{item.title or item.name}" if item.space else ""
-
-
 async def select_trashed(
-    client: CommandRunner, words: Sequence[str], *, exact: bool, only_spaces: bool = False
+    client: CommandRunner,
+    words: Sequence[str],
+    *,
+    exact: bool,
+    only_spaces: bool = False,
+    restores: bool = False,
 ) -> list[TrashedItem]:
     """Return the items of the trash that these names and patterns mean. Unknown ones are skipped.
 
     :param exact: whether to refuse titles, and names in another case or with other accents.
+    :param restores: as for `_combine`.
     :raises UserError: nothing was selected.
     """
     items = [each for each in await client.board.trashed() if each.is_space or not only_spaces]
-    chosen = []
+    named: list[TrashedItem] = []
+    matched: list[TrashedItem] = []
     for typed in words:
         if is_pattern(client, typed):
             found = [each for each in items if matches(typed, each.name)]
@@ -134,10 +160,8 @@ async def select_trashed(
         if not found:
             message = N_("Nothing in your trash matches {name}. To see the exact names, run: {command}")
             client.show.notice(message, name=typed, command=invocation.command(invocation.CLIENT, "trash"))
-        chosen += found
-    if not chosen:
-        raise UserError(N_("Nothing was changed."))
-    return list(dict.fromkeys(chosen))
+        (matched if is_pattern(client, typed) else named).extend(found)
+    return _combine(client, named, matched, restores=restores)
 
 
 async def _find_trashed(

@@ -16,9 +16,10 @@ from bulletin.cli.lists.enrolments import EnrolmentReader, Enrolments
 from bulletin.cli.lists.exports import read_enrolments
 from bulletin.cli.lists.groups import GroupChoice, review_groups
 from bulletin.cli.lists.options import Words, as_argument
-from bulletin.cli.output import describe_refusal
+from bulletin.cli.output import describe_refusal, name_list
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.cli.progress import with_progress
+from bulletin.cli.signs_of_use import names_another_term
 from bulletin.cli.spaces.defaults import default_channels
 from bulletin.cli.spaces.sync_plan import (
     Accounts,
@@ -54,6 +55,10 @@ from bulletin.i18n import UserError
 
 _REFUSED_SPACES: Final = {
     "archived": N_("It is archived. Use a new name for each term, or unarchive it."),
+    "renamed": N_(
+        "Its title '{title}' names another term, so it may be another class now. "
+        "Change the title, or run the command at a terminal without --yes."
+    ),
     "trashed": N_("It is in the trash. Restore or delete it with the 'trash' command, or use a new name."),
     "foreign": N_("Somebody else created it. To take it over, add --adopt."),
     "taken": N_("A channel or a user has this name, or a similar one. Choose another name."),
@@ -87,10 +92,11 @@ class Sync:
     ) -> int:
         board, show = self.client.board, self.client.show
         today = time.strftime("%Y-%m-%d", time.localtime(self.client.now().wall))
-        choice = GroupChoice(only or {}, yes)
+        choice = GroupChoice(only or {})
         reader = EnrolmentReader(columns or {}, words or Words(), today, choice)
         enrolments = read_enrolments(file, reader, show.language)
-        review_groups(show, enrolments.groups, choice, choice.left_out(enrolments.groups))
+        idle = set(enrolments.groups) - enrolments.active_groups
+        review_groups(show, enrolments.groups, choice, choice.left_out(enrolments.groups), idle)
         choice.check(enrolments.groups)
         if enrolments.is_delta and self.removal is Removal.MISSING:
             raise UserError(
@@ -102,6 +108,8 @@ class Sync:
         accounts = await _load_accounts(board)
         _check_ids(enrolments, accounts, self.removal)
         plans, refusals = await self._plan(enrolments, accounts)
+        if not self.client.can_ask:  # The preview must not promise them.
+            plans = await self._without_renamed(plans)
         pending = [plan for plan in plans if plan.has_work]
         show_preview(show, enrolments, plans, self.removal)
         for refusal in refusals:
@@ -115,8 +123,21 @@ class Sync:
         else:
             if not yes:
                 await self.client.confirm(N_("Apply these changes? [y/N]"))
-            await self._apply(pending)
+            await self._apply(await self._without_renamed(pending))
         return EXIT_REFUSED if self.refused else EXIT_OK
+
+    async def _without_renamed(self, plans: list[SpacePlan]) -> list[SpacePlan]:
+        """Refuse the spaces that may be another term's class now, unless the user includes them."""
+        renamed = {plan.name: plan.other_term for plan in plans if plan.other_term and plan.has_work}
+        question = N_(
+            "The titles of these spaces name another term ({number}): {names}. Sync them too? [y/N]"
+        )
+        names = name_list(list(renamed))
+        if not renamed or await self.client.ask_yes_or_no(question, number=len(renamed), names=names):
+            return plans
+        for name, title in renamed.items():
+            self._refuse(name, "renamed", self.client.show.translate(_REFUSED_SPACES["renamed"], title=title))
+        return [plan for plan in plans if plan.name not in renamed]
 
     def _warn_of_missing_teachers(self, plans: Sequence[SpacePlan], accounts: Accounts) -> None:
         appointed = {user for plan in plans for user in plan.teachers}
@@ -151,6 +172,10 @@ class Sync:
                 reason = "trashed" if folded(plan.name) in trashed else new.reserve(plan.name)
             else:
                 reason = await self._compare(plan, spaces[plan.name], accounts)
+                title = spaces[plan.name].title
+                # An export's own title may name another term, as "Algebra 2026/2027" does.
+                if names_another_term(plan.name, title, enrolments.titles.get(plan.name, "")):
+                    plan.other_term = title
             if len(plan.result) > CHANNEL_MEMBERS_MAX:
                 reason = "too_large"
             if reason:

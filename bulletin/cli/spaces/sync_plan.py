@@ -168,6 +168,7 @@ class SpacePlan:
     :param left: the users who have a row that says they have left.
     :param has_unreadable_row: whether a row could be anybody's, so that nobody's absence is certain.
     :param title: the title of a new space, or empty.
+    :param other_term: the space's current title if that names another term, or empty.
     :param existing: the space as the board lists it, or None if it is new.
     :param teachers: the owners who get the permission to invite, which makes them teachers.
     :param current: the roster on the board.
@@ -187,6 +188,7 @@ class SpacePlan:
     left: set[str] = attrs.Factory(set)
     has_unreadable_row: bool = False
     title: str = ""
+    other_term: str = ""
     existing: Space | None = None
     teachers: list[str] = attrs.Factory(list)
     current: Mapping[str, str] = attrs.Factory(dict)

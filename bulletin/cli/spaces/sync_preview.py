@@ -12,7 +12,6 @@ from bulletin.cli.signs_of_use import (
     SignsOfUse,
     format_date,
     name_with_title,
-    names_another_term,
     say_doubtful,
 )
 from bulletin.cli.spaces.sync_plan import Removal, SpacePlan
@@ -85,9 +84,9 @@ def show_preview(show: Printer, enrolments: Enrolments, plans: Sequence[SpacePla
 
 def _signs_of_use(plan: SpacePlan) -> SignsOfUse:
     """Only a title raises a doubt here, because a class that is synced should be in use."""
-    if (space := plan.existing) is None:
-        return SignsOfUse((), None)
-    return SignsOfUse(("renamed",) if names_another_term(space.name, space.title) else (), space.last_post_at)
+    return SignsOfUse(
+        ("renamed",) if plan.other_term else (), plan.existing.last_post_at if plan.existing else None
+    )
 
 
 def _all_names(users: Sequence[str]) -> str:

@@ -129,7 +129,7 @@ async def _apply_to_each(
 async def restore(
     client: CommandRunner, words: Sequence[str], *, yes: bool, dry_run: bool, only_spaces: bool = False
 ) -> int:
-    items = await select_trashed(client, words, exact=yes, only_spaces=only_spaces)
+    items = await select_trashed(client, words, exact=yes, only_spaces=only_spaces, restores=True)
     show_spaces(client, items, warns=False)
     warn_of_no_teacher(client.show, [each.name for each in items if each.needs_teacher])
     message = N_("{name} has a limit of {number} days. Older posts are deleted once it is restored.")

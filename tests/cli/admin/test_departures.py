@@ -2,10 +2,8 @@
 
 import os
 
-from bulletin.cli import foreground_job
-from bulletin.cli.admin import departures
-from bulletin.cli.admin.command_runner import Admin
 from tests.cli.admin.importer.case import ImportCase
+from tests.cli.answers import answer_with
 from tests.core.server.set_up_case import SetUpBoardTestCase
 
 SHEET = "Formandos\nuser;Nome;Turma\nvera;Vera Dias;Saiu\nzeca;Zeca Reis;Saiu\n\nrui;Rui Alves;8º ano\n"
@@ -22,14 +20,7 @@ class DepartureTests(ImportCase, SetUpBoardTestCase):
 
     def run_with(self, line, *answers, text=SHEET, status=0, **options):
         """Run the command on a file, and check that it asks as many questions as there are answers."""
-        pending = list(answers)
-
-        async def read_line(_admin):
-            return pending.pop(0)
-
-        for module in foreground_job, departures:
-            self.patch(module, "can_prompt", lambda: bool(answers))
-        self.patch(Admin, "read_line", read_line)
+        pending = answer_with(self, *answers)
         words = "users", "--names-from", self.write("left.csv", text), *line.split()
         self.assertEqual((self.run_command(*words, **options), pending), (status, []), self.err)
 
@@ -67,18 +58,33 @@ class DepartureTests(ImportCase, SetUpBoardTestCase):
         self.run_with("erase --unless-in-use", text="rui")
         self.assertEqual((self.erased(), self.spared()), ([], ["rui"]))
 
+    def test_option_skips_the_second_question(self):
+        self.run_with("erase --unless-in-use", b"y\n")
+        self.assertEqual((self.erased(), self.spared()), (["vera"], ["rui"]))
+
     def test_recent_post_needs_no_second_answer(self):
         self.run_with("erase", b"y\n", text="vera")
         self.assertEqual(self.erased(), ["vera"])
 
-    def test_yes_includes_them_unless_the_option_is_given(self):
+    def test_nothing_is_erased_without_a_terminal_or_yes(self):
         self.run_with("erase", status=1)
-        self.assertIn("--unless-in-use", self.err)
-        self.run_with("erase --yes --unless-in-use")
-        self.assertEqual([self.shown("plan")[0]["users"], self.erased()], [["vera"], ["vera"]])
-        self.assertEqual(self.spared(), ["rui"])
-        self.run_with("erase --yes")
-        self.assertEqual(self.erased(), ["vera", "rui"])
+        self.assertEqual((self.erased(), self.spared()), ([], ["rui"]))
+
+    def test_yes_leaves_the_enrolled_and_their_teacher(self):
+        for action in "remove", "erase", "erase --unless-in-use":
+            self.run_with(f"{action} --yes", text="vera\nrui\nana")
+            self.assertCountEqual(self.spared(), ["ana", "rui"])
+            self.done("login", **self.rui)
+        self.assertEqual(self.erased(), ["vera"])
+
+    def test_yes_asks_nothing_at_a_terminal(self):
+        unread = answer_with(self, b"y\n")
+        self.assertEqual(
+            self.run_command("users", "--names-from", self.write("l", SHEET), "erase", "--yes"), 0
+        )
+        self.assertEqual(
+            (unread, self.shown("plan")[0]["users"], self.erased()), ([b"y\n"], ["vera"], ["vera"])
+        )
 
     def test_file_is_found_whichever_encoding_its_name_has(self):
         typed = os.fsdecode("saídas".encode("latin-1"))
@@ -90,9 +96,13 @@ class DepartureTests(ImportCase, SetUpBoardTestCase):
         warning = "ana is the last administrator"
         self.run_with("erase --lang en", b"n\n", text="vera\nana", status=1)
         self.assertNotIn(warning, self.err)
-        for line, answers in ("erase", [b"y\n", b"\n"]), ("erase --dry-run", []):
-            self.run_with(f"{line} --lang en", *answers, text="vera\nana")
-            self.assertEqual(self.err.count(warning), 1)
+        self.run_with("erase --lang en", b"y\n", b"\n", text="vera\nana")
+        self.assertEqual(self.err.count(warning), 1)
+        answer_with(self, b"")
+        words = "users", "--names-from", self.write("l", "ana"), "erase", "--dry-run", "--lang", "en"
+        for options, warnings in ([], 1), (["--yes"], 0):
+            self.run_command(*words, *options)
+            self.assertEqual(self.err.count(warning), warnings)
 
     def test_option_is_refused_for_a_single_name(self):
         self.assertEqual(self.run_command("users", "rui", "erase", "--yes", "--unless-in-use"), 2)
@@ -100,13 +110,13 @@ class DepartureTests(ImportCase, SetUpBoardTestCase):
     def test_begun_erasure_finishes(self):
         self.say(self.rui, "oi")
         self.administer("erase_user", which="rui")
-        self.run_with("erase --yes --unless-in-use")
+        self.run_with("erase --yes")
         self.assertEqual((self.spared(), self.shown("erased")[0]["deleted"]), ([], 2))
 
     def test_bot_shares_its_owners_fate(self):
         for letter, owner in ("a", self.vera), ("b", self.rui):
             self.done("add_bot", **owner, name=f"{owner['user']}-bot", key="bib_" + letter * 32)
-        self.run_with("erase --yes --unless-in-use", text="vera\nvera-bot\nrui\nrui-bot")
+        self.run_with("erase --yes", text="vera\nvera-bot\nrui\nrui-bot")
         self.assertCountEqual(self.spared(), ["rui", "rui-bot"])
 
     def test_preview_has_every_line_of_the_file(self):

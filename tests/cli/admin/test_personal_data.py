@@ -17,6 +17,7 @@ from bulletin.i18n import UserError
 from bulletin.roles.server.probes import probe
 from bulletin.storage.sql import author_scans
 from tests.cli.admin.importer.case import ImportCase
+from tests.cli.answers import answer_with
 from tests.core.server.case import BYTES, PHOTO, PLAN
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
@@ -74,8 +75,9 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.done("report", **self.bia, channel="geral", seq=2)
         self.done("delete", **self.ana, channel="geral", seq=2)
         users, leavers = self.cluster.leader.replica.board.settings.users, self.write("l.txt", f"{NAME}\nbia")
-        self.assertEqual(self.run_command("users", "--names-from", leavers, "erase", "--yes"), 0, self.err)
-        self.assertIn(NAME, str(self.err))
+        answer_with(self, b"y\n", b"y\n")
+        self.assertEqual(self.run_command("users", "--names-from", leavers, "erase"), 0, self.err)
+        self.assertEqual(self.shown("skipped"), [{"type": "skipped", "reason": "evidence", "users": [NAME]}])
         self.assertEqual(self.run_command("users", NAME, "erase", "--yes"), 1)
         self.assertEqual((users.is_erased("bia"), users.is_erased(NAME)), (True, False))
         self.assertEqual(self.run_command("users", NAME, "erase", "--yes", "--discard-evidence"), 0, self.err)
@@ -87,11 +89,14 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.done("create_space", **self.she, space="7A")
         self.say({"token": self.token("rui")}, "zzz rui")
         words = "users", "--names-from", self.write("left.txt", f"\ufeffrui\t7A\r\n {NAME} \r\nBia\r\n")
-        self.assertEqual(self.run_command(*words, "erase"), 1)
+        answer_with(self, b"\n")
+        self.assertEqual(self.run_command(*words, "erase", "--dry-run"), 0)
         self.assertIn("7A", str(self.err))
+        self.assertEqual(self.run_command(*words, "erase"), 1)
         self.done("login", **self.she)
         for action in "remove", "erase", "erase":
-            self.assertEqual(self.run_command(*words, action, "--yes"), 0, self.err)
+            answer_with(self, b"y\n", b"y\n")
+            self.assertEqual(self.run_command(*words, action), 0, self.err)
             self.refused("usuario_removido", "login", user="rui", password="segredo")
         self.assert_nothing_is_left()
         self.done("login", **self.bia)

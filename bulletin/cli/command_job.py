@@ -1,0 +1,23 @@
+"""What ``--yes`` means: it confirms a command's action, and gives Enter's answer to every further question."""
+
+from bulletin.cli.foreground_job import Job
+from bulletin.cli.parser import YES, CommandParser
+from bulletin.runtime.text_input import can_prompt
+
+
+class CommandJob(Job):
+    """A job that runs one command.
+
+    A command passes ``--yes`` only to the confirmation of its main action. Anything that it doubts needs
+    `ask_yes_or_no`, where only a person at the terminal can say yes.
+    """
+
+    options: CommandParser
+
+    @property
+    def can_ask(self) -> bool:
+        """Whether somebody answers further questions."""
+        return can_prompt() and not self.options.get(YES.name)
+
+    async def ask_yes_or_no(self, question: str, **values: object) -> bool:
+        return self.can_ask and await super().ask_yes_or_no(question, **values)
