@@ -32,13 +32,10 @@ PASSWORD_CHARACTERS_MIN: Final = 8
 _REPROMPT_CODES: Final = (Code.WRONG_PASSWORD, Code.TOO_MANY_TRIES, Code.WRONG_INVITE, Code.INVALID_FIELD)
 """The refusals after which an interactive user is prompted again."""
 
-_NOT_LET_IN: Final = N_(
-    "The name or the password is wrong. Type your full name, as you did when you joined. If you are new here, "
-    "ask for an invitation link."
-)
+_NOT_LET_IN: Final = Reason.NOT_LET_IN.value[1]
 _NOT_LET_IN_WITH_INVITATION: Final = N_(
-    "The name, the password or the invitation is wrong. If you are a member, type your full name. Otherwise "
-    "ask for a new invitation link."
+    "The name, the password or the invitation is wrong. If you are a member, type your full name, and wait a "
+    "minute after five wrong tries. Otherwise ask for a new invitation link."
 )
 
 _NO_PASSWORD: Final = N_("{user} has no password, so there are no logged-in devices.")
@@ -87,6 +84,8 @@ class LoginPrompt:
             return await self._board.login()
         except Refused as refused:
             if refused.refusal.code is not Code.NOT_AUTHORIZED or not self._prompter.is_interactive:
+                raise
+            if refused.refusal.reason is Reason.REMOVED_FROM_BOARD:
                 raise
             if refused.refusal.reason is Reason.SSO_REQUIRED:
                 self._prompter.report_refusal(refused)  # An administrator can still use a password.

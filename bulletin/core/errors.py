@@ -256,6 +256,17 @@ class Reason(Enum):
             "another name: add a middle name, for example."
         ),
     )
+    REMOVED_FROM_BOARD = (
+        "removido_do_mural",
+        N_("You were removed from this board. If that is a mistake, ask an administrator to restore you."),
+    )
+    NOT_LET_IN = (
+        "nome_ou_senha",
+        N_(
+            "The name or the password is wrong. Type your full name, as you did when you joined. After five "
+            "wrong tries, wait a minute. If you are new here, ask for an invitation link."
+        ),
+    )
     REMOVED_FROM_SPACE = (
         "removido_do_espaco",
         N_("You were removed from this space, so you can't join by link. Ask a moderator to add you."),

@@ -11,10 +11,11 @@ from tests.browser.started_board import StartedBoard
 
 class SchoolCase(BrowserCase):
     language = "en"
+    start_options = ()
 
     def setUp(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="bulletin-browser-"))
-        self.page = StartedBoard(Path(folder))
+        self.page = StartedBoard(Path(folder), *self.start_options)
         self.addCleanup(self.page.stop)
         self.head = self.person("root", language=self.language)
         self.tokens = {}

@@ -19,14 +19,14 @@ BULLETIN = [sys.executable, "-c", "from bulletin.cli.main import main; main()"]
 class StartedBoard:
     """Runs ``bulletin start`` in a directory."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, *options):
         base = free_base_port()
         self.address = f"http://127.0.0.1:{base + WEB_PORT_OFFSET}"
         self.folder = folder
         self._output = folder / "output.txt"
         with self._output.open("w") as output:
             self._process = subprocess.Popen(
-                [*BULLETIN, "start", "--servers", "1", "--base-port", str(base)],
+                [*BULLETIN, "start", "--servers", "1", "--base-port", str(base), *options],
                 cwd=folder,
                 env=os.environ | {"PYTHONPATH": str(ROOT), "XDG_CONFIG_HOME": str(folder)},
                 stdin=subprocess.DEVNULL,

@@ -2,7 +2,7 @@
 
 from typing import Any, Final
 
-from bulletin.core.board.access.permissions import check_permission, may_read
+from bulletin.core.board.access.permissions import check_permission, is_free_name, may_read
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, Live, anybody, stream_kind_of
@@ -118,4 +118,6 @@ def _is_others_private_message(settings: BoardSettings, command: Command, payloa
         and actor.auth is not AuthMethod.ADMINISTRATOR
         and not (actor.user and actor.findings.author == actor.user)
         and not may_read(settings, actor.user, actor.auth, StreamKind.INBOX, command.target)
+        # Earlier, all members could read the inbox of a free name.
+        and (actor.revision >= Gate.INBOXES_NEED_PASSWORDS or not is_free_name(settings, command.target))
     )

@@ -148,3 +148,8 @@ class Gate:
     """A change of a role with ``only_higher`` demotes nobody."""
     TEAM_THREADS: Final = 14
     """A thread's mark as unread stores the marked post. A team's channels use marks and the list position."""
+
+    INBOXES_NEED_PASSWORDS: Final = 15
+    """Unless the policy is open, a name without a password gets no messages, and its inbox is protected."""
+    REMOVED_TOKENS_KEPT: Final = 15
+    """A removal from the board stores the ids of the user's tokens."""

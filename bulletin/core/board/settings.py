@@ -571,6 +571,11 @@ TOKEN: Final = declare("ficha", Scope.OWN, Key.OTHER, record(StoredToken),
             "expires_at": "expires"})])
 """A `StoredToken` for the :func:`token_id` of each login."""
 
+REMOVED_TOKEN: Final = declare("ficha_de_removido", Scope.USER, Key.OTHER, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    personal=[Personal(Place.SUBJECT, export=False)])
+"""The id of each token that a removal has ended. It opens nothing, but its holder is told of the removal."""
+
 PUSH: Final = declare("push", Scope.OWN, Key.OTHER, record(PushTarget),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal(Place.SUBJECT, export={"page": "page", "language": "language"})])

@@ -128,6 +128,9 @@ REPLY: Final = Field(
 SECRET: Final = Field("segredo secret", validation.secret, "")
 
 
+_DEVICE_KEY: Final = Field("chave_aparelho device_key", validation.secret, None)
+
+
 @value
 class PasswordLogin(Write):
     """A request to log in with a password. If the user has no password yet, this sets it.
@@ -150,7 +153,7 @@ class PasswordLogin(Write):
     device: Annotated[str, Field("aparelho device", validation.name, "")] = ""
     days: Annotated[int | None, number_field("dias days", 1, TOKEN_DAYS_MAX)] = None
     careful: Annotated[bool, CAREFUL] = False
-    device_key: Annotated[str | None, Field("chave_aparelho device_key", validation.secret, None)] = None
+    device_key: Annotated[str | None, _DEVICE_KEY] = None
     shared: Annotated[bool, SHARED] = False
 
     def names(self) -> Sequence[NameUse]:
@@ -184,12 +187,14 @@ class Login(Write):
 
     :param careful: whether to refuse a new name that differs from an existing one only in case. Other writes
         have the same flag.
+    :param device_key: as in a `PasswordLogin`. Here it only tells a removed user from a namesake.
     """
 
     credential = Credential.NAME
 
     user: Annotated[str, USER]
     careful: Annotated[bool, CAREFUL] = False
+    device_key: Annotated[str | None, _DEVICE_KEY] = None
 
     def draft(self) -> Draft:
         return accounts.LOGIN.draft("", None)

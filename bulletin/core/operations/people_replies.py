@@ -50,6 +50,7 @@ class About(Reply):
     :param page_url: the URL of its web UI, or empty if that is not set or the server is older than 1.1.
     :param has_mail: whether e-mail is switched on.
     :param privacy_url: the URL of the institution's privacy notice, or empty.
+    :param awaits_setup: whether it is invite-only, and has neither an administrator nor an invitation code.
     """
 
     name: Annotated[str, _optional_name("nome name")]
@@ -60,6 +61,7 @@ class About(Reply):
     page_url: Annotated[str, Field("pagina page_url", string, "")] = ""
     privacy_url: Annotated[str, Field("privacidade privacy_url", string, "")] = ""
     has_mail: Annotated[bool, Field("correio mail", FLAG, default=False)] = False
+    awaits_setup: Annotated[bool, Field("awaits_setup", FLAG, default=False)] = False
 
     @property
     def access(self) -> str:

@@ -14,9 +14,13 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE_ONLY, SPACE_TITLE, TITLE
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations.table import SECRETS, BaseRequest, Credential, Write
+from bulletin.core.server.auth.removed_logins import is_from_removed_user
 from bulletin.core.server.request_steps import Request
 
 _LOGINS_BY_NAME: Final = Credential.NAME, Credential.PASSWORD
+
+_TELLING_CODES: Final = Code.USER_REMOVED, Code.ID_REUSED
+"""These would tell a stranger about names. A refused request uses up its id only if no similar name exists."""
 
 _NAMING_A_SPACE: Final = (
     Reason.ROLE_OF_SPACE,
@@ -40,6 +44,10 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) 
     def is_readable(channel: str) -> bool:
         return may_read(settings, request.user, auth, StreamKind.CHANNEL, channel)
 
+    if _refuses_sender(refusal) and is_from_removed_user(settings, request):
+        return attrs.evolve(refusal, reason=Reason.REMOVED_FROM_BOARD)
+    if refusal.code in _TELLING_CODES and _is_from_stranger(settings, request.operation, auth):
+        refusal = Refusal(Code.NOT_AUTHORIZED, "user")
     if _wants_removed_name(settings, request.operation, refusal):
         # A namesake must be told neither to ask for that account, nor that it may be theirs.
         return attrs.evolve(refusal, similar=None, reason=Reason.NAME_OF_REMOVED_USER)
@@ -55,21 +63,34 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) 
         # The suggestion would reveal an erased name, or which private channel has a guessed title.
         return attrs.evolve(refusal, similar=None)
     operation = request.operation
-    if auth is AuthMethod.UNAUTHENTICATED and _confirms_erased_name(settings, operation, refusal):
-        refusal = attrs.evolve(refusal, code=Code.NOT_AUTHORIZED)
-    if refusal.code is Code.NOT_AUTHORIZED and request.token:
-        return attrs.evolve(refusal, reason=Reason.INVALID_TOKEN)
-    if (
-        refusal.code is Code.NOT_AUTHORIZED
-        and settings.logins.provider
-        and settings.logins.provider.required_since
-    ):
-        return attrs.evolve(refusal, reason=refusal.reason or Reason.SSO_REQUIRED)
+    if refusal.code is Code.NOT_AUTHORIZED:
+        return attrs.evolve(refusal, reason=_reason_to_log_in(settings, request, refusal))
     if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
         return refusal
     draft = operation.draft() if refusal.code is Code.FORBIDDEN else None
     reason = _closing_reason(settings, draft, is_readable=is_readable(draft.target)) if draft else None
     return attrs.evolve(refusal, reason=reason)
+
+
+def _reason_to_log_in(settings: BoardSettings, request: Request, refusal: Refusal) -> Reason | None:
+    if request.token:
+        return Reason.INVALID_TOKEN
+    provider = settings.logins.provider
+    return refusal.reason or (Reason.SSO_REQUIRED if provider and provider.required_since else None)
+
+
+def _refuses_sender(refusal: Refusal) -> bool:
+    return refusal.code is Code.NOT_AUTHORIZED or (refusal.code, refusal.field) == (Code.USER_REMOVED, "user")
+
+
+def _is_from_stranger(settings: BoardSettings, operation: object, auth: AuthMethod) -> bool:
+    """Return whether an invite-only board got a request without credentials. A login's handler decides itself."""
+    return (
+        settings.policy == INVITE_ONLY
+        and auth is AuthMethod.UNAUTHENTICATED
+        and isinstance(operation, BaseRequest)
+        and operation.credential not in SECRETS
+    )
 
 
 def _wants_removed_name(settings: BoardSettings, operation: object, refusal: Refusal) -> bool:
@@ -78,7 +99,7 @@ def _wants_removed_name(settings: BoardSettings, operation: object, refusal: Ref
         return False
     if refusal.code is Code.SIMILAR_NAME:
         return settings.users.is_banned(refusal.similar or "")
-    return refusal.code is Code.USER_REMOVED and not _confirms_erased_name(settings, operation, refusal)
+    return refusal.code is Code.USER_REMOVED and refusal.reason is None
 
 
 def _closing_reason(settings: BoardSettings, draft: Draft, *, is_readable: bool) -> Reason | None:
@@ -97,14 +118,3 @@ def _refusing_space(settings: BoardSettings, operation: object, refusal: Refusal
     if refusal.field == "canal":
         return settings.spaces.roster_of(getattr(operation, "channel", ""))
     return operation.named_space() if isinstance(operation, BaseRequest) else ""
-
-
-def _confirms_erased_name(settings: BoardSettings, operation: object, refusal: Refusal) -> bool:
-    """Return whether a refusal would tell a stranger that an invite-only board once had this user."""
-    return (
-        refusal.code is Code.USER_REMOVED
-        and settings.policy == INVITE_ONLY
-        and isinstance(operation, BaseRequest)
-        and operation.credential not in SECRETS  # These have shown credentials.
-        and settings.users.is_erased(operation.acting_user() or "")
-    )

@@ -13,7 +13,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.group_commit import CallLater, GroupCommit
 from bulletin.core.operations.replies import Reply, Result
 from bulletin.core.operations.request_codec import read as read_request
-from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.table import Credential, Query, ReadLevel, Write
 from bulletin.core.repairs.command_names import is_of_kind
 from bulletin.core.server.admission.cleanup import full_disk_refusal, reserve_share
 from bulletin.core.server.admission.rate_limit import RateLimit
@@ -206,20 +206,31 @@ class RequestRouter:
             operation = request.refusal(Code.NO_SERVERS)
         elif request.deadline <= now.monotonic and not replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
             operation = request.refusal(Code.TIMED_OUT)
-        elif (
-            disk.is_full
-            and isinstance(operation, Write)
-            and not operation.changes_nothing
-            and not replica.try_leadership_transfer(now)
-            and not disk.has_reserve(
-                reserve_share(request, replica.board.settings, self._requests.board_time(now))
-            )
-        ):
-            operation = full_disk_refusal(request, replica.board.settings, self._requests.board_time(now))
+        elif disk.is_full and operation.credential is not Credential.PASSWORD:
+            operation = self._disk_refusal(request, replica, now) or operation
         if isinstance(operation, Refusal):
             self._finished.append((request, operation))
         else:
             self.run_step(request, self._requests.begin(request, now), now)
+
+    def _disk_refusal(self, request: Request, replica: Replica, now: Instant) -> Refusal | None:
+        """Return a refusal if a request needs room on the full disk, and may not use the reserve."""
+        operation, settings, time = request.operation, replica.board.settings, self._requests.board_time(now)
+        if (
+            not isinstance(operation, Write)
+            or operation.changes_nothing
+            or replica.try_leadership_transfer(now)
+        ):
+            return None
+        has_room = self._context.disk.has_reserve(reserve_share(request, settings, time))
+        return None if has_room else full_disk_refusal(request, settings, time)
+
+    def _late_disk_refusal(self, request: Request, now: Instant) -> Refusal | None:
+        """Check a password login only once its password is verified, or the refusal would reveal who is staff."""
+        is_login = (
+            isinstance(request.operation, Write) and request.operation.credential is Credential.PASSWORD
+        )
+        return self._disk_refusal(request, self.replica, now) if is_login and self.replica else None
 
     # Running steps
 
@@ -229,6 +240,10 @@ class RequestRouter:
         If ``step`` is a result or a refusal instead, send it as the request's reply.
         """
         match step:
+            case Propose() if self._context.disk.is_full and (
+                refusal := self._late_disk_refusal(request, now)
+            ):
+                self._finished.append((request, refusal))
             case Propose():
                 self._queue_command(request, step.command)
             case Reply():  # The usual result comes early, because class patterns are slow.

@@ -14,7 +14,7 @@ from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.operations import files, replies, request_codec
-from bulletin.core.operations.basics import PasswordLogin
+from bulletin.core.operations.basics import Login, PasswordLogin
 from bulletin.core.operations.directory import FindPeople
 from bulletin.core.operations.english import with_wire_names
 from bulletin.core.operations.files import Upload
@@ -230,7 +230,7 @@ async def call_operation(
         return refusal_response(request, board_request, header.id)
     id_ = header.id if isinstance(board_request, Write) else None
     user = str(fields.get("user") or fields.get("src") or "")
-    if isinstance(board_request, PasswordLogin | SsoLogin) and board_request.device_key is None:
+    if isinstance(board_request, Login | PasswordLogin | SsoLogin) and board_request.device_key is None:
         key = cookie_device_key(request, user)
         board_request = attrs.evolve(
             board_request, device_key=key if key and _DEVICE_KEY.fullmatch(key) else None
@@ -247,6 +247,8 @@ async def call_operation(
         except Refused as error:
             if from_cookie is None or error.refusal.code is not Code.NOT_AUTHORIZED:
                 raise
+            if error.refusal.reason is Reason.REMOVED_FROM_BOARD:
+                raise  # The token stays, so that the login form gets this reason too.
             delete_token_cookie(request, user)  # the token is stale; the user may no longer have a password
             result = await ask(token=incoming.token)
     except (Refused, NoAnswer) as error:

@@ -64,13 +64,15 @@ class StreamRoutes:
     async def open_feed(self, request: StreamingRequest) -> None:
         user, token = _credentials(request)
         account = await self.feed.admit(token) if token else None
-        if token and account is None and not bearer_token(request):
-            delete_token_cookie(request, user)  # the token is stale; the user may no longer have a password
-            token = ""
+        is_stale = bool(token) and account is None and not bearer_token(request)
+        if is_stale:
+            token = ""  # the user may no longer have a password
         credential = token or NAME_PREFIX + user
         admitted = account if token else await self.feed.admit(credential)
         if admitted is None or user not in ("", admitted):
             raise Refusal(Code.NOT_AUTHORIZED)
+        if is_stale:
+            delete_token_cookie(request, user)
         stream = self._open(request, account or "")
         if stream is not None:
             self._subscribe(request, Subscription(credential, stream))

@@ -73,7 +73,8 @@ class RuleTests(RefusedFieldCase):
         check("NO_SUCH_USER robo NO_SUCH_BOT", bia, "revoke_bot", name="eva")
         check("FORBIDDEN nome", self.eva, "revoke_bot", name="robô")
         check("NAME_IN_USE user", NOBODY, "login", user="robô", password="segredo")
-        check("USER_REMOVED user NAME_OF_REMOVED_USER", NOBODY, "login", user="Zé Fora", password="segredo")
+        check("USER_REMOVED user NAME_OF_REMOVED_USER", NOBODY, "login", user="Zé Fora", password="outra")
+        check("USER_REMOVED user REMOVED_FROM_BOARD", NOBODY, "login", user="Zé Fora", password="segredo")
         reset = {"kind": "reset", "key": KEY}
         check("NO_SUCH_USER qual", ana, "create_link", **reset, which="ninguém")
         check("FORBIDDEN robo NOT_FOR_BOTS", ana, "create_link", **reset, which="robô")

@@ -384,7 +384,7 @@ class Accounts:
             return Code.FORBIDDEN
         if change.name:
             refused = self.write_refusal(requester, attrs.evolve(command, kind=CommandKind.PUBLISH))
-            refused = refused or (Code.NAME_IN_USE if self._is_protected(change.name) else None)
+            refused = refused or (Code.NAME_IN_USE if self.is_protected(change.name) else None)
             if refused is None:
                 self.values["gancho", channel, change.id] = change.name
                 self._webhook_creators[channel, change.id] = requester.user
@@ -458,11 +458,13 @@ class Accounts:
 
     def can_read_inbox(self, reader: str, inbox: str) -> bool:
         """Return whether a user may read an inbox."""
-        if not reader and self.get("politica") == "convite":
-            return False
-        return not self._is_protected(inbox) or reader == inbox
+        return reader == inbox or not (self.is_protected(inbox) or self.needs_passwords)
 
-    def _is_protected(self, name: str) -> bool:
+    @property
+    def needs_passwords(self) -> bool:
+        return self.get("politica") not in (None, "aberto")
+
+    def is_protected(self, name: str) -> bool:
         return bool(self.get("senha", name) or self.get("banido", "", name))
 
     # State changes

@@ -205,7 +205,12 @@ class BoardModel:
             payload = (PostEdit if command.kind == CommandKind.EDIT else Reaction).unpack(command.payload)
             reader = requester.user if requester.is_authenticated else ""
             is_author = findings_of(command).author == requester.user
-            if payload.inbox and not is_author and not self.accounts.can_read_inbox(reader, command.target):
+            is_shared = command.revision < Gate.INBOXES_NEED_PASSWORDS and not self.accounts.is_protected(
+                command.target
+            )
+            if payload.inbox and not (
+                is_author or is_shared or self.accounts.can_read_inbox(reader, command.target)
+            ):
                 return Code.FORBIDDEN
         found = CODE_BY_WIRE_NAME.get(findings_of(command).refusal)
         if found and command.kind == CommandKind.SET:
@@ -327,6 +332,13 @@ class BoardModel:
             return self._log_in(command)
         if command.kind == CommandKind.SEND and self.accounts.get("banido", "", command.target):
             refused = refused or Code.USER_REMOVED
+        needs_password = command.revision >= Gate.INBOXES_NEED_PASSWORDS and self.accounts.needs_passwords
+        if (
+            command.kind == CommandKind.SEND
+            and needs_password
+            and not self.accounts.get("senha", command.target)
+        ):
+            refused = refused or Code.NO_PASSWORD
         extras = (
             PostExtras.unpack(command.payload) if command.kind in _POSTS and command.payload else PostExtras()
         )
@@ -1125,6 +1137,7 @@ class BoardModel:
                     bool(administrators),
                     self._identities.label,
                     self._identities.is_required,
+                    awaits_setup=get("politica") == "convite" and not (administrators or get("convite")),
                 )
             case ListPeople(), People(people):
                 actual = [

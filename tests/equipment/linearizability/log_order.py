@@ -185,6 +185,7 @@ class _Replay:
     """
     _hidden_misses: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     """The writes with an attempt that found no post, and was refused as forbidden so as not to reveal that."""
+    _was_invite_only: bool = attrs.field(init=False, default=False)
     _logged_in: set[str] = attrs.field(init=False, factory=set)
     _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
@@ -197,6 +198,7 @@ class _Replay:
             self._report(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
         self._last = position
         outcome = self.model.apply(command, position)
+        self._was_invite_only |= self.model.accounts.get("politica") == "convite"
         if command.kind in (CommandKind.LOGIN, CommandKind.SSO_LOGIN) and command.payload:
             payload = command.payload
             if command.kind == CommandKind.SSO_LOGIN:
@@ -324,7 +326,17 @@ class _Replay:
             early |= self._raced_its_webhook(call, position, writes) and any(
                 method is AuthMethod.INVALID_TOKEN and each.refused is code for _, each, method in attempts
             )
-            wrong = answer.code is not outcome.refused and not early
+            # An invite-only board tells a stranger neither of these refusals. The policy at the reply counts.
+            is_masked = (
+                self._was_invite_only
+                and answer.code is Code.NOT_AUTHORIZED
+                and any(
+                    each.refused in (Code.USER_REMOVED, Code.ID_REUSED)
+                    and method in (AuthMethod.UNAUTHENTICATED, AuthMethod.INVALID_TOKEN)
+                    for _, each, method in attempts
+                )
+            )
+            wrong = answer.code is not outcome.refused and not (early or is_masked)
             if answer.definite and wrong and (is_from_log or not outcome.refused):
                 kind = anomaly.Kind.WRONG_ANSWER if outcome.refused else anomaly.Kind.REFUSED_WRITE
                 self._report(kind, f"{what} was refused as {answer.word}, but is in the log at {position}")

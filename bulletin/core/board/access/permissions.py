@@ -203,15 +203,20 @@ def is_private(settings: BoardSettings, channel: str) -> bool:
     return channel in settings.by_subject(PRIVATE)
 
 
+def is_free_name(settings: BoardSettings, name: str) -> bool:
+    """Return whether a name has no password, and is not that of a removed user."""
+    return not (settings.users.has_password(name) or settings.users.is_banned(name))
+
+
 def _is_inbox_protected(settings: BoardSettings, user: str) -> bool:
-    return settings.users.has_password(user) or settings.users.is_banned(user)
+    return settings.policy != OPEN or not is_free_name(settings, user)
 
 
 def is_read_restricted(settings: BoardSettings, kind: StreamKind, stream: str) -> bool:
     """Return whether only some users may read a channel or a user's inbox.
 
-    That is the case for a private channel, the inbox of a user who has a password or was removed, and everything on an
-    invite-only board. Such posts are not broadcast to subscribers.
+    That is the case for a private channel, everything on an invite-only board, and every inbox but that of a
+    free name on an open board. Such posts are not broadcast to subscribers.
     """
     if settings.policy == INVITE_ONLY:
         return True

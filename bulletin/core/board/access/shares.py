@@ -22,6 +22,7 @@ from bulletin.core.board.settings import (
     ITEM_SHARE,
     PASSWORD,
     REACTION,
+    REMOVED_TOKEN,
     REPORT,
     STAFF_POSTS,
     TOKEN,
@@ -47,7 +48,7 @@ _OF_CHANNELS: Final = frozenset(name for name, rule in DECLARED if rule.scope is
 _BOUNDED_OTHERWISE: Final = frozenset(
     name
     for name, rule in DECLARED
-    if rule.scope is Scope.BOARD or name in (PASSWORD, TOKEN, BOT, REPORT, STAFF_POSTS)
+    if rule.scope is Scope.BOARD or name in (PASSWORD, TOKEN, REMOVED_TOKEN, BOT, REPORT, STAFF_POSTS)
 )
 
 

@@ -33,6 +33,8 @@ from bulletin.core.board.settings import (
     MAY_INVITE,
     PASSWORD,
     POLICY,
+    REMOVED_TOKEN,
+    TOKEN,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -143,12 +145,18 @@ def _removal_limit(revision: int) -> ListLimit | None:
 
 
 def _finish_removal(board: BoardState, actor: Actor, change: SettingChange, _previous: object) -> None:
+    settings, user = board.settings, change.which
     if not change.value:
+        for id_ in sorted(settings.get_all(REMOVED_TOKEN, user)):
+            settings.set(REMOVED_TOKEN, user, id_, None)
         return
-    end_membership(board, actor, change.which)
+    if actor.revision >= Gate.REMOVED_TOKENS_KEPT:
+        for id_ in sorted(settings.get_all(TOKEN, user)):
+            settings.set(REMOVED_TOKEN, user, id_, True)
+    end_membership(board, actor, user)
     if actor.revision >= Gate.WIDER_SANCTIONS and not change.keeps_webhooks:
-        for name in (change.which, *board.settings.bots.bots_of(change.which)):
-            revoke_webhooks_of(board.settings, name)
+        for name in (user, *settings.bots.bots_of(user)):
+            revoke_webhooks_of(settings, name)
 
 
 on_change(BANNED, ChangeRule(check=_check_removal, limit=_removal_limit, effect=_finish_removal))

@@ -31,6 +31,7 @@ from bulletin.core.board.settings import (
     EDITED,
     FILE,
     LAST_DELETED,
+    OPEN,
     POLL,
     REPORT,
     THREADED,
@@ -102,12 +103,20 @@ def _is_administrator_in_person(settings: BoardSettings, actor: Actor) -> bool:
 def check_new_post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> None:
     """Apply the rules for every new post: named, anonymous, private, imported, or from a webhook."""
     stream = board.streams.by_name[command.target]
-    if stream.kind is _INBOX and board.settings.users.is_banned(stream.name):
-        raise Refusal(Code.USER_REMOVED if board.has_user(stream.name) else Code.NO_SUCH_USER, "receptor")
     if stream.kind is _INBOX:
-        check_reachable(board.settings, actor.user, stream.name, "receptor")
+        _check_recipient(board, actor, stream.name)
     if extras is not None and actor.auth is not _WEBHOOK:
         _check_extras(board, actor, stream, extras)
+
+
+def _check_recipient(board: BoardState, actor: Actor, recipient: str) -> None:
+    settings = board.settings
+    if settings.users.is_banned(recipient):
+        raise Refusal(Code.USER_REMOVED if board.has_user(recipient) else Code.NO_SUCH_USER, "receptor")
+    needs_password = actor.revision >= Gate.INBOXES_NEED_PASSWORDS and settings.policy != OPEN
+    if needs_password and not settings.users.has_password(recipient):
+        raise Refusal(Code.NO_PASSWORD, "receptor")  # Whoever takes the name would get the message.
+    check_reachable(settings, actor.user, recipient, "receptor")
 
 
 def _check_extras(board: BoardState, actor: Actor, stream: StreamHead, extras: PostExtras) -> None:

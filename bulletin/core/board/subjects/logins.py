@@ -12,6 +12,7 @@ from bulletin.core.board.settings import (
     LOGIN_CUTOFF,
     PROVIDER,
     PUSH,
+    REMOVED_TOKEN,
     TEACHER_LINK,
     TERMINAL_TOKEN,
     TOKEN,
@@ -32,12 +33,15 @@ class Logins:
     def __init__(self, store: SettingsStore, users: Users, bots: Bots, claimed: ClaimedNames) -> None:
         self._store, self._users, self._bots, self._claimed = store, users, bots, claimed
         self._by_id: Final[dict[str, tuple[str, StoredToken]]] = {}
+        self.removed_holders: Final[dict[str, str]] = {}
+        """The removed users, by the ids of the tokens that they had."""
         self._cutoff: float | None = None
         self.provider: Provider | None = None
         store.watch(PROVIDER, self._read_limits)
         store.watch(LOGIN_CUTOFF, self._read_limits)
         store.watch(LINKED_IDENTITY, lambda user, _which, _old, new: claimed.put(user, new))
         store.watch(TOKEN, self._index_token)
+        store.watch(REMOVED_TOKEN, self._index_removed_token)
         store.watch(TOKEN, self._remove_with_login, replays=False)
         store.watch(ADMINISTRATOR, self._store_capped_expiries, replays=False)
         # However a link ends, a later one with the same key must not inherit its mark.
@@ -117,6 +121,12 @@ class Logins:
             self._by_id[id_] = user, new
         else:
             self._by_id.pop(id_, None)
+
+    def _index_removed_token(self, user: str, id_: str, _old: object, new: object) -> None:
+        if new is not None:
+            self.removed_holders[id_] = user
+        else:
+            self.removed_holders.pop(id_, None)
 
     def _remove_with_login(self, user: str, id_: str, _old: object, new: object) -> None:
         """Remove an ended login's push subscription, and the token that it has issued for the terminal."""

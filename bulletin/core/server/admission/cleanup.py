@@ -17,7 +17,7 @@ def full_disk_refusal(request: Request, settings: BoardSettings, time: float) ->
     login = request.operation
     if isinstance(login, Write) and login.credential is Credential.NAME and request.incoming.token is None:
         code = check_permission(settings, LOGIN, login.user, request.auth_method, "", time)
-        if code is Code.NOT_AUTHORIZED:
+        if code in (Code.NOT_AUTHORIZED, Code.USER_REMOVED):
             return Refusal(code, "user")
     return request.refusal(Code.DISK_FULL)
 

@@ -66,11 +66,10 @@ class DerivationQueue:
         if derivation is None:
             lane = self._queue.lane(step.lane)
             # Limit derivations per user, so that guessing one password can't delay everybody else.
-            if (
-                len(lane) >= PENDING_DERIVATIONS_MAX
-                or sum(each.salt == step.salt for each in lane) >= FAILED_GUESSES_MAX
-            ):
-                self._finished.append((request, request.refusal(Code.OVERLOADED)))
+            is_guessed = sum(each.salt == step.salt for each in lane) >= FAILED_GUESSES_MAX
+            if is_guessed or len(lane) >= PENDING_DERIVATIONS_MAX:
+                code = Code.TOO_MANY_TRIES if is_guessed else Code.OVERLOADED
+                self._finished.append((request, request.refusal(code)))
                 return
             derivation = self._derivations[step] = _Derivation()
             self._queue.append(step, step.lane)

@@ -39,6 +39,7 @@ from bulletin.core.server.auth.passwords import (
     token_of,
     verifier_of,
 )
+from bulletin.core.server.auth.removed_logins import is_from_removed_user
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.request_steps import CATCH_UP, Derive, LoginLane, Propose, Request
@@ -75,6 +76,7 @@ class PasswordLogins:
 
     async def log_in(self, context: RequestContext, login: PasswordLogin) -> Result:
         request, board = context.request, context.board
+        await self._turn_away_stranger(request, login, board)
         try:
             return await self._try_log_in(request, login, board)
         except Refusal as refusal:
@@ -92,14 +94,14 @@ class PasswordLogins:
 
     async def verify_password(self, request: Request, login: PasswordLogin, board: StateMachine) -> None:
         """Refuse unless the account exists and has this password. This issues no token."""
-        verifier = board.settings.get(PASSWORD, login.user)
-        if verifier is None or board.settings.bots.owner_of(login.user):
-            raise Refusal(Code.WRONG_PASSWORD)
-        device = self._known_device(request, login, verifier, board)
-        lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
-        if not device and is_sso_required(board.settings, login.user):
-            device = "sso"  # A separate count, so that visitors' guesses can't lock the only way in.
-        await self._check_password(request, login, verifier, device, lane)
+        # A separate count, so that visitors' guesses can't lock the only way in.
+        count = "sso" if is_sso_required(board.settings, login.user) else ""
+        refusal = await self._password_refusal(request, login, board, count)
+        if refusal is not None:
+            is_discreet = board.settings.policy == INVITE_ONLY and not self._known_device(
+                request, login, board
+            )
+            raise Refusal(Code.WRONG_PASSWORD, reason=Reason.NOT_LET_IN) if is_discreet else refusal
 
     async def end_logins(self, context: RequestContext, operation: EndLogins) -> Result:
         """End the other logins. Unlinking needs the password, or a login left open could lock its user out."""
@@ -113,6 +115,51 @@ class PasswordLogins:
             await self._check_password(request, login, verifier, request.token, LoginLane.ACCOUNT)
         revocation = Revocation(operation.revokes, list(operation.kept), unlinks=password is not None)
         return await context.propose(END_LOGINS.draft("", revocation))
+
+    async def _turn_away_stranger(self, request: Request, login: PasswordLogin, board: StateMachine) -> None:
+        """On an invite-only board, refuse a login that has no link, invitation, known device or right password.
+
+        The refusal depends only on the invitation, so it reveals neither a name nor a lockout.
+        """
+        if request.auth_method is AuthMethod.ADMINISTRATOR or isinstance(request.operation, LinkLogin):
+            return
+        if board.settings.policy != INVITE_ONLY or self._known_device(request, login, board):
+            return
+        if is_from_removed_user(board.settings, request):
+            return
+        await CATCH_UP  # This server may lack the invitation, or the effect of an earlier attempt.
+        if board.settings.policy != INVITE_ONLY:
+            return
+        uninvited = self.check_invitation(request, "", login.invite, board)
+        if uninvited and await self._password_refusal(request, _for_meant_account(request, login), board):
+            raise uninvited if login.invite else Refusal(Code.WRONG_PASSWORD, reason=Reason.NOT_LET_IN)
+
+    async def _password_refusal(
+        self, request: Request, login: PasswordLogin, board: StateMachine, count: str = ""
+    ) -> Refusal | None:
+        """Return a refusal unless a login has its account's password. Raise one if the server can't tell now.
+
+        :param count: names the count of guesses that applies to an unknown device.
+        """
+        verifier = board.settings.get(PASSWORD, login.user)
+        if verifier is None or login.password is None or board.settings.bots.owner_of(login.user):
+            return Refusal(Code.WRONG_PASSWORD)
+        device = self._known_device(request, login, board)
+        lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
+        try:
+            await self._check_password(request, login, verifier, device or count, lane)
+        except Refusal as refusal:
+            if refusal.code not in (Code.WRONG_PASSWORD, Code.TOO_MANY_TRIES):
+                raise
+            return refusal.as_value()
+        return None
+
+    async def _tell_of_removal(self, request: Request, login: PasswordLogin, board: StateMachine) -> None:
+        """Refuse with the reason if a login has a removed user's password. Anybody else may be a namesake."""
+        meant = _for_meant_account(request, login)
+        is_removed = board.settings.users.is_banned(meant.user)
+        if is_removed and await self._password_refusal(request, meant, board) is None:
+            raise Refusal(Code.USER_REMOVED, "user", Reason.REMOVED_FROM_BOARD)
 
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
         """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.
@@ -144,6 +191,7 @@ class PasswordLogins:
             await CATCH_UP  # This server may lack the invitation, or the effect of an earlier attempt.
             refusal = self._refusal_before_password(request, login, board, needs_invitation=needs_invitation)
             if refusal is not None:
+                await self._tell_of_removal(request, login, board)
                 raise refusal
         verifier, known = settings.get(PASSWORD, user), settings.users.verifier_hash(user)
         new_password, key = login.new or login.password, b""
@@ -153,7 +201,7 @@ class PasswordLogins:
             # A user who forgot the password may be locked out by wrong guesses.
             self._passwords.reset((user, ""))
         elif verifier is not None and (link_fields or not is_local):
-            device = self._known_device(request, login, verifier, board)
+            device = self._known_device(request, login, board)
             lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
             key, new_password = await self._check_password(request, login, verifier, device, lane)
             if login.new is None and verifier.startswith(SCRYPT) and function != SCRYPT:
@@ -198,7 +246,7 @@ class PasswordLogins:
         """Return a refusal that needs no key derivation. The state machine checks all but similar names again."""
         settings = board.settings
         finding, refusal = request.finding, login_refusal(settings, login.user)
-        # A stranger may learn that a person has the name, but not that a channel or a webhook does.
+        # Whoever gets here may learn that a person has the name, but not that a channel or a webhook does.
         if finding is not None and finding.similar and board.has_user(finding.similar):
             return finding
         is_known = settings.users.has_password(login.user) or settings.users.is_banned(login.user)
@@ -232,11 +280,10 @@ class PasswordLogins:
             self._invitation_codes.record_failure(INVITE, (request.retry_id, hashed), now)
         return Refusal(Code.WRONG_INVITE, "user")
 
-    def _known_device(
-        self, request: Request, login: PasswordLogin, verifier: bytes, board: StateMachine
-    ) -> str:
+    def _known_device(self, request: Request, login: PasswordLogin, board: StateMachine) -> str:
         """Return an id of the device if it proves that it has logged in before, or else an empty text."""
-        if login.device_key is not None and is_device_key(verifier, login.user, login.device_key):
+        verifier = board.settings.get(PASSWORD, login.user)
+        if verifier and login.device_key and is_device_key(verifier, login.user, login.device_key):
             return login.device_key
         token = token_id(request.incoming.token or "")
         return token if board.settings.get(TOKEN, login.user, token) is not None else ""
@@ -290,6 +337,12 @@ class PasswordLogins:
         features.handle(ResetPassword, self.use_link)
         features.handle(SetUp, self.use_link)
         features.handle(EndLogins, self.end_logins)
+
+
+def _for_meant_account(request: Request, login: PasswordLogin) -> PasswordLogin:
+    """Return a login under the name of the user whose display name, or other spelling, was typed."""
+    similar = request.finding.similar if request.finding is not None else None
+    return attrs.evolve(login, user=similar) if similar else login
 
 
 def invite_hash_for(code: str | None, board: StateMachine) -> str:

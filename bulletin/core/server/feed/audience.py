@@ -4,10 +4,10 @@ from collections.abc import Iterable, Sequence, Set as AbstractSet
 from itertools import chain, compress, count
 from typing import Final
 
-from bulletin.core.board.access.permissions import is_private, is_read_restricted
+from bulletin.core.board.access.permissions import is_free_name, is_private
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.operations.feed import NAME_PREFIX
 
 Audience = tuple[int, ...] | None
@@ -41,7 +41,8 @@ class Listeners:
                 self._positions.setdefault(user, []).append(position)
 
     def _admit_name(self, name: str) -> str | None:
-        return None if is_read_restricted(self._settings, StreamKind.INBOX, name) else name
+        is_admitted = self._settings.policy != INVITE_ONLY and is_free_name(self._settings, name)
+        return name if is_admitted else None
 
     def __bool__(self) -> bool:
         return bool(self._positions)

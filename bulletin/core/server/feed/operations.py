@@ -42,7 +42,7 @@ class FeedOperations:
             board.settings, LOGIN, present.user, context.request.auth_method, "", context.time()
         )
         if code is not None:
-            raise Refusal(code)
+            raise Refusal(code, "user")
         if refusal := check_shown_name(board, present.user):
             raise refusal
         self._publisher.publish_presence(present.user, now)

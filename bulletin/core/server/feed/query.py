@@ -405,12 +405,10 @@ def _post_events(
 
 
 def _parties(board: StateMachine, message: Post, listeners: Listeners) -> Audience:
-    """Return the recipient of a private message, and its sender if they may read it."""
-    settings, recipient = board.settings, message.stream
-    may_sender_read = settings.users.has_password(message.user) or not is_read_restricted(
-        settings, message.kind, recipient
-    )
-    return listeners.of_users([recipient, message.user] if may_sender_read else [recipient])
+    """Return the recipient and the sender of a private message, as far as they may read it."""
+    settings, parties = board.settings, (message.stream, message.user)
+    is_restricted = is_read_restricted(settings, message.kind, message.stream)
+    return listeners.of_users(filter(settings.users.has_password, parties) if is_restricted else parties)
 
 
 def _reaction_events(

@@ -16,6 +16,8 @@ from bulletin.core.board.settings import (
     BOARD_NAME,
     DISPLAY_NAME,
     ERASED,
+    INVITE,
+    INVITE_ONLY,
     LINK,
     MAY_INVITE,
     MODERATOR,
@@ -61,6 +63,8 @@ def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
         settings.get(PAGE_URL) or "",
         settings.get(PRIVACY_URL) or "",
         has_mail=settings.mail.is_on,
+        awaits_setup=settings.policy == INVITE_ONLY
+        and not (settings.get_all(ADMINISTRATOR) or settings.get(INVITE)),
     )
 
 

@@ -1,29 +1,9 @@
 """Tests that refusals don't tell outsiders what exists."""
 
-from base64 import b64encode
-
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
+from tests.core.server.access.outsiders import FIELDS, without_volatile_fields
 from tests.core.server.case import PHOTO, PLAN
 from tests.core.server.set_up_case import SetUpBoardTestCase
-
-VOLATILE = ("clock", "timestamp", "id")
-FIELDS = {
-    "message": "oi",
-    "text": "oi",
-    "emoji": "👍",
-    "setting": "papel",
-    "value": "membro",
-    "size": 1,
-    "part": 1,
-    "data": b64encode(b"x").decode(),
-    "name": "robo",
-    "key": "bib_" + "k" * 32,
-    "kind": "reset",
-    "webhook": "0" * 32,
-    "link": "0" * 32,
-    "conferir": True,
-}
-"""With a target, these make a valid request for nearly every operation."""
 
 
 class OutsiderTests(SetUpBoardTestCase):
@@ -40,9 +20,7 @@ class OutsiderTests(SetUpBoardTestCase):
     def assert_indistinguishable(self, who, targets, operations=OPERATIONS_BY_NAME):
         for operation in operations:
             replies = [self.ask(operation, **{**FIELDS, **who, **target}) for target in targets]
-            shown = [
-                {name: value for name, value in reply.items() if name not in VOLATILE} for reply in replies
-            ]
+            shown = list(map(without_volatile_fields, replies))
             self.assertEqual(shown, shown[:1] * len(targets), (operation, who))
 
     def test_stranger_gets_the_same_reply_whatever_exists(self):

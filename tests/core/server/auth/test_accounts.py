@@ -253,7 +253,7 @@ class PolicyTests(AccountsTestCase):
             ("settings", {}),
         ):
             self.refused("nao_autorizado", service, **data)
-        self.refused("convite_errado", "login", user="bia", password="segredo")
+        self.refused("senha_errada", "login", user="bia", password="segredo")
         self.refused("convite_errado", "login", user="bia", password="segredo", invite="banana")
         token = self.token("bia", invite="abacaxi")
         self.done("publish", user="bia", channel="geral", message="oi", token=token)

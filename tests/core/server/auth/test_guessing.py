@@ -73,8 +73,8 @@ class GuessingTests(AccountsTestCase):
     def test_stranger_without_an_invitation_costs_no_key_derivation(self):
         self.require_invitation("turma")
         self.derive_in(0.1)
-        for fields in ({}, {"invite": "wrong"}):
-            self.refused("convite_errado", "login", user="eva", password="segredo", **fields)
+        for code, fields in ("senha_errada", {}), ("convite_errado", {"invite": "wrong"}):
+            self.refused(code, "login", user="eva", password="segredo", **fields)
         self.assertEqual(self.derived, 0)
 
     @on_three_servers

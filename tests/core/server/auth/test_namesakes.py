@@ -20,7 +20,7 @@ class NamesakeTests(SetUpBoardTestCase):
         self.assertFalse(self.join("Maria C. Silva")["existente"])
 
     def join(self, name):
-        return self.ask("login", user=name, password="segredo", invite=OTHER_KEY, conferir=True)
+        return self.ask("login", user=name, password="her own", invite=OTHER_KEY, conferir=True)
 
     def assert_taken(self, *names):
         for reply in map(self.join, names):

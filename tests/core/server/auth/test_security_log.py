@@ -43,7 +43,7 @@ class SecurityLogTests(SetUpBoardTestCase):
                 'password_changed account="bia" operation="login"',
                 'login_refused account="bia" operation="login" reason="wrong_password"',
                 'administration account=null action="policy" value="invite"',
-                'login_refused account=null operation="login" reason="wrong_invite"',
+                'login_refused account=null operation="login" reason="wrong_password"',
             ],
         )
 

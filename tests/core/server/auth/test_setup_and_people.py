@@ -64,7 +64,7 @@ class LinkTests(SetUpBoardTestCase):
         self.change(self.ana, "politica", "convite")
         link = self.done("create_link", **self.ana, kind="invite", key=OTHER_KEY)["link"]
         self.done("create_link", **self.ana, kind="invite", key=THIRD_KEY, days=30)
-        self.refused("convite_errado", "login", user="dora", password="x")
+        self.refused("senha_errada", "login", user="dora", password="x")
         self.token("dora", invite=OTHER_KEY)
         self.token("edu", invite=OTHER_KEY)
         self.assertEqual(self.done("links", **self.ana)["links"][0]["id"], link)

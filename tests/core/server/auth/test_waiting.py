@@ -81,7 +81,7 @@ class DerivationQueueTests(SynchronousTestCase):
             self.assertEqual(self.results(), [])
             self.enqueue(f"guess {number}")
         self.enqueue("guess", b"another user's salt")
-        self.assertEqual(self.results(), [OVERLOADED])
+        self.assertEqual(self.results(), [Refusal(Code.TOO_MANY_TRIES)])
 
     def test_late_login_is_refused_and_its_retry_finds_the_key_until_that_expires(self):
         step = self.enqueue("segredo")

@@ -879,6 +879,7 @@ declare namespace Replies {
     privacy_url?: string;
     correio?: boolean;
     mail?: boolean;
+    awaits_setup?: boolean;
   }
   interface Account {
     person: Person;
@@ -1748,6 +1749,7 @@ interface SettingValues {
   robo: unknown;
   origem: unknown;
   ficha: unknown;
+  ficha_de_removido: boolean;
   push: unknown;
   apelido: string;
   lido: number;
@@ -1989,6 +1991,8 @@ type ErrorReason =
   | 'so_privados'
   | 'titulo_em_uso'
   | 'nome_de_removido'
+  | 'removido_do_mural'
+  | 'nome_ou_senha'
   | 'removido_do_espaco'
   | 'link_sem_contas'
   | 'canais_do_espaco'

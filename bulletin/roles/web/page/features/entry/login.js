@@ -55,6 +55,7 @@ export function login(again = '', invitation = '', texts = {}) {
   let about = {}; // the board's name and policy
   const greeting = () => {
     if (invitation) return 'invited';
+    if (about.awaits_setup) return 'welcomeClosed';
     // The provider may admit newcomers without an invitation.
     return about.sso && about.policy === 'convite' ? 'welcomeMembers' : GREETINGS[about.policy];
   };
@@ -68,6 +69,8 @@ export function login(again = '', invitation = '', texts = {}) {
   /** Whether an invite-only board has turned somebody away. Members and strangers then see the same, which reveals no name. */
   const isTurnedAway = ({ code }) => !invitation && (code === 'convite_errado' || (code === 'senha_errada' && about.policy === 'convite'));
   const explain = (error, user) => {
+    // A name without a password can't prove to the board that it was used here.
+    if (error.reason === 'nome_de_removido' && user === again) return sayEntry('removed');
     if (texts.refusal && ['senha_errada', 'convite_errado'].includes(error.code)) return texts.refusal;
     if (isTurnedAway(error)) return sayEntry(secrets[1].value ? 'notLetInWithCode' : 'notLetIn');
     if (error.code === 'senha_errada' && invitation) return sayEntry('nameHasPassword', { name: user });

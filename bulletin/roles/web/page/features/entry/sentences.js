@@ -45,8 +45,10 @@ export const say = sentenceTable({
   welcomeAccounts: 'Log in, or choose a name and a password if you are new here.',
   welcomeMembers: 'If you have a password on this board, log in with it.',
   welcomeInviteOnly: 'Log in with your name and password. If you are new here, ask for an invitation link.',
-  notLetIn: 'The name or the password is wrong. Type your full name, as you did when you joined. If you are new here, ask for an invitation link.',
-  notLetInWithCode: 'The name, the password or the invitation is wrong. If you are a member, type your full name. Otherwise ask for a new invitation link.',
+  welcomeClosed: 'This board is closed until it is set up. If you started it, open the setup link that it printed. For a course, run “bulletin policy open” on its machine instead.',
+  removed: 'You were removed from this board. If that is a mistake, ask an administrator to restore you.',
+  notLetIn: 'The name or the password is wrong. Type your full name, as you did when you joined. After five wrong tries, wait a minute. If you are new here, ask for an invitation link.',
+  notLetInWithCode: 'The name, the password or the invitation is wrong. If you are a member, type your full name, and wait a minute after five wrong tries. Otherwise ask for a new invitation link.',
   // a link that doesn't work
   deadTitle: 'This link no longer works',
   setupDead: 'A setup link works once, and for one day. If the board is not set up yet, run “bulletin setup” on its machine to get a new one.',

@@ -1,0 +1,70 @@
+"""What a closed board shows to visitors, and to the people whom it has removed."""
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.driver import WebRole
+from tests.browser.gestures import PASSWORD, click, fill, log_in
+from tests.browser.page_contents import wait_for_text
+from tests.browser.school_case import SchoolCase
+
+REMOVED = "You were removed from this board"
+
+
+class ClosedBoardCase(SchoolCase):
+    def set_up(self, policy):
+        key = self.page.setup_link().partition("#setup=")[2]
+        WebRole.write(
+            self.page, "setup", key=key, user="root", password=PASSWORD, board_name="Sul", policy=policy
+        )
+
+    def visitor(self, name):
+        person = self.person(name, language=self.language)
+        person.open()
+        return person
+
+
+class VisitorTests(ClosedBoardCase):
+    start_options = ("--closed-until-setup",)
+
+    def try_login(self, person, name, password):
+        fill(person, "#login-name", name)
+        fill(person, "#login-password", password, Keys.ENTER)
+
+    def test_a_stranger_learns_how_to_go_on_and_nothing_about_people(self):
+        self.page.setup_link()
+        visitor = self.visitor("Sofía Vega")
+        wait_for_text(visitor, "#login-form .muted", "bulletin policy open")
+        self.check_screen(visitor, "closed-until-setup")
+        self.set_up("convite")
+        self.write("root", "create_link", kind="invite", key="k" * 22)
+        WebRole.write(self.page, "login", user=visitor.name, password=PASSWORD, invite="k" * 22)
+
+        visitor.driver.refresh()
+        wait_for_text(visitor, "#login-form .muted", "ask for an invitation link")
+        self.try_login(visitor, "sofia vega", "a wrong guess")
+        wait_for_text(visitor, "#login-problem", "The name or the password is wrong")
+        self.assertNotIn("Sofía", visitor.find("#login-form").text)
+        self.check_screen(visitor, "not-let-in")
+        self.try_login(visitor, "sofia vega", PASSWORD)
+        click(visitor, "#login-yes")
+        visitor.find("#chat")
+
+
+class RemovedPersonTests(ClosedBoardCase):
+    def remove_and_expect_notice(self, person):
+        person.find("#text")
+        self.write("root", "set", setting="banido", which=person.name, value=True)
+        wait_for_text(person, "#login-problem", REMOVED)
+
+    def test_her_open_page_tells_her(self):
+        self.set_up("aberto")
+        without_password = self.visitor("caio")
+        fill(without_password, "#login-name", "caio", Keys.ENTER)
+        self.remove_and_expect_notice(without_password)
+
+        self.write("bia", "login")
+        self.write("root", "set", setting="politica", value="convite")
+        pupil = self.visitor("bia")
+        log_in(pupil)
+        self.remove_and_expect_notice(pupil)
+        self.check_screen(pupil, "removed")
