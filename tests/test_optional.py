@@ -64,6 +64,7 @@ class SinglePlaceTests(SynchronousTestCase):
             f"{path.relative_to(ROOT)}:{number}"
             for path in sorted((ROOT / "tests").rglob("*.py"))
             if not path.samefile(__file__) and not path.samefile(optional.__file__)
+            if not path.is_relative_to(ROOT / "tests/equipment")  # its commands also run without trial
             for number, line in enumerate(path.read_text().splitlines(), 1)
             if OWN_DECISION.search(line)
         ]
