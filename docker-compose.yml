@@ -33,18 +33,22 @@ services:
     build: .
     pull_policy: missing
     command: ["bulletin-broker", "--clients", "tcp://*:5555", "--servers", "tcp://*:5556", "--http", "*:8080"]
+    environment: &no_keys
+      BULLETIN_KEYS: none  # the ports between the roles are not published
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5555:5555"]
     networks: [clients, servers]
 
   proxy:
     <<: *role
     command: ["bulletin-proxy", "--publishers", "tcp://*:5557", "--subscribers", "tcp://*:5558", "--http", "*:8080"]
+    environment: *no_keys
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5558:5558"]
     networks: [clients, servers]
 
   referencia:
     <<: *role
     command: ["bulletin-reference", "--listen", "tcp://*:5560", "--data", "/var/lib/bulletin", "--http", "*:8080"]
+    environment: *no_keys
     volumes: ["referencia:/var/lib/bulletin"]
     networks: [servers]
 
@@ -63,7 +67,10 @@ services:
       - --push-relay=push:5554
       - --http=*:8080
     environment:
+      <<: *no_keys
       BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
+      # Unless this is a loopback address, the board is closed until its setup.
+      BULLETIN_REACHED_AT: ${BULLETIN_ADDRESS:-${BULLETIN_PUBLISH:-127.0.0.1}}
       BULLETIN_PUSH_ORIGINS: ${BULLETIN_PUSH_ORIGINS:-}
       BULLETIN_CLOSED_UNTIL_SETUP: ${BULLETIN_CLOSED_UNTIL_SETUP:-}
       BULLETIN_NO_PUSH: ${BULLETIN_NO_PUSH:-}

@@ -40,7 +40,6 @@ class Options(CommandParser):
             self.parameters |= {
                 key: normalize_name(self.parameters[key]) for key in names if self.parameters.get(key)
             }
-        self["board-key"] = self.get("keys") or self["board-key"]  # the key file includes the public key
         needs_user = command.needs_user
         if command.short == "chat":
             if self["json"]:

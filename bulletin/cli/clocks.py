@@ -1,9 +1,11 @@
 """The ``clocks`` command, which shows the servers' physical clocks as the reference measures them."""
 
 import shutil
+import sys
 from collections.abc import Iterable
 from datetime import tzinfo
-from typing import Any, Final
+from pathlib import Path
+from typing import Final
 
 import attrs
 import wcwidth
@@ -21,9 +23,11 @@ from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
 from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.key_options import KEYS
+from bulletin.runtime.key_options import KEYS, read_key_file
 from bulletin.runtime.option_types import FLAG, Option, endpoint
-from bulletin.transport.endpoints import REFERENCE_PORT_OFFSET, endpoint_at_offset
+from bulletin.runtime.reservations import is_port_reserved
+from bulletin.transport.curve import CurveKeys
+from bulletin.transport.endpoints import REFERENCE_PORT_OFFSET, endpoint_at_offset, is_loopback
 
 REFRESH_SECONDS: Final = 1.0
 
@@ -64,6 +68,23 @@ def _default_reference(client: CommandRunner) -> str:
     return endpoint_at_offset(broker, REFERENCE_PORT_OFFSET, "--reference")
 
 
+def _local_keys(reference: str) -> CurveKeys | None:
+    """Return the keys in the default data directory, if ``bulletin start`` runs this reference.
+
+    Roles that are started by hand have no keys, even next to that directory.
+    """
+    if (
+        sys.platform != "linux"
+        or not is_loopback(reference)
+        or not is_port_reserved(int(reference.rpartition(":")[2]))
+    ):
+        return None
+    from bulletin.roles.supervisor import layout  # noqa: PLC0415 - needs Linux
+
+    files = (Path(layout.DEFAULT_DATA, name) for name in (layout.KEYS_FILE, layout.INTERNAL_KEYS_FILE))
+    return next((read_key_file(file) for file in files if file.exists()), None)
+
+
 @command(
     "clocks",
     N_(
@@ -77,12 +98,14 @@ def _default_reference(client: CommandRunner) -> str:
             N_("the address of the reference service; by default that of --broker, with 5 added to the port"),
             port=5560,
         ),
-        attrs.evolve(KEYS, doc=N_("the board's key file, if it uses encryption")),
+        attrs.evolve(KEYS, doc=N_("the board's key file; by default that of the board in bulletin-data")),
         Option("once", FLAG, N_("print the table once, even in a terminal")),
         Option("watch", FLAG, N_("refresh every second, even without a terminal")),
     ),
 )
-async def clocks(client: CommandRunner, reference: str | None, *, once: bool, watch: bool, **_: Any) -> int:
+async def clocks(
+    client: CommandRunner, reference: str | None, keys: CurveKeys | None, *, once: bool, watch: bool
+) -> int:
     """Show the accuracy of the servers' clocks, once or every second."""
     if once and watch:
         raise UsageError(N_("use either --once or --watch, not both"))
@@ -96,7 +119,8 @@ async def clocks(client: CommandRunner, reference: str | None, *, once: bool, wa
         if isinstance(body, ClocksReply) and not answer.called:
             answer.callback(body)
 
-    connection = ReferenceConnection(client, endpoint, client.link.clock, on_reply, 1)
+    keys = keys or _local_keys(endpoint)
+    connection = ReferenceConnection(client, endpoint, client.link.clock, on_reply, 1, keys)
     latest, replied_at = None, client.now().monotonic
     lines_drawn = 0
     while latest is not None or client.now().monotonic - replied_at < timeout:
@@ -118,7 +142,8 @@ async def clocks(client: CommandRunner, reference: str | None, *, once: bool, wa
     if connection.has_wrong_key:
         show.notice(
             N_(
-                "The reference service uses a different encryption key. Pass the board's key file: --keys FILE"
+                "The reference service needs the board's keys. Run this command where you started the board, or "
+                "add --keys with the file 'keys' or 'internal-keys' in its data directory."
             )
         )
     else:

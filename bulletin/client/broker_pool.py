@@ -30,6 +30,7 @@ from bulletin.transport.endpoints import (
     default_proxy_endpoints,
     endpoint_at_offset,
     host_of,
+    is_loopback,
     parse_endpoint,
 )
 
@@ -367,15 +368,6 @@ class BrokerPool:
 
     def _secured(self, endpoint: str) -> str:
         return endpoint if self._role.keys is None else encrypted_endpoint(endpoint)
-
-
-def is_loopback(endpoint: str) -> bool:
-    """Return whether an endpoint is on the loopback interface."""
-    host = (host_of(endpoint) or "").strip("[]").lower()
-    try:
-        return ip_address(host).is_loopback
-    except ValueError:
-        return host == "localhost"
 
 
 def _is_on_this_machine(endpoint: str) -> bool:

@@ -23,6 +23,7 @@ from bulletin.core.wire.reference import (
 )
 from bulletin.runtime.service import Role
 from bulletin.transport.bounds import QueueFull
+from bulletin.transport.curve import CurveKeys
 
 REFERENCE_TIMEOUT_SECONDS: Final = 1.0
 """How long to wait for the reference's replies."""
@@ -43,6 +44,7 @@ class ReferenceConnection:
 
     :param on_reply: called with the body of each reply.
     :param max_backlog: the maximum number of requests to queue while disconnected.
+    :param keys: the reference's keys, if they are not the role's.
     """
 
     def __init__(
@@ -52,12 +54,13 @@ class ReferenceConnection:
         clock: LamportClock,
         on_reply: Callable[[object], object],
         max_backlog: int,
+        keys: CurveKeys | None = None,
     ) -> None:
         self._role = role
         self._clock = clock
         self._on_reply = on_reply
         dealer = role.sockets.Dealer(
-            role.transport, connect=(endpoint,), received=self._received, max_backlog=max_backlog
+            role.transport, connect=(endpoint,), received=self._received, max_backlog=max_backlog, keys=keys
         )
         self._dealer = role.watch("reference", dealer)
 
@@ -93,10 +96,17 @@ class ClusterStatus:
     """Fetches the state of the servers and their clocks. Concurrent callers share one query.
 
     :param wait_for_connection: whether to wait for the connection. If false, an unreachable reference is reported at once.
+    :param keys: the reference's keys, if they are not the role's.
     """
 
     def __init__(
-        self, role: Role, endpoint: str, clock: LamportClock, *, wait_for_connection: bool = False
+        self,
+        role: Role,
+        endpoint: str,
+        clock: LamportClock,
+        *,
+        wait_for_connection: bool = False,
+        keys: CurveKeys | None = None,
     ) -> None:
         self._reactor = role.reactor
         self._waiters: list[Deferred[StatusReplies]] = []
@@ -104,7 +114,7 @@ class ClusterStatus:
         self._members: MembersReply | None = None
         self._timer: Any = None
         self._reference = ReferenceConnection(
-            role, endpoint, clock, self._on_reply, 2 if wait_for_connection else 0
+            role, endpoint, clock, self._on_reply, 2 if wait_for_connection else 0, keys
         )
 
     async def state(self) -> dict[str, Any]:

@@ -11,7 +11,7 @@ from twisted.internet.defer import Deferred, DeferredList, TimeoutError as WaitT
 from twisted.internet.task import LoopingCall, deferLater
 
 from bulletin.client.activity import Activity
-from bulletin.client.broker_pool import SWITCH_WARNING, BrokerPool, is_loopback
+from bulletin.client.broker_pool import SWITCH_WARNING, BrokerPool
 from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
 from bulletin.client.request_window import RequestWindow, UploadWindow
@@ -36,7 +36,7 @@ from bulletin.core.wire.publications import (
 )
 from bulletin.i18n import UserError
 from bulletin.transport.curve import encrypted_endpoint
-from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_port_above
+from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_loopback, is_port_above
 
 if TYPE_CHECKING:
     from bulletin.client.web.events import WebEvents

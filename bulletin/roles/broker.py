@@ -83,6 +83,7 @@ class Options(ServingOptions):
     """The options of ``bulletin-broker``."""
 
     client_endpoints_option = "clients"
+    internal_endpoints_option = "servers"
     purpose = (
         "Passes each client's request to one of the servers, round-robin, and returns the reply. Clients "
         "and servers connect to it. On one machine, it needs no options."

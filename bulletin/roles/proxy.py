@@ -20,6 +20,7 @@ class Options(ServingOptions):
     """The options of ``bulletin-proxy``."""
 
     client_endpoints_option = "subscribers"
+    internal_endpoints_option = "publishers"
     purpose = (
         "Passes new posts from the servers to the clients that subscribe to them. Clients and servers "
         "connect to it. On one machine, it needs no options."

@@ -12,8 +12,16 @@ from bulletin.runtime.option_types import FILE, FLAG, Option, OptionType
 from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.private_files import replace_private
 from bulletin.system import SYSTEM
-from bulletin.transport.curve import CurveKeys, encrypted_endpoint, generate_keys, key_to_bytes, load_keys
-from bulletin.transport.endpoints import parse_endpoint, quote_input
+from bulletin.transport.curve import (
+    INTERNAL_MARK,
+    CurveKeys,
+    encrypted_endpoint,
+    for_clients,
+    generate_keys,
+    key_to_bytes,
+    load_keys,
+)
+from bulletin.transport.endpoints import is_on_network, parse_endpoint, quote_input
 
 _SHELL_SAFE_KEY: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
 """Matches public keys that need no quoting in a shell. About one in a thousand random keys matches."""
@@ -26,12 +34,16 @@ secret-key = "{secret}"
 """
 
 
-def create_key_file(file: Path) -> CurveKeys:
+NO_KEYS: Final = "none"
+"""The value of ``--keys`` with which an operator accepts unprotected internal ports."""
+
+
+def create_key_file(file: Path, *, is_internal: bool = False) -> CurveKeys:
     """Generate a key pair and write it to a file that only its owner can read."""
     keys = generate_keys()
-    while not _SHELL_SAFE_KEY.fullmatch(keys.public):
+    while not is_internal and not _SHELL_SAFE_KEY.fullmatch(keys.public):
         keys = generate_keys()
-    keys = CurveKeys(keys.public, keys.secret, file)
+    keys = CurveKeys(keys.public, keys.secret, file, is_internal)
     write_key_file(keys)
     return keys
 
@@ -41,7 +53,7 @@ def write_key_file(keys: CurveKeys) -> None:
     assert keys.file is not None
     assert keys.secret is not None
     text = _KEY_FILE_TEMPLATE.format(public=keys.public.decode(), secret=keys.secret.decode())
-    replace_private(keys.file, text.encode())
+    replace_private(keys.file, (f"{text}{INTERNAL_MARK}\n" if keys.is_internal else text).encode())
 
 
 def read_key_file(file: Path) -> CurveKeys:
@@ -80,9 +92,9 @@ def _parse_public_key(text: str) -> CurveKeys:
 
 KEYS: Final = Option(
     "keys",
-    OptionType(lambda text: read_key_file(FILE.parse(text)), path=True),
+    OptionType(lambda text: None if text == NO_KEYS else read_key_file(FILE.parse(text)), path=True),
     "the board's key file, created by the 'keys' command; encrypts connections and admits only services "
-    "with the same keys",
+    f"with the same keys. With '{NO_KEYS}', any program that reaches the board's internal ports can join it",
 )
 """The ``--keys`` option of the board's roles, which need the secret key."""
 
@@ -99,6 +111,23 @@ BOARD_KEY: Final = Option(
 ENCRYPTED_ONLY: Final = Option("encrypted-only", FLAG, "accept only encrypted client connections")
 
 
+def check_internal_port(options: ProgramOptions, name: str) -> None:
+    """Refuse to open a port for the board's roles to a network, unless ``--keys`` was decided.
+
+    :param name: the option that holds the port's endpoints.
+    """
+    exposed = next(filter(is_on_network, options[name]), None)
+    if exposed is not None and "keys" not in options.explicit:
+        raise UsageError(
+            "with --{name} {endpoint}, anybody on the network could join this board and read everything. "
+            "Create keys with '{create}', and give every service --keys FILE. If only the board's own "
+            "services can reach that port, or to upgrade a running board, give --keys none",
+            name=name,
+            endpoint=exposed,
+            create=invocation.command(invocation.ADMIN, "keys", "FILE"),
+        )
+
+
 class ServingOptions(ProgramOptions):
     """The options of a role that serves clients.
 
@@ -107,10 +136,13 @@ class ServingOptions(ProgramOptions):
 
     client_endpoints_option: ClassVar[str]
     """The name of the option that holds the endpoints for clients."""
+    internal_endpoints_option: ClassVar[str]
+    """The name of the option that holds the endpoints for servers."""
 
     def check(self) -> None:
+        check_internal_port(self, self.internal_endpoints_option)
         self["encrypted"] = ()
-        if self["keys"] is not None:
+        if for_clients(self["keys"]) is not None:
             plain = self[self.client_endpoints_option]
             self["encrypted"] = tuple(
                 parse_endpoint(encrypted_endpoint(endpoint), listen=True) for endpoint in plain
@@ -118,4 +150,4 @@ class ServingOptions(ProgramOptions):
             if self["encrypted-only"]:
                 self[self.client_endpoints_option] = ()
         elif self["encrypted-only"]:
-            raise UsageError("use --encrypted-only together with --keys")
+            raise UsageError("use --encrypted-only together with --keys, and a file from the 'keys' command")

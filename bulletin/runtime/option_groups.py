@@ -12,7 +12,7 @@ GROUPS: Final = {
     "Teaching and experiments": "trace laboratory clock-offset clock-drift",
     "Browsers": "address hostnames origins file-cache no-previews",
     "Several machines": "join secret advertise machines",
-    "Security": "closed-until-setup certificate key keys encrypted-only sso-secret",
+    "Security": "closed-until-setup reached-at certificate key keys encrypted-only sso-secret",
     "Storage": "data-pool log files retain retain-seconds ballast",
     "E-mail and push": "smtp mail-from mail-rate push-origins no-push push-relay",
     "Monitoring and maintenance": "http http-base-port metrics publications hold-upgrade refuse-commands",

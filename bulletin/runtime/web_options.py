@@ -64,7 +64,8 @@ ADDRESS: Final = Option(
 CLOSED_UNTIL_SETUP: Final = Option(
     "closed-until-setup",
     FLAG,
-    "let nobody read or post until the setup link is used: a board without an access policy becomes invite-only",
+    "let nobody read or post until the setup link is used: a board without an access policy becomes "
+    "invite-only. This is implied if other machines can reach the board",
 )
 PUSH_ORIGINS: Final = Option(
     "push-origins",

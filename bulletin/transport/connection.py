@@ -239,6 +239,7 @@ class Connection(ZmqConnection):
     :param turn_ended: called once after each turn in which messages were received.
     :param bounds: the socket's limits.
     :param identity: the socket's routing id, for tests and peers that need one.
+    :param keys: the keys with which to connect, instead of the transport's.
     :raises EndpointError: the socket cannot bind or connect. Nothing is left open.
     """
 
@@ -264,7 +265,9 @@ class Connection(ZmqConnection):
         turn_ended: Callable[[], object] | None = None,
         bounds: SocketBounds = INTERNAL_BOUNDS,
         identity: bytes | None = None,
+        keys: CurveKeys | None = None,
     ) -> None:
+        self.keys = keys or transport.keys
         self.counters = SocketCounters()
         self.bounds = bounds
         self.bound: tuple[str, ...] = ()
@@ -284,10 +287,8 @@ class Connection(ZmqConnection):
         self._send_frame = super(zmq.Socket, self.socket).send  # type: ignore[misc]
         try:
             self._set_options()
-            if transport.keys is not None and not (bounds.allows_anonymous or self.auxiliary):
-                self._encrypt(
-                    transport.keys.internal_port_options() if listen else transport.keys.connect_options()
-                )
+            if self.keys is not None and not (bounds.allows_anonymous or self.auxiliary):
+                self._encrypt(self.keys.internal_port_options() if listen else self.keys.connect_options())
                 if listen:
                     transport.start_authenticator()
             self._before_endpoints()

@@ -26,6 +26,9 @@ ENCRYPTION_OVERHEAD_BYTES: Final = 512
 ROLES_ZAP_DOMAIN: Final = b"roles"
 """Libzmq consults the `ZapAuthenticator` only on ports that have this ZAP domain."""
 
+INTERNAL_MARK: Final = 'scope = "internal"'
+"""The line of a key file that sets `CurveKeys.is_internal`."""
+
 SocketOptions = tuple[tuple[int, int | bytes], ...]
 """Libzmq socket options as ``(option, value)`` pairs. They affect only endpoints that are added later."""
 
@@ -37,11 +40,13 @@ class CurveKeys:
     :param public: the public key, as 40 characters of Z85.
     :param secret: the secret key in the same encoding, or None on a client.
     :param file: the file that the keys were read from.
+    :param is_internal: whether the keys protect only the internal ports. Then no client port is encrypted.
     """
 
     public: bytes
     secret: bytes | None = attrs.field(default=None, repr=False)
     file: Path | None = None
+    is_internal: bool = False
 
     def connect_options(self) -> SocketOptions:
         """Return the options for a connecting socket. Without the secret key, it uses a temporary key pair."""
@@ -67,6 +72,11 @@ class CurveKeys:
         return (*self.client_port_options(), (zmq.ZAP_DOMAIN, ROLES_ZAP_DOMAIN))
 
 
+def for_clients(keys: CurveKeys | None) -> CurveKeys | None:
+    """Return the keys of a board's encrypted client ports, or None if it has no such ports."""
+    return None if keys is None or keys.is_internal else keys
+
+
 def generate_keys() -> CurveKeys:
     """Return a new random key pair."""
     return CurveKeys(*zmq.curve_keypair())
@@ -79,7 +89,7 @@ def load_keys(file: Path) -> CurveKeys | None:
     with suppress(ValueError, zmq.ZMQError):
         public, secret = load_certificate(file)
         if secret is not None and zmq.curve_public(secret) == public:
-            return CurveKeys(public, secret, file)
+            return CurveKeys(public, secret, file, INTERNAL_MARK.encode() in file.read_bytes().splitlines())
     return None
 
 

@@ -94,6 +94,22 @@ def is_wildcard(endpoint: str) -> bool:
     return _is_wildcard(host_of(endpoint) or "")
 
 
+def is_loopback(endpoint: str) -> bool:
+    """Return whether a validated endpoint is on the loopback interface."""
+    return is_loopback_host(host_of(endpoint) or "")
+
+
+def is_loopback_host(host: str) -> bool:
+    """Return whether a host is a loopback address or ``localhost``. No name is resolved."""
+    bare = host.strip("[]").lower()
+    return ipaddress.ip_address(bare).is_loopback if is_ip_address(bare) else bare == "localhost"
+
+
+def is_on_network(endpoint: str) -> bool:
+    """Return whether other machines may reach a validated endpoint."""
+    return endpoint.startswith(TCP) and not is_loopback(endpoint)
+
+
 def with_bound_port(endpoint: str, bound: str) -> str:
     """Replace port 0 in a validated endpoint with the port that a socket was actually bound to."""
     host, _, port = endpoint.rpartition(":")

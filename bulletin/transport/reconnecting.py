@@ -187,13 +187,13 @@ class ReconnectingConnection(Connection):
         if (
             event == _PROTOCOL_MISMATCH
             and value == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH
-            and self.factory.keys is None
+            and self.keys is None
         ):
             message = (
                 "{endpoint} accepts only encrypted connections. Start this program with --keys (a service) "
                 "or --board-key (a client)"
             )
-        elif self.factory.keys is not None and (event == _PROTOCOL_MISMATCH or value in _CLOSED_BY_PEER):
+        elif self.keys is not None and (event == _PROTOCOL_MISMATCH or value in _CLOSED_BY_PEER):
             message = (
                 "{endpoint} uses a different key than this program, or none. Start all services with the "
                 "same --keys, and clients with the matching --board-key"
@@ -236,8 +236,8 @@ class ListeningConnection(Connection):
 
         :raises EndpointError: an endpoint cannot be bound.
         """
-        assert self.factory.keys is not None, "encryption requires the board's keys"
-        self._encrypt(self.factory.keys.client_port_options())
+        assert self.keys is not None, "encryption requires the board's keys"
+        self._encrypt(self.keys.client_port_options())
         for endpoint in endpoints:
             self._listen(endpoint)
         self.factory.use(self)

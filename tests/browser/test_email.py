@@ -26,6 +26,7 @@ class EmailTests(BrowserCase):
         self.addCleanup(self.board.destroy)
         self.page = WebRole(self.board)
         self.board.servers[0].environment |= self.smtp.environment | {"BULLETIN_ADDRESS": self.page.address}
+        self.board.servers[0].environment["BULLETIN_REACHED_AT"] = "127.0.0.1"  # keeps the board open
         self.board.start()
 
     def mail_command(self, *words, status=0):

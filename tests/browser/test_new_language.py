@@ -78,6 +78,7 @@ class NewLanguageTests(BrowserCase):
         server.command += ["--push-origins", self.push.origin]
         server.environment |= self.environment | self.smtp.environment
         server.environment["BULLETIN_ADDRESS"] = self.page.address
+        server.environment["BULLETIN_REACHED_AT"] = "127.0.0.1"  # keeps the board open
         self.page.role.environment |= self.environment
         self.board.start()
         self.tokens = {

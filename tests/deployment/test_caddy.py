@@ -159,6 +159,8 @@ class CaddyTests(SynchronousTestCase):
         caddy_log = self.start("caddy", "run", "--config", "Caddyfile", BULLETIN_ADDRESS=self.address)
         until(self.has_certificate, caddy_log.read_text)
         until(lambda: f"{self.address}/" in output.read_text(), output.read_text)
+        opening = twistd, "bulletin-admin", "policy", "open"
+        subprocess.run(opening, cwd=self.folder, capture_output=True, check=True)
 
         response, _ = self.call("login", user="ana", password="um segredo")
         self.assertIn("Secure", response.getheader("Set-Cookie"))

@@ -98,6 +98,12 @@ class DefinitionTests(ContainerCase):
             {("broker", "127.0.0.1", "5555"), ("proxy", "127.0.0.1", "5558"), ("web", "127.0.0.1", "5559")},
         )
 
+    def test_servers_learn_where_the_ports_are_published(self):
+        for published, reached_at in (("", "127.0.0.1"), ("10.0.0.1", "10.0.0.1")):
+            self.environment["BULLETIN_PUBLISH"] = published
+            services = json.loads(self.sh("docker compose config --format json"))["services"]
+            self.assertEqual(services["servidor"]["environment"]["BULLETIN_REACHED_AT"], reached_at)
+
     def test_one_variable_gives_caddy_and_the_board_their_address(self):
         self.environment["BULLETIN_ADDRESS"] = "board.example.org"
         services = json.loads(self.sh("docker compose --profile https config --format json"))["services"]
@@ -110,7 +116,7 @@ class DefinitionTests(ContainerCase):
         self.sh(documented_commands("operating/internet.md", "COMPOSE_PROFILES").splitlines()[0])
         services = json.loads(self.sh("docker compose --env-file .env config --format json"))["services"]
         self.assertIn("caddy", services)
-        self.assertEqual(services["servidor"]["environment"]["BULLETIN_CLOSED_UNTIL_SETUP"], "yes")
+        self.assertEqual(services["servidor"]["environment"]["BULLETIN_REACHED_AT"], "board.example.org")
         mounts = {volume["target"]: volume["type"] for volume in services["backup"]["volumes"]}
         self.assertEqual(mounts["/var/backups/bulletin"], "bind")
 
@@ -190,6 +196,9 @@ class BoardTests(ContainerCase):
         self.sh("docker compose up -d --build --wait")
         for service in ("broker", "servidor", "web", "cliente"):
             self.sh(f"docker compose exec -T {service} sh -ec '{CHECK_CONFINEMENT}'")
+        policy = "docker compose exec -T servidor bulletin --data /var/lib/bulletin --json policy"
+        self.assertEqual(json.loads(self.sh(policy))["policy"], "invite")  # since it has an address
+        self.sh(f"{policy} open")
         self.sh("docker compose run --rm cliente create geral")
         self.post("um")
         self.assertRegex(self.sh("docker compose logs servidor"), r"lamport=\d+ request: publish")

@@ -35,6 +35,7 @@ def scenario(site):
     one, two, three = map(site.new_machine, ("one", "two", "three"))
     one.start("--open", "--servers", "1")
     one.wait_until_it_says("All roles are ready")
+    one.command("policy", "open")
     site.person("--broker", one.address, "--user", "ana", "create", "geral")
     site.join(two, one)
     post(site, two, "through the learner")

@@ -296,7 +296,9 @@ def operate(site, one, *, short):
 def scenario(site, *, short):
     one = site.new_machine("one")
     site.type(one, "start", "--open")
-    one.wait_until_it_says("All roles are ready")
+    one.wait_until_it_says("policy open")
+    one.command("users", status=1)  # The board is closed.
+    one.command("policy", "open")  # in place of the setup link
     outcome = []
 
     def operator():

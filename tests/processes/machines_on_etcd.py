@@ -58,6 +58,7 @@ def scenario(site, etcd):
     one, two, three = map(site.new_machine, ("one", "two", "three"))
     # A server that retires before it has trimmed its log delays the erasure by --retain-seconds.
     start(one, "--open", "--retain-seconds=20", "--log", f"{etcd.address}/first")
+    one.command("policy", "open")
     one.get("/api/login", {"user": "ana"})
     post = {"user": "ana", "channel": "geral", "segredo": "s"}
     one.get("/api/channel", post)

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from urllib.request import urlopen
 
 from tests.equipment.torture.waiting import until
 
@@ -28,6 +29,24 @@ def names(pattern):
 
 def wait_for_log(file, *words):
     until(lambda: all(word in Path(file).read_text() for word in words), Path(file).read_text)
+
+
+def whole_board():
+    """Only a role with the keys of ``bulletin start`` can join its board."""
+    os.environ["BULLETIN_TIMEOUT"] = "60"
+    shell("twistd bulletin-board --servers 1")
+    shell("bulletin --user ana create geral")
+    manual = (README.parent / "docs/operating/single-machine.md").read_text()
+    (fourth,) = re.findall(r"`twistd -n (bulletin-server .*?)`", manual)
+    stranger = fourth.partition(" --keys")[0].replace("server4", "stranger").replace("5564", "5565")
+    shell(f"twistd {stranger} && twistd {fourth}")
+    wait_for_log("twistd-stranger.log", "--keys")
+    until(lambda: "server4" in shell("bulletin servers", status=None), "the fourth server")
+    assert "stranger" not in shell("bulletin servers", status=None)
+    assert "server1" in shell("bulletin clocks --once")
+    assert "--keys" in shell("cd / && bulletin --timeout 1 clocks --once", status=3)
+    with urlopen("http://127.0.0.1:5559/api/cluster") as response:
+        assert b"server1" in response.read()
 
 
 def readme():
@@ -83,5 +102,5 @@ if __name__ == "__main__":
         Path(".venv/bin/activate").touch()
         os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
         os.environ.update(BULLETIN_USER="ana", XDG_STATE_HOME=folder, XDG_CONFIG_HOME=folder)
-        {"readme": readme, "missing_roles": missing_roles}[sys.argv[1]]()
+        {"readme": readme, "missing_roles": missing_roles, "whole_board": whole_board}[sys.argv[1]]()
         print("passed")

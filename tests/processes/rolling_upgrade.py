@@ -71,7 +71,7 @@ def stop(machine):
 
 
 def upgrade_state(machine, *words):
-    return json.loads(machine.command("--json", "upgrade", *words))
+    return json.loads(machine.command("--json", "upgrade", *words).splitlines()[0])  # notices follow
 
 
 def doctor_codes(machine):
@@ -219,7 +219,8 @@ class Operator:
 
         assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == (level or self.level), name
         # Each machine has its own broker, so posts get through even if old and new roles can't talk.
-        wait_for(lambda: doctor_codes(self.machines[1]) <= {"versions"}, f"a healthy board after: {name}")
+        expected = {"versions", "no_policy"} if level is None else set()
+        wait_for(lambda: doctor_codes(self.machines[1]) <= expected, f"a healthy board after: {name}")
         if self.pages:
             self.pages.exchange_posts(name)
         if self.draft:
@@ -253,6 +254,8 @@ class Operator:
             for machine in self.machines:
                 self.restart(machine, self.new)  # the hold is remembered
             wait_for(lambda: upgrade_state(two)["step"] == "finish", "a held upgrade")
+            assert "no_policy" in doctor_codes(two)
+            two.command("policy", "open")
             follower = next(machine for machine in self.machines if machine is not self.leader())
             assert upgrade_state(follower, "--finish")["level"] == NEWEST_LEVEL
         if self.pages:

@@ -15,3 +15,6 @@ class RolesByHandTests(SynchronousTestCase):
 
     def test_client_and_server_name_the_command_of_each_missing_role(self):
         self.check("missing_roles")
+
+    def test_only_a_server_with_the_keys_joins_a_whole_board(self):
+        self.check("whole_board")

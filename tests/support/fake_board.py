@@ -257,9 +257,11 @@ class MemorySockets:
 class MemoryDealer:
     locked_out = False
 
-    def __init__(self, sockets, *, connect, received, turn_ended=lambda: None, max_backlog, linked=None):
+    def __init__(
+        self, sockets, *, connect, received, turn_ended=lambda: None, max_backlog, linked=None, keys=None
+    ):
         (self.endpoint,) = connect
-        self.linked = linked
+        self.linked, self.keys = linked, keys
         self.bound = ()
         self.counters = SocketCounters()
         self._sockets, self._received, self._turn_ended = sockets, received, turn_ended

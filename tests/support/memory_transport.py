@@ -155,7 +155,16 @@ class MemoryConnection:
     bounds = INTERNAL_BOUNDS
 
     def __init__(
-        self, transport, *, listen=(), connect=(), received=None, turn_ended=None, bounds=None, identity=None
+        self,
+        transport,
+        *,
+        listen=(),
+        connect=(),
+        received=None,
+        turn_ended=None,
+        bounds=None,
+        identity=None,
+        keys=None,
     ):
         self.network = transport.network
         self.counters = SocketCounters()

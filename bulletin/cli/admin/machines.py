@@ -50,6 +50,7 @@ from bulletin.runtime.option_types import FLAG, Option, integer
 from bulletin.runtime.reservations import is_port_free
 from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.offline.offline_reader import is_in_use
+from bulletin.transport.curve import CurveKeys, for_clients
 
 READY_TIMEOUT_SECONDS: Final = 15.0
 """Outlasts an election. A running board that stays unready for longer needs its operator."""
@@ -169,8 +170,8 @@ def _create_topology(cluster: ClusterView, advertise: str | None) -> Topology:
                 "first, with the 'remove' command."
             )
             raise UserError(template, server=server.name)
-    key_file = cluster.local_servers[0]["keys"]
-    in_use = layout.required_ports(count, base_port, with_keys=key_file is not None)
+    keys = _client_keys(cluster.local_servers[0])
+    in_use = layout.required_ports(count, base_port, with_keys=keys is not None)
     for port in {*layout.required_ports(count, base_port, with_keys=True), *layout.agent_ports(base_port)}:
         if port not in in_use and not is_port_free(port):
             raise UserError(
@@ -178,18 +179,23 @@ def _create_topology(cluster: ClusterView, advertise: str | None) -> Topology:
                 port=port,
             )
     with locked(data):
-        _store_keys(data / layout.KEYS_FILE, key_file)
+        _store_keys(data / layout.KEYS_FILE, keys)
         id_ = cluster.local_servers[0]["cluster"]
         topology = load_topology(data) or Topology(id_, own.id, (own,), cluster=bytes.fromhex(id_))
         save_topology(data, topology)
     return topology
 
 
-def _store_keys(path: Path, in_use: str | None) -> None:
+def _client_keys(state: ServerState) -> CurveKeys | None:
+    """Return the keys with which a server runs, unless they protect only the internal ports."""
+    return None if state["keys"] is None else for_clients(key_options.read_key_file(Path(state["keys"])))
+
+
+def _store_keys(path: Path, in_use: CurveKeys | None) -> None:
     """Make sure that the data directory has a key file, so that a plain ``bulletin start`` finds the keys."""
     try:
         if in_use is not None:
-            key_options.write_key_file(attrs.evolve(key_options.read_key_file(Path(in_use)), file=path))
+            key_options.write_key_file(attrs.evolve(in_use, file=path))
         elif not path.exists():
             key_options.create_key_file(path)
         give_to_owner(path)
@@ -200,7 +206,7 @@ def _store_keys(path: Path, in_use: str | None) -> None:
 async def _wait_until_ready(admin: Admin, host: str | None = None, *, restarts: bool = False) -> ServerState:
     """Wait until a local server is ready, and return its state.
 
-    :param host: also wait until it has keys, and the board knows it by this address.
+    :param host: also wait until it has the keys for several machines, and the board knows it by this address.
     :param restarts: whether the board has just been told to restart.
     """
     language = admin.show.language
@@ -216,7 +222,7 @@ async def _wait_until_ready(admin: Admin, host: str | None = None, *, restarts: 
             addresses = [row["address"] for row in state["servers"] if row["name"] == state["name"]]
             if not state["ready"]:
                 reason = language.translate_error(not_ready_error(state, language))
-            elif host is None or (state["keys"] and any(f"//{host}:" in each for each in addresses)):
+            elif host is None or (_client_keys(state) and any(f"//{host}:" in each for each in addresses)):
                 return state
         if restarts:
             wait.seconds = max(wait.seconds, RESTART_TIMEOUT_SECONDS)

@@ -11,7 +11,6 @@ import attrs
 import certifi
 import urllib3
 
-from bulletin.client.broker_pool import is_loopback
 from bulletin.client.web.answers import (
     NETWORK_ERRORS,
     Answer,
@@ -23,7 +22,7 @@ from bulletin.client.web.answers import (
 )
 from bulletin.core.operations.english import NAMES_HEADER, WIRE_NAMES
 from bulletin.runtime.http_proxy import find_proxy
-from bulletin.transport.endpoints import TCP
+from bulletin.transport.endpoints import is_loopback_host
 
 CONNECTIONS_MAX: Final = 8
 
@@ -45,7 +44,7 @@ class WebSession:
         options: dict[str, Any] = {"maxsize": CONNECTIONS_MAX, "timeout": TIMEOUT, "retries": False}
         if url.scheme == "https":
             options["ssl_context"] = _tls_context()
-        proxy = None if is_loopback(f"{TCP}{url.hostname}:0") else find_proxy(url.scheme, url.netloc)
+        proxy = None if is_loopback_host(url.hostname or "") else find_proxy(url.scheme, url.netloc)
         if proxy is None:
             return urllib3.PoolManager(**options)
         return urllib3.ProxyManager(proxy.url.url, proxy_headers=proxy.headers, **options)

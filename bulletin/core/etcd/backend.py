@@ -88,11 +88,6 @@ class EtcdBackend:
         self.document: bytes | None = None
         """The cluster's encoded id and initial members, or None until :meth:`_bootstrap` has obtained them."""
 
-    @property
-    def needs_snapshot(self) -> bool:
-        """Whether etcd has deleted log entries that this server lacks."""
-        return self._registry.trimmed == NEEDS_SNAPSHOT
-
     def holds_log_of(self, cluster: bytes) -> bool:
         """Return whether etcd has confirmed that the prefix belongs to this cluster."""
         start = self._registry.log_start

@@ -202,6 +202,10 @@ class EtcdNode:
         return Reason.ETCD_FULL if self.is_out_of_space else Reason.ETCD_UNAVAILABLE
 
     @property
+    def needs_snapshot(self) -> bool:
+        return self._registry.trimmed == NEEDS_SNAPSHOT
+
+    @property
     def is_leader(self) -> bool:
         return self.leader == self._member
 

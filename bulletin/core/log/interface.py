@@ -139,6 +139,10 @@ class Log(Protocol):
         """What to blame while there is no leader, or None if elections depend only on the servers."""
 
     @property
+    def needs_snapshot(self) -> bool:
+        """Whether entries that this server lacks have been trimmed, even if nobody can send a snapshot."""
+
+    @property
     def holds(self) -> Holds:
         """The record of which entries must not be trimmed yet, because a peer still needs them."""
 

@@ -101,6 +101,10 @@ class Node(Elector):
         return self.leader is not None and self.raft_log.term_of(self.commit) == self.term
 
     @property
+    def needs_snapshot(self) -> bool:
+        return self.snapshot_source is not None
+
+    @property
     def is_stalled(self) -> bool:
         """Whether an fsync has been running for longer than :data:`DISK_STALL_SECONDS`."""
         return self.now - self._disk_heard_at > DISK_STALL_SECONDS

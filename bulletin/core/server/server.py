@@ -238,7 +238,7 @@ class ServerCore:
             self._upgrades,
             may_bootstrap=etcd is None,
         )
-        self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync, etcd)
+        self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync)
         provider_keys = ProviderKeys(fetch_keys, now, self.notices)
         self._deletions: Deletions = Deletions(
             self.requests, self._context, lambda: self._run_job(self._deletions.tick)

@@ -1,6 +1,6 @@
 """Explains to the operator why a server is not ready, for ``/readyz`` and the log."""
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from bulletin.core.board.settings import POLICY
 from bulletin.core.clocks import Instant
@@ -14,9 +14,6 @@ from bulletin.core.server.cluster.snapshot_transfer import (
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.replica import BACKLOG_BYTES_MAX, Replica
 from bulletin.core.wire import reference as reference_wire
-
-if TYPE_CHECKING:
-    from bulletin.core.etcd.backend import EtcdBackend
 
 JOIN_TIMEOUT_SECONDS: Final = 3.0
 """A running leader contacts a new server within this time."""
@@ -51,13 +48,10 @@ def describe_fork(replica: Replica) -> str | None:
 class ServerStatus:
     """Decides whether a server accepts requests and is ready, and gives the reason if not."""
 
-    def __init__(
-        self, context: ServerContext, bootstrap: Bootstrap, clock_sync: ClockSync, etcd: "EtcdBackend | None"
-    ) -> None:
+    def __init__(self, context: ServerContext, bootstrap: Bootstrap, clock_sync: ClockSync) -> None:
         self._context: Final = context
         self._bootstrap: Final = bootstrap
         self._clock_sync: Final = clock_sync
-        self._etcd: Final = etcd
         self.etcd_problem: str | None = None
         """A message that says why the log in etcd is unusable and what to do, or None."""
         self.is_installing_snapshot = False
@@ -72,14 +66,13 @@ class ServerStatus:
             return self.etcd_problem or N_(
                 "The server has no data yet, and is waiting for the board to be created."
             )
-        log = replica.log
-        needs_snapshot = self._etcd is not None and self._etcd.needs_snapshot  # even if nobody can send one
+        log, board = replica.log, replica.board
         for applies, reason in (
             (self.draining_since is not None, N_("The server is stopping.")),
             (log.has_lost_entries, STALE_DATA_DIRECTORY),
             (bool(replica.peers.forked) and log.leader is None, describe_fork(replica)),
             (log.snapshot_source is not None, self.etcd_problem or replica.snapshot_receiver.progress()),
-            (needs_snapshot or not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
+            (log.needs_snapshot or not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
             (
                 not self._clock_sync.is_settled,
                 N_("The server is waiting for the reference service to synchronize its clock."),
@@ -87,10 +80,10 @@ class ServerStatus:
             (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_TOO_SLOW),
             (log.status().stalled, N_("The disk is not responding. Check it.")),
             (
-                self._context.config.requires_policy and replica.board.settings.get(POLICY) is None,
+                self._context.config.needs_policy(board.level) and board.settings.get(POLICY) is None,
                 N_(
                     "The server is waiting for the leader to close the board. If that takes long, check that the "
-                    "board has a leader with free disk space, and that all servers have --closed-until-setup."
+                    "board has a leader with free disk space, and choose a policy with the 'policy' command."
                 ),
             ),
         ):

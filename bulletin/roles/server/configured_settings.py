@@ -1,4 +1,4 @@
-"""Stores the board's settings that come from a server's options: ``--address`` and ``--closed-until-setup``."""
+"""Stores the board's settings that come from a server's options: its address, and its closing until setup."""
 
 from secrets import token_hex
 
@@ -13,12 +13,10 @@ class ConfiguredSettings:
 
     :param address: the base of links to attachments and webhooks. Once this server has seen it stored, it is no
         longer enforced, so that the ``page`` command holds until the next restart.
-    :param closed_until_setup: whether a board without an access policy becomes invite-only.
     """
 
-    def __init__(self, address: str | None, *, closed_until_setup: bool) -> None:
+    def __init__(self, address: str | None) -> None:
         self._address = address
-        self._closed_until_setup = closed_until_setup
         self._is_writing = False
 
     def tick(self, server: ServerCore) -> None:
@@ -33,7 +31,7 @@ class ConfiguredSettings:
         # The address goes first: the server is ready once it has a policy, and links need the address then.
         if self._address is not None:
             self._write(server, PAGE_URL, self._address)
-        elif self._closed_until_setup and settings.get(POLICY) is None:
+        elif server.config.needs_policy(replica.board.level) and settings.get(POLICY) is None:
             self._write(server, POLICY, INVITE_ONLY)
 
     def _write(self, server: ServerCore, setting: str, value: str) -> None:

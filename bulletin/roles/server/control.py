@@ -36,6 +36,7 @@ from twisted.python.failure import Failure
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
+from bulletin.core.board.settings import POLICY
 from bulletin.core.etcd.requests import RequestFailed
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.cluster.membership_messages import (
@@ -48,6 +49,7 @@ from bulletin.core.server.cluster.membership_messages import (
     ServerRow,
     VoterChangeOutcome,
 )
+from bulletin.core.server.config import CLOSING_LEVEL
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.server.leftovers import find_leftovers
@@ -91,25 +93,31 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         del fields["files_missing"], fields["files_location"]
         servers.append(fields)
     listing = answer if isinstance(answer, ServerList) else ServerList(())
+    replica = server.core.replica if server.core else None
     return {
         "name": server.options["name"],
         "version": version(),
         "installed": installed_version(),
         "level": NEWEST_LEVEL,
         "holds_upgrade": server.holds_upgrade,
-        "board_level": server.core.replica.board.level if server.core and server.core.replica else None,
+        "board_level": replica.board.level if replica else None,
         "ready": health.ready,
         "reason": health.reason,
         "servers": servers,
         **describe_attachments(listing, server.bucket),
         "roles": server.links.connections() if server.links else [],
-        "cluster": server.core.replica.cluster.hex() if server.core and server.core.replica else None,
+        "cluster": replica.cluster.hex() if replica else None,
         "other_boards": server.links.other_boards() if server.links else [],
         "unreachable": server.core.addresses.unreachable_names() if server.core else (),
         "placed": listing.placed,
         "pinned": listing.pinned,
         "push_failures": pusher.dispatcher.failures(server.now()) if pusher else {},
         "keys": None if server.keys is None else str(server.keys.file),
+        "lacks_keys": server.options["lacks-keys"],
+        "lacks_policy": server.options["exposed"]
+        and replica is not None
+        and replica.board.level < CLOSING_LEVEL
+        and replica.board.settings.get(POLICY) is None,
     }
 
 

@@ -16,7 +16,7 @@ from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES
 from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.key_options import KEYS
+from bulletin.runtime.key_options import KEYS, check_internal_port
 from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
@@ -42,7 +42,15 @@ from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, acquire_slot, has_board
 from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.system.paths import exists
-from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port, quote_input
+from bulletin.transport.endpoints import (
+    TCP,
+    is_loopback_host,
+    is_on_network,
+    is_wildcard,
+    parse_endpoint,
+    parse_host_port,
+    quote_input,
+)
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
 
@@ -251,6 +259,12 @@ class Options(ProgramOptions):
         ),
         attrs.evolve(ADDRESS, doc=f"{ADDRESS.doc}; links to attachments and webhooks begin with it"),
         CLOSED_UNTIL_SETUP,
+        Option(
+            "reached-at",
+            OptionType(str.strip),
+            "the host or URL at which clients reach the board; by default --address, or else --listen. Unless "
+            "it is a loopback address, the board is closed until setup",
+        ),
         PUSH_ORIGINS,
         NO_PUSH,
         *MAIL_OPTIONS,
@@ -282,6 +296,8 @@ class Options(ProgramOptions):
                 f"other servers cannot connect to --listen {listen}. Advertise a reachable address, such "
                 "as --advertise tcp://10.0.0.2:5561"
             )
+        check_internal_port(self, "listen")
+        self._judge_exposure()
         check_certificates(self["log"])
         check_mail_options(self)
         if self["files"] is not None:
@@ -298,6 +314,16 @@ class Options(ProgramOptions):
             self._acquire_defaults()
         if self["advertise"] in {None, "auto"}:
             self["advertise"] = detect_advertised_endpoint(self["listen"][0])
+
+    def _judge_exposure(self) -> None:
+        """Derive whether other machines can use the board (``exposed``), and join it (``lacks-keys``)."""
+        on_network, reached_at = any(map(is_on_network, self["listen"])), self["reached-at"]
+        self["exposed"] = (
+            not is_loopback_host(reached_at) if reached_at else on_network or bool(self["address"])
+        )
+        # The pool of Compose listens on a network that only the board's containers are on.
+        is_contained = reached_at and self["data-pool"]
+        self["lacks-keys"] = on_network and self["keys"] is None and not is_contained
 
     def release(self) -> None:
         """Release the pool's directory and the port."""

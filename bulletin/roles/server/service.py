@@ -114,9 +114,7 @@ class ServerRole(Role):
         self._passwords = PasswordHasher(self._call_from_thread)
         self._summary = ""
         self._drained: Deferred[None] | None = None
-        self._configured_settings = ConfiguredSettings(
-            options["address"], closed_until_setup=options["closed-until-setup"]
-        )
+        self._configured_settings = ConfiguredSettings(options["address"])
         self._push: WebPushGateway | None = None
         self._mail: SmtpGateway | None = None
         self._self_check: SelfCheck | None = None
@@ -240,6 +238,7 @@ class ServerRole(Role):
             blob_location="" if options["files"] is None else options["files"].location,
             admin_command=admin_command,
             requires_policy=options["closed-until-setup"],
+            is_exposed=options["exposed"],
             trace=options["trace"],
             holds_upgrade=self.holds_upgrade,
             has_one_machine=bool(options["one-machine"]),

@@ -17,6 +17,7 @@ from typing import Any, Final
 from bulletin import invocation
 from bulletin.roles.machine.topology import DEFAULT_BASE_PORT
 from bulletin.roles.supervisor.layout import HOST
+from bulletin.transport.curve import for_clients
 
 PENDING_BYTES_MAX: Final = 64 * 1024
 """Once this much waits for the terminal, further lines are only in the log."""
@@ -75,24 +76,36 @@ def _write_without_blocking(descriptor: int, data: bytes) -> int:
         os.set_blocking(descriptor, was_blocking)
 
 
-def next_steps(options: Mapping[str, Any], link: str, addresses: Sequence[str]) -> str:
+def next_steps(
+    options: Mapping[str, Any], link: str, addresses: Sequence[str], *, is_closed: bool = False
+) -> str:
     """Return the link to the web page and the commands to type in another terminal.
 
     Together with the QR code, the text fits in a terminal of 24 lines.
 
     :param addresses: this machine's addresses, or empty if other machines cannot connect.
+    :param is_closed: whether the board refuses everybody until it is set up.
     """
     port = "" if options["base-port"] == DEFAULT_BASE_PORT else f":{options['base-port']}"
-    key = "" if options["keys"] is None else f" --board-key {options['keys'].public.decode()}"
+    keys = for_clients(options["keys"])
+    key = "" if keys is None else f" --board-key {keys.public.decode()}"
     bulletin = shlex.quote(invocation.installed_program(invocation.BULLETIN))
     address = shlex.quote(f"{(*addresses, HOST)[0]}{port}")  # shells expand the brackets of IPv6
+    commands = [
+        "Or type in another terminal:",
+        f"  {bulletin} connect {address}{key} --user ana",
+        f"  {bulletin} chat",
+    ]
+    if is_closed:
+        commands = [
+            "The board is closed until its setup. For a course, open it to everybody instead:",
+            f"  {invocation.command(invocation.ADMIN, 'policy', 'open', data=options['data'])}",
+        ]
     return "\n".join(
         [
             f"Open in a browser:  {link}",
             *([f"Other addresses of this machine: {', '.join(addresses[1:])}"] if addresses[1:] else []),
-            "Or type in another terminal:",
-            f"  {bulletin} connect {address}{key} --user ana",
-            f"  {bulletin} chat",
+            *commands,
         ]
     )
 

@@ -13,9 +13,10 @@ from bulletin.core.server.config import JOIN_ONLY
 from bulletin.roles.machine.topology import DEFAULT_BASE_PORT, Machine, Port, server_name
 from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, read_if_present
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.key_options import NO_KEYS
 from bulletin.storage.disk.filesystem import replace_durably
 from bulletin.storage.offline.siblings import find_board_id
-from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
+from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint, for_clients
 
 HOST: Final = "127.0.0.1"
 DEFAULT_DATA: Final = "bulletin-data"
@@ -27,6 +28,8 @@ WEB_PORT_OFFSET: Final = int(Port.WEB)
 
 LAYOUT_FILE: Final = "board.json"
 KEYS_FILE: Final = "keys"
+INTERNAL_KEYS_FILE: Final = "internal-keys"
+"""The keys of a board that has no `KEYS_FILE`. They protect only its internal ports."""
 HEALTH_PORTS_FILE: Final = "pages.json"
 """The file in the data directory that lists each role's health port, for ``bulletin-admin``."""
 
@@ -61,10 +64,12 @@ class RoleSpec:
 
     :param name: the role's name, followed by a number for servers, such as ``server2``.
     :param options: values by option name. A flag's value is the empty string.
+    :param encrypts_clients: whether each client port has an encrypted counterpart.
     """
 
     name: str
     options: dict[str, str]
+    encrypts_clients: bool = False
 
     def argv(self) -> list[str]:
         """Return the role's twistd command followed by its options."""
@@ -84,7 +89,7 @@ class RoleSpec:
                 name in _CLIENT_ENDPOINT_OPTIONS and "encrypted-only" not in self.options
             ):
                 yield name, endpoint
-            if name in _CLIENT_ENDPOINT_OPTIONS and "keys" in self.options:
+            if name in _CLIENT_ENDPOINT_OPTIONS and self.encrypts_clients:
                 yield f"{name}, encrypted", encrypted_endpoint(endpoint)
 
 
@@ -121,7 +126,10 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
         }
 
     log = {} if options["log"] is None else {"log": options["log"].url}
-    keys = {} if options["keys"] is None else {"keys": str(options["keys"].file)}
+    keys = {"keys": NO_KEYS if options["keys"] is None else str(options["keys"].file)}
+    encrypts_clients = for_clients(options["keys"]) is not None
+    # The laboratory is a lesson, which students join without an invitation.
+    is_exposed = (options["open"] or options.get("address")) and not options.get("laboratory")
     common = keys if machine is None else keys | {"machines": str(data / TOPOLOGY_FILE)}
     is_alone = machine is None and not options.get("files") and options["log"] is None
     alone = {"one-machine": ""} if is_alone else {}
@@ -133,6 +141,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     def server(number: int) -> RoleSpec:
         name, port = server_name(number), Port.FIRST_SERVER + number - (machine.number if machine else 1)
         own = {"name": name, "listen": at(internal_host, port), "data": str(data / name)}
+        own["reached-at"] = "*" if is_exposed else HOST
         others = {"broker": at(HOST, Port.SERVERS), "proxy": at(HOST, Port.PUBLISHERS), **reference}
         cluster = {"expect": str(JOIN_ONLY if has_board else options["servers"])}
         if machine is not None:
@@ -159,8 +168,8 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     if options.get("join") is not None:
         agent["seed"] = str(options["join"])
     return [
-        RoleSpec("broker", broker | common | serving),
-        RoleSpec("proxy", proxy | keys | serving),
+        RoleSpec("broker", broker | common | serving, encrypts_clients),
+        RoleSpec("proxy", proxy | keys | serving, encrypts_clients),
         RoleSpec(
             "reference",
             {"listen": at(internal_host, Port.REFERENCE), "data": str(data / "reference"), **common},

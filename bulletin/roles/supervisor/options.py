@@ -37,7 +37,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.daemon import has_log_option, is_in_background
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read_key_file
+from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, create_key_file, read_key_file
 from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
@@ -58,6 +58,7 @@ from bulletin.storage.offline.siblings import find_voter_count
 from bulletin.storage.recovery.replacement import is_replacement_unfinished
 from bulletin.storage.recovery.restore import is_restore_unfinished
 from bulletin.system.paths import exists
+from bulletin.transport.curve import for_clients
 
 
 def _per_server(kind: OptionType) -> OptionType:
@@ -115,7 +116,8 @@ class Options(ProgramOptions):
         Option(
             "open",
             FLAG,
-            "accept browsers and clients from other machines; restrict access with the 'policy' command",
+            "accept browsers and clients from other machines; the board is then closed until the setup link "
+            "or the 'policy' command is used",
         ),
         Option(
             "join",
@@ -129,7 +131,8 @@ class Options(ProgramOptions):
         ADVERTISE,
         attrs.evolve(
             KEYS,
-            doc=f"the board's key file; if not given, the file {layout.KEYS_FILE} in --data, if it exists",
+            doc=f"the board's key file, or none; by default the file {layout.KEYS_FILE} in --data. Without that, "
+            f"the board protects only its internal ports, with the file {layout.INTERNAL_KEYS_FILE}",
         ),
         ENCRYPTED_ONLY,
         Option(
@@ -193,11 +196,7 @@ class Options(ProgramOptions):
         self._check_log()  # it may be a remembered one now
         self._check_files()
         check_mail_options(self)
-        if self["keys"] is None and exists(directory / layout.KEYS_FILE):
-            self["keys"] = read_key_file(directory / layout.KEYS_FILE)
-        if self["encrypted-only"] and self["keys"] is None:
-            create = invocation.command(invocation.ADMIN, "keys", data=directory)
-            raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
+        self._load_keys()
         numbers = range(1, self["servers"] + 1) if self.topology is None else self.topology.own.servers
         for number in {**(self["clock-offset"] or {}), **(self["clock-drift"] or {})}:
             if number not in numbers:
@@ -210,11 +209,30 @@ class Options(ProgramOptions):
         if self.topology is not None:
             identity.reset_foreign_reference(directory, self.topology)
         self._reserve_ports(is_new=is_new)
-        if is_new:  # write nothing for an existing board, which must also start on a full disk
+        self._use_internal_keys()
+        if is_new:  # write nothing else for an existing board, which must also start on a full disk
             layout.save_layout(directory, (self["servers"], self["base-port"]))
         self._store_shared_options(shared)
         if "logger" in (self.parent or ()):  # twist has other options
             self._choose_output(is_new=is_new and self.topology is None)
+
+    def _load_keys(self) -> None:
+        path = self["data"] / layout.KEYS_FILE
+        if self["keys"] is None and "keys" not in self.explicit and exists(path):
+            self["keys"] = read_key_file(path)
+        if self["encrypted-only"] and for_clients(self["keys"]) is None:
+            create = invocation.command(invocation.ADMIN, "keys", data=self["data"])
+            raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
+
+    def _use_internal_keys(self) -> None:
+        """Without other keys, these keep the machine's other users from joining with roles of their own."""
+        if self["keys"] is not None or "keys" in self.explicit:
+            return
+        path = self["data"] / layout.INTERNAL_KEYS_FILE
+        try:
+            self["keys"] = read_key_file(path) if exists(path) else create_key_file(path, is_internal=True)
+        except OSError as error:
+            raise UsageError("{path} cannot be written: {why}", path=path, why=error.strerror) from None
 
     def _choose_output(self, *, is_new: bool) -> None:
         directory = self["data"]
@@ -335,7 +353,7 @@ class Options(ProgramOptions):
                 "this machine was removed from its board. To join again, delete {data} and use a new secret",
                 data=directory,
             )
-        self["keys"] = self["keys"] or read_key_file(directory / layout.KEYS_FILE)
+        self["keys"] = for_clients(self["keys"]) or read_key_file(directory / layout.KEYS_FILE)
         identity.refuse_copy_of_running_machine(directory, topology, self["keys"])
         if self["advertise"] not in {None, topology.own.host}:
             self.topology = update_topology(directory, lambda latest: latest.with_own(host=self["advertise"]))
@@ -414,7 +432,7 @@ class Options(ProgramOptions):
         servers, base = self["servers"], self["base-port"]
         web, http = self["web-port"], self["http-base-port"]
         has_agent = is_joining or self.topology is not None
-        ports = required_ports(servers, base, with_keys=has_agent or self["keys"] is not None)
+        ports = required_ports(servers, base, with_keys=has_agent or for_clients(self["keys"]) is not None)
         wanted = [("base", port) for port in (*ports, *(layout.agent_ports(base) if has_agent else ()))]
         wanted += [] if web is None else [("web", web)]
         wanted += (

@@ -59,6 +59,7 @@ from bulletin.runtime.version import version
 from bulletin.storage.disk.directory_lock import lock_file
 from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
 from bulletin.system.paths import exists
+from bulletin.transport.curve import for_clients
 
 if TYPE_CHECKING:
     from bulletin.roles.laboratory.laboratory import Laboratory
@@ -232,7 +233,9 @@ class Supervisor(Service):
             topology = load_topology(self._data)
             if topology is None or topology == self._topology:
                 return
-            self._options["keys"] = self._options["keys"] or read_key_file(self._data / KEYS_FILE)
+            self._options["keys"] = for_clients(self._options["keys"]) or read_key_file(
+                self._data / KEYS_FILE
+            )
         except UserError as error:
             _log.error("{problem}", problem=str(error))
             return
@@ -406,11 +409,11 @@ class Supervisor(Service):
         )
         return json.loads(response.body) if response.status == 200 and self.running else {}
 
-    async def _issue_setup_link(self) -> str:
-        """Return the banner's lines with a new setup link, or "" if none is needed."""
+    async def _issue_setup_link(self) -> setup_link.Announcement:
+        """Return the banner's lines with a new setup link, if one is needed."""
         # A new link voids the previous one, so only the oldest machine issues one.
         if self._ready_server() is None or not (self._topology is None or self._topology.is_oldest):
-            return ""
+            return setup_link.Announcement()
         return await setup_link.announcement(self._request, self._page_url())
 
     def _page_url(self) -> str:
@@ -433,7 +436,7 @@ class Supervisor(Service):
             return ""
 
     async def _show_banner(self, health: Health) -> None:
-        setup = await self._issue_setup_link() if health.ready else ""
+        setup, is_closed = await self._issue_setup_link() if health.ready else setup_link.Announcement()
         summary = await self._fetch_summary()
         if not self.running:
             return
@@ -460,7 +463,7 @@ class Supervisor(Service):
         if phones_can_connect:
             self._write(banner.qr_code(link))
         caveat = "  (after the setup below)" if setup and banner.is_terminal() else ""
-        self.report(banner.next_steps(self._options, link + caveat, addresses))
+        self.report(banner.next_steps(self._options, link + caveat, addresses, is_closed=is_closed))
         if setup:  # not with `report`, which also writes to the log
             self._write(setup if phones_can_connect else f"\n{setup}\n")  # a QR code leaves no row to spare
         self.report(banner.LAST_LINE)

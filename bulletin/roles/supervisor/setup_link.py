@@ -1,11 +1,13 @@
 """Issues a setup link when a board without an administrator has started."""
 
 from collections.abc import Awaitable, Callable
+from typing import NamedTuple
 
 from twisted.logger import Logger
 
 from bulletin.client.links import link_url, new_link_key
 from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.operations.people import CreateLink, ShowAbout
 from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.replies import Result
@@ -15,10 +17,19 @@ from bulletin.roles.supervisor.banner import highlight
 _log = Logger()
 
 
-async def announcement(request: Callable[[Query | Write], Awaitable[Result]], page: str) -> str:
-    """Issue a setup link and return the text that presents it, or "" if the board has an administrator.
+class Announcement(NamedTuple):
+    """The banner's part about the setup.
 
-    The text must not be logged, because the link is a credential that grants administrator rights.
+    :param text: must not be logged, because the link is a credential that grants administrator rights.
+    :param is_closed: whether nobody can use the board before the setup.
+    """
+
+    text: str = ""
+    is_closed: bool = False
+
+
+async def announcement(request: Callable[[Query | Write], Awaitable[Result]], page: str) -> Announcement:
+    """Issue a setup link and present it, unless the board has an administrator.
 
     :param request: sends a request through a server's control socket.
     :param page: the URL of the web UI.
@@ -27,13 +38,13 @@ async def announcement(request: Callable[[Query | Write], Awaitable[Result]], pa
         about = await request(ShowAbout(ReadLevel.LINEARIZABLE))
         assert isinstance(about, About)
         if about.has_administrator:
-            return ""
+            return Announcement()
         key = new_link_key()
         await request(CreateLink("", LinkKind.SETUP, key))
     except Exception:  # noqa: BLE001 - logged and reported; the board works without the link
         _log.failure("Cannot issue a setup link")
-        return (
+        return Announcement(
             "The setup link could not be issued. If the board has no administrator, run the command 'setup'."
         )
     heading = highlight("To become this board's administrator, open this link. Keep it to yourself:")
-    return f"{heading}\n  {link_url(page, LinkKind.SETUP, key)}"
+    return Announcement(f"{heading}\n  {link_url(page, LinkKind.SETUP, key)}", about.policy == INVITE_ONLY)

@@ -63,10 +63,11 @@ def makeService(options: Options) -> "Process":
         origin_check,
         tls=options.tls,
         reference=options["reference"],
+        reference_keys=options["keys"],
         sso_secret=options["sso-secret"] or "",
         file_cache_mib=options["file-cache"],
         makes_previews=not options["no-previews"],
-        keys=options["keys"],
+        keys=options["board-key"],
         http=options["http"],
     )
     web.link.has_one_machine = bool(options["one-machine"])

@@ -9,6 +9,7 @@ from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import FILE, FLAG, HOST_PORT, Option, OptionType, endpoint, integer
 from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
 from bulletin.runtime.web_options import ADDRESS, ONE_MACHINE
+from bulletin.transport.curve import for_clients
 from bulletin.transport.endpoints import default_proxy_endpoints, quote_input
 
 _ORIGIN: Final = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?")
@@ -108,7 +109,7 @@ class Options(ProgramOptions):
     def check(self) -> None:
         if self["proxy"] is None:
             self["proxy"] = default_proxy_endpoints(self["broker"])
-        self["board-key"] = self["keys"]
+        self["board-key"] = for_clients(self["keys"])
         self["hostnames"] = self["hostnames"] or ()
         # Also allow the page's own origins: behind a reverse proxy that rewrites ``Host``, they look like
         # another site.

@@ -37,6 +37,7 @@ from bulletin.roles.web.twisted_check import check_twisted
 from bulletin.roles.web.visitor_connection import VisitorConnection
 from bulletin.runtime.option_types import HostPort
 from bulletin.runtime.service import Role, waiting_for
+from bulletin.transport.curve import CurveKeys
 
 PAGE_DIRECTORY: Final = Path(__file__).parent / "page"
 """The directory with the web page's static files."""
@@ -69,6 +70,7 @@ class Web(Role):
     :param listen: the address to listen on.
     :param tls: the TLS context factory, or None to serve plain HTTP.
     :param reference: the reference's endpoint.
+    :param reference_keys: the keys of the reference's port, which is internal.
     :param sso_secret: the board's client secret at the single sign-on provider.
     """
 
@@ -85,6 +87,7 @@ class Web(Role):
         *,
         tls: Any = None,
         reference: str = "tcp://127.0.0.1:5560",
+        reference_keys: CurveKeys | None = None,
         sso_secret: str = "",
         file_cache_mib: int = FILE_CACHE_MIB,
         makes_previews: bool = True,
@@ -92,6 +95,7 @@ class Web(Role):
     ) -> None:
         super().__init__(**arguments)
         self._listen, self._origin_check, self._tls, self._reference = listen, origin_check, tls, reference
+        self._reference_keys = reference_keys
         self._scheme = "http" if tls is None else "https"
         self._port: Any = None
         self._certificate: CertificateExpiry | None = None
@@ -119,7 +123,7 @@ class Web(Role):
         self._poll_link.open_beside(self.link, "broker for the feed")
         self._connect_subscriber()
         self.link.on_proxies_change = self._replace_subscriber
-        cluster = ClusterStatus(self, self._reference, self.link.clock)
+        cluster = ClusterStatus(self, self._reference, self.link.clock, keys=self._reference_keys)
         page = load_page(PAGE_DIRECTORY, laboratory=self.laboratory_routes is not None)
         self.streams.build_event = encode_event("build", str(page.build))
         workers = Workers(self.reactor, THREADS_MAX)

@@ -52,7 +52,7 @@ class AdminCase(SynchronousTestCase):
         self.data = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="bulletin-admin-")))
         (self.data / "server1").mkdir()
         os.mknod(self.data / "server1" / CONTROL_SOCKET_NAME, stat.S_IFSOCK | 0o600)
-        self.requests, self.keys = [], None
+        self.requests, self.keys, self.lacks_keys = [], None, False
         self.patch(http_client, "send_request", self.send_request)
 
     def prepare(self, cluster):
@@ -77,7 +77,11 @@ class AdminCase(SynchronousTestCase):
     def role_of(self, server):
         reason = server.core.not_ready_reason()
         return SimpleNamespace(
-            options={"name": server.name},
+            options={
+                "name": server.name,
+                "exposed": server.core.config.is_exposed,
+                "lacks-keys": self.lacks_keys,
+            },
             core=server.core,
             administer=server.core.administer,
             handle_request=server.core.admin_request,
@@ -90,7 +94,7 @@ class AdminCase(SynchronousTestCase):
             keys=self.keys,
         )
 
-    def connect_to_reference(self, _transport, *, connect, received, max_backlog):
+    def connect_to_reference(self, _transport, *, connect, received, max_backlog, keys):
         self.assertEqual(connect, (ROLES[1]["address"],))
         peer = SimpleNamespace(
             name="admin", input=lambda call: call(), core=SimpleNamespace(from_reference=received)

@@ -12,6 +12,7 @@ from pathlib import Path
 from random import Random
 from typing import Final, Protocol
 
+from bulletin.transport.endpoints import is_loopback_host
 from tests.equipment.torture.forked import Forked
 
 # prctl(PR_SET_PDEATHSIG, SIGTERM) makes the child exit with this process, even if this one is killed.
@@ -123,6 +124,8 @@ class RoleProcess:
         self.log = folder / f"{name}.log"
         self.environment: dict[str, str] = {}
         """Environment variables in addition to those of this process."""
+        if not is_loopback_host(self.address):  # a network of the test's own, with an open board
+            self.environment = {"BULLETIN_KEYS": "none", "BULLETIN_REACHED_AT": LOOPBACK}
         self.stdin = subprocess.DEVNULL
         self.process: subprocess.Popen[bytes] | Forked | None = None
         self.starts = 0

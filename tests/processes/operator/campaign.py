@@ -96,6 +96,7 @@ class Campaign:
         host, servers = self.site.hosts[0], self._next_generator().choice(("1", "3"))
         host.must_start("--open", "--servers", servers)
         host.wait_until_it_says("All roles are ready")
+        host.must("policy", "open")
         host.get("/api/login", {"user": USER})
         host.get("/api/channel", {"user": USER, "channel": CHANNEL})
         self.site.found_board(host, {})

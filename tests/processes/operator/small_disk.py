@@ -17,6 +17,7 @@ def back_up_without_room(site, _host, rng):
     file.write_bytes(rng.randbytes(ATTACHMENT_MIB * MIB))
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1g", "tmpfs", bench.home], check=True)
     bench.must_start("--open", "--servers", "1")
+    bench.must("policy", "open")
     bench.must("--user", USER, "create", CHANNEL)
     bench.must("--user", USER, "post", "--file", file, CHANNEL, "large")
     file.write_text("small")

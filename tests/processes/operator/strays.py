@@ -35,6 +35,7 @@ def _return_alone(site, host, rng, snapshot):
         returned_at = time.monotonic()
         host.must_start("--open")
         host.wait_until_it_says("All roles are ready")
+        host.must("policy", "open")
         host.get("/api/login", {"user": USER})
         if snapshot is None:
             host.get("/api/channel", {"user": USER, "channel": CHANNEL})

@@ -82,7 +82,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
         done(write(heading, Noted(), 0, 0.0) if refusal is None else refuse(heading, refusal, 0, 0.0))
 
     return SimpleNamespace(
-        options={"name": name},
+        options={"name": name, "exposed": False, "lacks-keys": False},
         holds_upgrade=False,
         reactor=reactor,
         health=lambda: Health(True, "Ready."),

@@ -14,6 +14,7 @@ from bulletin.roles.server.options import LOG, EtcdAddress, detect_advertised_en
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.reservations import reserve_port
 from tests.equipment.torture.cluster import free_base_port
+from tests.support.key_files import any_key_file
 
 
 class UnnamedServerTests(SynchronousTestCase):
@@ -55,7 +56,7 @@ class UnnamedServerTests(SynchronousTestCase):
 
 class OptionsTests(SynchronousTestCase):
     def parse(self, *arguments, environment=None):
-        options = Options(environment or {})
+        options = Options({"BULLETIN_KEYS": "none"} if environment is None else environment)
         options.parseOptions([*arguments, "--data", self.data])
         return options
 
@@ -89,6 +90,35 @@ class OptionsTests(SynchronousTestCase):
             options = self.parse("--name", "alfa", "--listen", "tcp://*:0", "--advertise", text)
             self.assertEqual(options["advertise"], endpoint)
         self.assertIn("--advertise: ", self.usage_error("--name", "alfa", "--advertise", "*"))
+
+    def test_board_is_exposed_unless_clients_reach_it_only_on_loopback(self):
+        network = "--listen=10.0.0.2"
+        for words, expected in (
+            ("", False),
+            ("--listen=localhost", False),
+            ("--listen=[::1]", False),
+            ("--listen=ipc://alfa.sock", False),
+            (network, True),
+            ("--listen=127.0.0.1,10.0.0.2", True),
+            ("--address=board.example.org", True),
+            (f"{network} --reached-at=127.0.0.55", False),
+            (f"{network} --reached-at=[::1]", False),
+            *(
+                (f"--reached-at={each}", True)
+                for each in ("*", "0.0.0.0", "10.0.0.1", "http://localhost:8080")
+            ),
+        ):
+            self.assertEqual(self.parse("--name=alfa", *words.split())["exposed"], expected, words)
+
+    def test_only_a_port_that_strangers_reach_lacks_keys(self):
+        keys = any_key_file(Path(self.mktemp())).file
+        for words, expected in (
+            ("", False),
+            ("--listen=10.0.0.2", True),
+            ("--listen=10.0.0.2 --reached-at=*", True),
+            (f"--listen=10.0.0.2 --keys={keys}", False),
+        ):
+            self.assertEqual(self.parse("--name=alfa", *words.split())["lacks-keys"], expected, words)
 
     def test_data_directory_requires_a_name(self):
         self.assertIn("--name", self.usage_error("--listen", "tcp://127.0.0.1:0"))

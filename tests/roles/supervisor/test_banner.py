@@ -11,6 +11,7 @@ from fcntl import ioctl
 from pathlib import Path
 from unittest import mock
 
+import attrs
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -39,6 +40,14 @@ class NextStepsTests(SynchronousTestCase):
             )
             for line in words:
                 self.assertIn(split_at_command(line[1:])[1], [entry.name for entry in Options.entries])
+
+    def test_internal_keys_are_not_for_clients(self):
+        self.assertNotIn("--board-key", self.steps(keys=attrs.evolve(KEYS, is_internal=True)))
+
+    def test_closed_board_suggests_the_command_that_opens_it(self):
+        text = banner.next_steps(board_options(), LINK, (), is_closed=True)
+        self.assertEqual(shlex.split(text.splitlines()[-1])[-4:], ["--data", "/data", "policy", "open"])
+        self.assertNotIn(" connect ", text)
 
     def test_qr_code_link_and_commands_fit_in_24_lines(self):
         self.patch(invocation, "installed_program", lambda name: f"/home/ana/board/.venv/bin/{name}")

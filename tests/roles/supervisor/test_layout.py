@@ -1,6 +1,7 @@
 from pathlib import Path
 from types import SimpleNamespace
 
+import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.machine.topology import Machine, Port
@@ -18,35 +19,38 @@ class LayoutTests(SynchronousTestCase):
         self.assertEqual(
             " ".join(roles["server2"].argv()),
             "bulletin-server --name=server2 --listen=tcp://127.0.0.1:5562 --data=/data/server2 "
+            "--reached-at=127.0.0.1 "
             "--broker=tcp://127.0.0.1:5556 --proxy=tcp://127.0.0.1:5557 --reference=tcp://127.0.0.1:5560 --expect=3 "
-            "--one-machine",
+            "--keys=none --one-machine",
         )
         self.assertEqual(
             " ".join(roles["web"].argv()),
             "bulletin-web --listen=127.0.0.1:5559 "
-            "--broker=tcp://127.0.0.1:5555 --proxy=tcp://127.0.0.1:5558 --reference=tcp://127.0.0.1:5560 --one-machine",
+            "--broker=tcp://127.0.0.1:5555 --proxy=tcp://127.0.0.1:5558 --reference=tcp://127.0.0.1:5560 --keys=none --one-machine",
         )
         *listening, web = [endpoint for role in roles.values() for _, endpoint in role.endpoints()]
         self.assertEqual(listening, [f"tcp://127.0.0.1:{port}" for port in required_ports(3, 5555)])
         self.assertEqual(web, "127.0.0.1:5559")
 
     def test_roles_of_a_machine_listen_for_the_others_and_join_their_board(self):
-        options = board_options(join="10.0.0.1:5555", log=SimpleNamespace(url="etcd://e"))
+        options = board_options(keys=KEYS, join="10.0.0.1:5555", log=SimpleNamespace(url="etcd://e"))
         roles = {
             role.name: role.options for role in plan_roles(options, Machine("b", 4, "10.0.0.2", 5555, (5,)))
         }
-        machines = {"machines": f"/data/{TOPOLOGY_FILE}"}
+        keys = {"keys": "/data/keys"}
+        machines = keys | {"machines": f"/data/{TOPOLOGY_FILE}"}
         self.assertEqual(
             roles,
             {
                 "broker": {"clients": "tcp://127.0.0.1:5555", "servers": "tcp://*:5556"} | machines,
-                "proxy": {"publishers": "tcp://*:5557", "subscribers": "tcp://127.0.0.1:5558"},
+                "proxy": {"publishers": "tcp://*:5557", "subscribers": "tcp://127.0.0.1:5558"} | keys,
                 "reference": {"listen": "tcp://*:5560", "data": "/data/reference"} | machines,
                 "server5": {
                     "name": "server5",
                     "listen": "tcp://*:5562",
                     "advertise": "tcp://10.0.0.2:5562",
                     "data": "/data/server5",
+                    "reached-at": "127.0.0.1",
                     "broker": "tcp://127.0.0.1:5556",
                     "proxy": "tcp://127.0.0.1:5557",
                     "reference": "tcp://127.0.0.1:5560",
@@ -55,7 +59,9 @@ class LayoutTests(SynchronousTestCase):
                     **machines,
                 },
                 "web": {
-                    name: text for name, text in roles_of()["web"].options.items() if name != "one-machine"
+                    name: text
+                    for name, text in roles_of(keys=KEYS)["web"].options.items()
+                    if name != "one-machine"
                 },
                 "machine": {
                     "joining": f"tcp://*:{5555 + Port.JOINING}",
@@ -94,13 +100,26 @@ class LayoutTests(SynchronousTestCase):
         )
         self.assertEqual(required_ports(1, 5555, with_keys=True)[-2:], (5655, 5658))
 
+    def test_internal_keys_add_no_port(self):
+        roles = roles_of(keys=attrs.evolve(KEYS, is_internal=True))
+        self.assertEqual(
+            [[*role.endpoints()] for role in roles.values()],
+            [[*role.endpoints()] for role in roles_of().values()],
+        )
+
+    def test_servers_learn_that_others_reach_the_board_unless_it_is_a_laboratory(self):
+        for options in ({"open": True}, {"address": "https://board.example.org"}):
+            for laboratory, host in ((False, "*"), (True, "127.0.0.1")):
+                server = roles_of(**options, laboratory=laboratory)["server1"]
+                self.assertEqual(server.options["reached-at"], host)
+
     def test_clock_skew_applies_only_to_the_given_servers(self):
         roles = roles_of(clock_offset={2: -0.25}, clock_drift={2: 200.0})
         self.assertEqual(roles["server2"].argv()[-2:], ["--clock-offset=-0.25", "--clock-drift=200.0"])
         self.assertEqual(roles["server1"], roles_of()["server1"])
 
     def test_open_flag_binds_only_the_client_subscriber_and_web_ports_to_all_interfaces(self):
-        argv = [word for role in roles_of(open=True).values() for word in role.argv() if "*" in word]
+        argv = [word for role in roles_of(open=True).values() for word in role.argv() if "*:" in word]
         self.assertEqual(argv, ["--clients=tcp://*:5555", "--subscribers=tcp://*:5558", "--listen=*:5559"])
 
     def test_retain_seconds_is_passed_to_the_servers(self):

@@ -114,6 +114,17 @@ class OptionsTests(SynchronousTestCase):
         keys = any_key_file(self.directory / "keys")
         self.assertEqual(self.parse_with_base_port("--encrypted-only")["keys"], keys)
 
+    def test_board_without_keys_creates_internal_ones_and_keeps_them(self):
+        first = self.parse_with_base_port()
+        first.release()
+        self.assertTrue(first["keys"].is_internal)
+        self.assertEqual(first["keys"].file.stat().st_mode & 0o777, 0o600)
+        self.assertIn(" keys", self.usage_error("--encrypted-only"))
+        self.assertEqual(self.parse()["keys"], first["keys"])
+
+    def test_operator_can_do_without_keys(self):
+        self.assertIsNone(self.parse_with_base_port("--keys=none")["keys"])
+
     def test_clock_offset_option_maps_server_numbers_to_seconds_and_rejects_invalid_pairs(self):
         options = self.parse_with_base_port("--clock-offset", "2=5,3=-0.25")
         self.assertEqual(options["clock-offset"], {2: 5.0, 3: -0.25})

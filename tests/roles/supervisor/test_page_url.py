@@ -47,7 +47,7 @@ class PageUrlTests(AccountsTestCase):
         self.assertEqual(self.url_at(SCHOOL), url(HOME))
         self.administer("set", setting=PAGE_URL_SOURCE, value=GUESSED)
         self.assertEqual(self.url_at(SCHOOL), url(SCHOOL))
-        ConfiguredSettings(url(SCHOOL), closed_until_setup=False).tick(self.cluster.leader.core)
+        ConfiguredSettings(url(SCHOOL)).tick(self.cluster.leader.core)
         self.cluster.run(0.5)
         self.assertEqual(self.url_at(HOME), url(SCHOOL))
 

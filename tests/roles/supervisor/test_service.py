@@ -427,7 +427,7 @@ class SupervisorTests(SynchronousTestCase):
 
         async def announcement(_request, page):
             pages.append(page)
-            return ""
+            return setup_link.Announcement()
 
         self.patch(setup_link, "announcement", announcement)
         for own, other, links in ((5, 1, 0), (1, 5, 1)):
@@ -550,7 +550,7 @@ class SupervisorTests(SynchronousTestCase):
     def test_leader_on_another_machine_counts_only_if_there_are_others(self):
         machines = Machine("own", 1, "127.0.0.1", 5555, (1, 2)), Machine("b", 2, "b", 5555, (3,))
         self.patch(service.PageUrlGuesser, "update", AsyncMock(return_value=""))
-        self.patch(setup_link, "announcement", AsyncMock(return_value=""))
+        self.patch(setup_link, "announcement", AsyncMock(return_value=setup_link.Announcement()))
         for topology in (None, Topology("board", "own", machines)):
             self.start_with(topology)
             self.become_ready(leader=None)

@@ -15,5 +15,6 @@ The checks that also raise alerts are in :mod:`bulletin.monitoring.checks`.
     classes         every active class has a teacher
     clocks          the clocks agree
     erasures        every erasure was finished
+    exposure        a board that other machines reach has a policy and keys
     room            there is room on the disks and under the board-wide limits
 """
