@@ -1,6 +1,8 @@
 """Answers a command's questions in place of a person."""
 
 from bulletin.cli import command_job, foreground_job
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.command_runner import CommandRunner
 
 
 def answer_with(test, *answers):
@@ -12,5 +14,7 @@ def answer_with(test, *answers):
 
     for module in foreground_job, command_job:
         test.patch(module, "can_prompt", lambda: bool(answers))
-    test.patch(foreground_job.Job, "read_line", read_line)
+    # Not `Job`: undoing another test's patch leaves the method in the subclass, where it would hide this one.
+    for runner in Admin, CommandRunner:
+        test.patch(runner, "read_line", read_line)
     return pending
