@@ -64,7 +64,8 @@ def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
         settings.get(PRIVACY_URL) or "",
         has_mail=settings.mail.is_on,
         awaits_setup=settings.policy == INVITE_ONLY
-        and not (settings.get_all(ADMINISTRATOR) or settings.get(INVITE)),
+        and settings.get(INVITE) is None
+        and not settings.get_all(ADMINISTRATOR),
     )
 
 
