@@ -55,10 +55,6 @@ from bulletin.i18n import UserError
 
 _REFUSED_SPACES: Final = {
     "archived": N_("It is archived. Use a new name for each term, or unarchive it."),
-    "renamed": N_(
-        "Its title '{title}' names another term, so it may be another class now. "
-        "Change the title, or run the command at a terminal without --yes."
-    ),
     "trashed": N_("It is in the trash. Restore or delete it with the 'trash' command, or use a new name."),
     "foreign": N_("Somebody else created it. To take it over, add --adopt."),
     "taken": N_("A channel or a user has this name, or a similar one. Choose another name."),
@@ -66,6 +62,10 @@ _REFUSED_SPACES: Final = {
     "full": N_("The board has no room for its channels. Archive the last term, or raise the limit."),
     "too_large": N_("It would have more than {most} members. Split it."),
 }
+_RENAMED: Final = N_(
+    "Its title '{title}' names another term, so it may be another class now. "
+    "Change the title, or run the command at a terminal without --yes."
+)
 
 
 @attrs.define
@@ -136,7 +136,7 @@ class Sync:
         if not renamed or await self.client.ask_yes_or_no(question, number=len(renamed), names=names):
             return plans
         for name, title in renamed.items():
-            self._refuse(name, "renamed", self.client.show.translate(_REFUSED_SPACES["renamed"], title=title))
+            self._refuse(name, "renamed", self.client.show.translate(_RENAMED, title=title))
         return [plan for plan in plans if plan.name not in renamed]
 
     def _warn_of_missing_teachers(self, plans: Sequence[SpacePlan], accounts: Accounts) -> None:
