@@ -113,7 +113,7 @@ _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 _OPTIONS_BY_SUBCOMMAND: Final = {
     **dict.fromkeys(("trash", "delete"), (YES.name,)),
-    **dict.fromkeys(("member", "moderator", "owner"), (ONLY.name, YES.name)),
+    **dict.fromkeys(("member", "moderator", "owner"), (ONLY.name,)),
     **dict.fromkeys(("mute", "ban", "remove"), (DELETE_RECENT.name,)),
 }
 CHANNEL_ACTIONS: Final = tuple(

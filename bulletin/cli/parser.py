@@ -38,7 +38,7 @@ EXIT_INTERRUPTED: Final = 130
 
 JSON: Final = Option("json", FLAG, N_("print one JSON object per line"))
 
-YES: Final = Option("yes", FLAG, N_("do not ask for confirmation"))
+YES: Final = Option("yes", FLAG, N_("confirm the action; any further question gets its default answer"))
 
 DRY_RUN: Final = Option("dry-run", FLAG, N_("only show what would change"))
 

@@ -100,7 +100,7 @@ TESTED_ELSEWHERE = re.compile(
     r"(add-machine|backup|clocks|doctor|download|export|import|rescue|restore|storage|upgrade) .*"
     r"|.* --(delete-recent|description|discard-evidence|everything|receipt|revoke-all|unlink)"
     r"|space sync --(adopt|remove-left)|users --(map|unless-in-use)|vote --remove"
-    r"|(purpose|sso (setup|optional)|webhook) --yes|webhook --invite"
+    r"|(purpose|remove-machine|sso (setup|optional)|webhook) --yes|webhook --invite"
 )
 """These act on files or other processes, after a successful write, or only on rare data."""
 

@@ -1,6 +1,5 @@
 """The ``add-machine`` and ``remove-machine`` commands; see :mod:`bulletin.roles.machine`."""
 
-import os
 import re
 import shlex
 from contextlib import suppress
@@ -27,7 +26,7 @@ from bulletin.cli.admin.votes import (
     reserve_server_number,
 )
 from bulletin.cli.admin.waiting import Wait
-from bulletin.cli.parser import Argument, command
+from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.errors import N_
 from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS
@@ -48,7 +47,6 @@ from bulletin.roles.supervisor import banner, identity, layout
 from bulletin.runtime import key_options
 from bulletin.runtime.option_types import FLAG, Option, integer
 from bulletin.runtime.reservations import is_port_free
-from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.offline.offline_reader import is_in_use
 from bulletin.transport.curve import CurveKeys, for_clients
 
@@ -238,8 +236,9 @@ async def _wait_until_ready(admin: Admin, host: str | None = None, *, restarts: 
         "vote takes its place, if there is one. Run this on any machine of the board."
     ),
     Argument(N_("ADDRESS"), "address"),
+    options=(YES,),
 )
-async def remove_machine(admin: Admin, address: str) -> None:
+async def remove_machine(admin: Admin, address: str, *, yes: bool = False) -> None:
     admin.require_unambiguous_board()
     cluster = await inspect_cluster(admin)
     topology = cluster.topology
@@ -249,14 +248,12 @@ async def remove_machine(admin: Admin, address: str) -> None:
     template = N_("The machine {machine} is no longer part of this board. If it is still running, stop it.")
     if leaving.id not in topology.removed:
         template = N_("The machine {machine} was removed. If it is running, it stops.")
-        # A program that captures the output may still pass its terminal on as standard input.
-        is_attended = can_prompt() and os.isatty(2) and not admin.options["json"]
         if is_running_replacement(cluster, leaving):
             warning = N_(
                 "The machine {machine} is running. It replaced an earlier machine at that address, which needs "
                 "no removal. This removes the running machine."
             )
-            await admin.warn_and_confirm(warning, yes=not is_attended, machine=leaving.address)
+            await admin.warn_and_confirm(warning, yes=yes, machine=leaving.address)
             cluster = await inspect_cluster(admin)  # the answer may have taken long
         if cluster.uses_etcd:
             _require_complete_copy_elsewhere(cluster, leaving, admin.show.language)

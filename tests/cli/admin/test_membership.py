@@ -16,6 +16,7 @@ from bulletin.roles.machine.topology_file import load_topology, save_shared_opti
 from bulletin.roles.supervisor import layout
 from bulletin.runtime.key_options import read_key_file
 from tests.cli.admin.case import AdminCase
+from tests.cli.answers import answer_with
 
 
 class MembershipCase(AdminCase):
@@ -176,6 +177,16 @@ class MachineTests(MembershipCase):
         self.assertEqual((self.votes(), self.seconds < 1), ([], True))
         self.stop("server2", "server4")
         self.assert_refused("remove-machine 10.0.0.2", status=3)
+
+    def test_running_replacement_is_removed_only_after_a_confirmation(self):
+        self.start(3)
+        self.spread(3)
+        *others, last = load_topology(self.data).machines
+        replacement = attrs.evolve(last, replaces=("lost",))
+        save_topology(self.data, Topology("board", "m1", (*others, replacement)))
+        answer_with(self)
+        self.assert_refused("remove-machine 10.0.0.3", "--yes")
+        self.assertEqual(self.records("remove-machine", "10.0.0.3", "--yes")[0]["removed"], "10.0.0.3")
 
     def test_removal_succeeds_although_it_stops_the_local_server(self):
         async def inspect_until_removed(admin):

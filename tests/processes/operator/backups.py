@@ -127,7 +127,7 @@ def rescue(site, host, rng):
     site.wait_for_posts([host])
     if rng.random() < 0.7:  # unnecessary, but earlier manuals ask for it
         for other in others:
-            host.must("remove-machine", other.address)
+            host.must("remove-machine", "--yes", other.address)
 
 
 def rescue_copy(site, host, rng):

@@ -62,7 +62,7 @@ def remove(site, host, rng):
     """Remove a machine, running or not. The command is typed on any machine, and may be refused."""
     board, notes = host.board, site.notes[host.board]
     at = rng.choice([each for each in site.members(board) if each.is_running])
-    words, is_whole = ("remove-machine", host.address), site.is_whole(board)
+    words, is_whole = ("remove-machine", "--yes", host.address), site.is_whole(board)
     is_interrupted, is_repeated, delay = rng.random() < 0.3, rng.random() < 0.5, interruption_delay(rng, 1.0)
     if is_whole:
         site.wait_for_posts(site.members(board))
