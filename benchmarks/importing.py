@@ -93,7 +93,8 @@ def measure(board: ProcessCluster, export: Path, messages: int) -> dict:
     started, latencies = time.monotonic(), []
     program = Path(sys.executable).with_name("bulletin")
     command = subprocess.Popen(
-        [program, "--data", board.data(follower), "import", export, "--yes"], stdout=subprocess.DEVNULL
+        [program, "--data", board.data(follower), "import", export, "--yes", "--public"],
+        stdout=subprocess.DEVNULL,
     )
     while not (ended := os.wait4(command.pid, os.WNOHANG))[0]:
         sent = time.monotonic()

@@ -17,9 +17,8 @@ class ImportTests(BrowserCase):
         ana.log_in("/#geral")
         chat = self.board.folder / "turma.txt"
         chat.write_text(CHAT)
-        result = run(
-            "bulletin-admin", "--data", self.board.folder, "import", chat, "--yes", "--timezone", "UTC"
-        )
+        options = "--yes", "--public", "--timezone", "UTC"
+        result = run("bulletin-admin", "--data", self.board.folder, "import", chat, *options)
         self.assertEqual(result.returncode, 0, result.stderr)
         self.page.write("publish", channel="turma", user="bia", message="Chegamos")
 

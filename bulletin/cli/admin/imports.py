@@ -82,7 +82,8 @@ def _parse_zone(text: str) -> tzinfo:
     options=(
         Option("channel", NAME, N_("the name of the new channel, if the export has only one")),
         Option("names", FILE, N_("a file with lines OLD = NEW, which rename authors and #channels")),
-        Option("private", FLAG, N_("let only its authors read each channel")),
+        Option("private", FLAG, N_("let only its authors read each channel; the default for WhatsApp")),
+        Option("public", FLAG, N_("let the whole board read each channel; the default for Slack")),
         Option(
             "links",
             OptionType(_parse_new_file, path=True),
@@ -97,6 +98,8 @@ def _parse_zone(text: str) -> tzinfo:
     ),
 )
 async def import_(admin: Admin, export: Path, **options: Any) -> int:
+    if options["private"] and options["public"]:
+        raise UsageError(N_("use either --private or --public, not both"))
     try:
         return await _preview_and_import(admin, export, options)
     except MemoryError:
@@ -108,11 +111,11 @@ async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any
     links: Path | None = options["links"]
     renames = Renames() if options["names"] is None else Renames(read_names_file(options["names"]))
     archive = await admin.run_in_thread(lambda _: Archive(export))
-    read = await _choose_reader(admin, archive, options)
+    read, is_private = await _choose_reader(admin, archive, options)
     target = await fetch_target(admin)
     channel = options["channel"] and options["channel"].lstrip("#")
     namer = Namer(renames, target.people, channel)
-    plan = Plan(archive, Spool(), namer, target.settings[FILE_SIZE_LIMIT], is_private=options["private"])
+    plan = Plan(archive, Spool(), namer, target.settings[FILE_SIZE_LIMIT], is_private=is_private)
     await admin.run_in_thread(partial(_fill, plan, read, channel))
     target = await with_progress(admin, target, plan)
     show_preview(admin, plan, target)
@@ -130,12 +133,13 @@ async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any
     return EXIT_OK
 
 
-async def _choose_reader(admin: Admin, archive: Archive, options: dict[str, Any]) -> ReadChannels:
+async def _choose_reader(
+    admin: Admin, archive: Archive, options: dict[str, Any]
+) -> tuple[ReadChannels, bool]:
+    """Return the export's reader, and whether its channels become private. By default, they keep their audience."""
     root = slack.find_root(archive)
     if root is not None:
-        return lambda plan, progress: slack.SlackExport(
-            archive, root, plan.omissions, plan.namer, progress
-        ).channels()
+        return partial(_read_slack, root), options["private"]
     path = await admin.run_in_thread(lambda _: whatsapp.find_chat(archive))
     if path is None:
         template = N_(
@@ -156,9 +160,16 @@ async def _choose_reader(admin: Admin, archive: Archive, options: dict[str, Any]
         zone=str(zone or datetime.now().astimezone().tzname()),
     )
     name = whatsapp.channel_name(archive, path)
-    return lambda plan, progress: [
-        Channel(name, chat.messages(order, zone, plan.namer, plan.omissions, progress))
-    ]
+
+    def read(plan: Plan, progress: Callable[[int, int], object]) -> list[Channel]:
+        messages = chat.messages(order, zone, plan.namer, plan.omissions, progress)
+        return [Channel(name, messages, default_name=whatsapp.default_name(name))]
+
+    return read, not options["public"]
+
+
+def _read_slack(root: str, plan: Plan, progress: Callable[[int, int], object]) -> list[Channel]:
+    return slack.SlackExport(plan.archive, root, plan.omissions, plan.namer, progress).channels()
 
 
 async def _ask_date_order(admin: Admin, *, yes: bool) -> DateOrder:

@@ -37,7 +37,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
             self.patch(module, "BATCH_SETTINGS", 2)
         self.she = she = {"user": NAME, "token": self.token(NAME, device="zzz")}
         chat = self.write("turma.txt", "25/12/2023 19:02 - Z: zzz antiga\n25/12/2023 19:03 - Edu: fica")
-        self.import_words = chat, "--names", self.write("names.txt", f"Z = {NAME}")
+        self.import_words = chat, "--public", "--names", self.write("names.txt", f"Z = {NAME}")
         self.imports(*self.import_words)
         self.change(self.ana, "apelido", "zzz", which=NAME)
         self.change(self.ana, "administrador", True, which=NAME)

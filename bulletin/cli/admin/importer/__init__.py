@@ -8,10 +8,11 @@
     json_list                   reads a large JSON file in bounded memory
     whatsapp_phrases            what WhatsApp itself writes into a chat
     whatsapp_authors            separates an entry's author from its text
+    whatsapp_people             names authors and mentioned people, and keeps their phone numbers out
     whatsapp_dates              the many spellings of a message's date and time
     names                       the names that authors and channels get on the board
     names_file                  parses the file of ``--names``
-    phone_numbers               recognizes phone numbers in names
+    phone_numbers               recognizes phone numbers in names; the neutral names that replace them
     plan, target, preview       what the import will write; what is on the board already; how both are shown
     conflicts                   the names that stop an import, and the lines that resolve them
     writer                      sends the plan through the control socket

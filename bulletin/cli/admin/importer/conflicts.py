@@ -64,6 +64,10 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
         admin.show.notice(kind)
         for old, new in pairs:
             admin.show.console.print_error(escape_controls(f"    {old} = {new or placeholder}"))
+    if _IMPORTED_CHANNELS in lines and plan.is_private:
+        admin.show.notice(
+            N_("If the earlier import was a public one from WhatsApp, repeat it with --public.")
+        )
     stuck = [
         each.name for each in unfinished if target.posts_done(each) is not None and each.authors & erased
     ]

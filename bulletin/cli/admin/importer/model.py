@@ -41,6 +41,7 @@ class Person:
     :param name: the name that the person has there.
     :param is_inactive: whether this is a bot or a deactivated account, for which nobody will log in.
     :param is_unnamed: whether ``name`` is only a word such as "You".
+    :param seed: what a neutral name for the person is made from, if not from ``key``. It has no phone number.
     """
 
     key: str
@@ -48,6 +49,7 @@ class Person:
     display_name: str = ""
     is_inactive: bool = False
     is_unnamed: bool = False
+    seed: str = attrs.field(default="", eq=False)
 
 
 @attrs.frozen
@@ -72,9 +74,13 @@ class Message:
 
 @attrs.frozen
 class Channel:
-    """A conversation. Its messages are read from the archive while they are iterated."""
+    """A conversation. Its messages are read from the archive while they are iterated.
+
+    :param default_name: its name on the board unless the operator chooses one, if that differs from ``name``.
+    """
 
     name: str
     messages: Iterable[Message]
     topic: str = ""
     is_archived: bool = False
+    default_name: str = ""

@@ -1,6 +1,5 @@
 """Chooses the names that authors and channels get on the board."""
 
-import re
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Set as AbstractSet
 from typing import Final
@@ -8,8 +7,13 @@ from unicodedata import category
 
 from bulletin.cli.admin.importer.model import Person
 from bulletin.cli.admin.importer.names_file import NamesFile
-from bulletin.cli.admin.importer.phone_numbers import is_phone_number
-from bulletin.cli.archive import LISTED_MAX
+from bulletin.cli.admin.importer.phone_numbers import (
+    has_phone_number,
+    is_phone_number,
+    neutral_name,
+    phone_numbers_in,
+    replace_phone_numbers,
+)
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.board.text.names import EVERYONE_NAMES
@@ -79,7 +83,7 @@ def lookalike_forms(name: str) -> set[str]:
 def _lookup_key(name: str) -> str:
     """Return what the spellings of a name have in common. For a phone number, that is its digits."""
     name = clean_name(name, 4 * NAME_BYTES_MAX)
-    return re.sub(r"\D", "", name) if is_phone_number(name) else name.casefold().replace("~ ", "~")
+    return phone_numbers_in(name)[0] if is_phone_number(name) else name.casefold().replace("~ ", "~")
 
 
 class PeopleIndex:
@@ -185,8 +189,8 @@ class Namer:
         self.mapped: Final[set[str]] = set()
         """The user names that the file of names has given."""
         self.people = PeopleIndex()
-        self.mentioned_numbers: Final[dict[str, None]] = {}
-        """The phone numbers that stay in mentions."""
+        self.neutral: Final[dict[str, Person]] = {}
+        """The people whose phone number was replaced, by their new names."""
         self._assigned: dict[str, str | None] = {}
         self._accounts: Final[dict[str, list[str]]] = {}
         for name in sorted(accounts):
@@ -196,15 +200,16 @@ class Namer:
         self._channels: Final[dict[str, str | None]] = {}
         self._users: Final[dict[str, str]] = {}
         self._taken: Final = {search_form(name) for name in RESERVED_NAMES}
+        self._last_numbers: Final[dict[tuple[str, bool], int]] = {}
         self._not_for_users: Final = {search_form(name) for name in (*EVERYONE_NAMES, *renames.new_names())}
 
-    def channel(self, name: str) -> str | None:
+    def channel(self, name: str, default: str = "") -> str | None:
         """Return a channel's name, or None if it is to be left out."""
-        name = self._only_channel or name
+        name, default = self._only_channel or name, self._only_channel or default or name
         if name not in self._channels:
             new = self.renames.find("#" + name)
             self._channels[name] = (
-                None if new == SKIP else self._unique(_allowed_form(new or name, _suits_channel))
+                None if new == SKIP else self._unique(_allowed_form(new or default, _suits_channel))
             )
         return self._channels[name]
 
@@ -212,10 +217,6 @@ class Namer:
         """Decide whom each line of the names file means. That takes all people, so call it before `user`."""
         self.people = PeopleIndex(people)
         self._assigned = dict.fromkeys(person.key for person in people) | self.renames.assign(self.people)
-
-    def note_mentioned_number(self, number: str) -> None:
-        if len(self.mentioned_numbers) < LISTED_MAX:
-            self.mentioned_numbers[number] = None
 
     def _renamed(self, person: Person) -> str | None:
         return self._assigned[person.key] if person.key in self._assigned else self.renames.find(person.key)
@@ -228,14 +229,23 @@ class Namer:
         if person.key not in self._users:
             name = self._renamed(person)
             if name is None:
-                name = self._unique(
-                    _allowed_form(without_tilde(person.name), suits_person), self._not_for_users
-                )
+                name = self._default_name(person)
             elif name != SKIP:
                 name = self._account(name)
                 self.mapped.add(name)
             self._users[person.key] = name
         return self._users[person.key]
+
+    def _default_name(self, person: Person) -> str:
+        # Cleaned first, since an invisible character could hide a number. Shortened last, which could cut one.
+        name = clean_name(without_tilde(person.name), 16 * NAME_BYTES_MAX)
+        if not has_phone_number(name):
+            return self._unique(_allowed_form(name, suits_person), self._not_for_users)
+        seed = person.seed or replace_phone_numbers(person.key, "")
+        name = replace_phone_numbers(name, f" {neutral_name(seed)} ")
+        name = self._unique(_allowed_form(name, suits_person), self._not_for_users)
+        self.neutral[name] = person
+        return name
 
     def _account(self, name: str) -> str:
         """Return the account that the right side of a line means. It may be new."""
@@ -248,9 +258,11 @@ class Namer:
 
     def _unique(self, name: str, avoided: AbstractSet[str] = frozenset()) -> str:
         """Return a name, with a number if it looks like an earlier one, or if its `search_form` is to be avoided."""
-        unique, number = name, 1
+        unique, stem = name, shorten(name, NAME_BYTES_MAX - 8)
+        # Namesakes continue one count, also if they differ in case, accents or emoji.
+        namesakes = search_form(f"{stem}-0"), bool(avoided)
         while lookalike_forms(unique) & self._taken or search_form(unique) in avoided:
-            number += 1
-            unique = f"{shorten(name, NAME_BYTES_MAX - 8)}-{number}"
+            number = self._last_numbers[namesakes] = self._last_numbers.get(namesakes, 1) + 1
+            unique = f"{stem}-{number}"
         self._taken.update(lookalike_forms(unique))
         return unique

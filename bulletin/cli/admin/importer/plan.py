@@ -12,10 +12,11 @@ import attrs
 
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import Namer, clean_name, suits_person
+from bulletin.cli.admin.importer.phone_numbers import replace_phone_numbers
 from bulletin.cli.archive import Archive
 from bulletin.core.board.content.reactions import EMOJIS_MAX
 from bulletin.core.board.settings import TOPIC_BYTES_MAX
-from bulletin.core.board.text.validation import CONTROL_IN_TEXT, is_blank
+from bulletin.core.board.text.validation import CONTROL_IN_TEXT, is_blank, visible_form
 from bulletin.core.errors import N_
 from bulletin.core.limits import FILE_NAME_BYTES_MAX, FILES_PER_POST, MESSAGE_BYTES_MAX
 from bulletin.core.utf8 import decode_prefix, normalize_line_breaks
@@ -52,7 +53,7 @@ class Author:
 
     @property
     def display_name(self) -> str:
-        name = clean_name(self.people[0].display_name)
+        name = clean_name(replace_phone_numbers(visible_form(self.people[0].display_name), " "))
         return name if name != self.name and suits_person(name) else ""
 
 
@@ -111,7 +112,7 @@ class Plan:
         :raises UserError: the export is damaged, or exceeds a limit.
         """
         # Users and channels share one namespace, and the channels keep their names.
-        names = [self.namer.channel(channel.name) for channel in channels]
+        names = [self.namer.channel(channel.name, channel.default_name) for channel in channels]
         for name, channel in zip(names, channels, strict=True):
             if name is None:
                 self.omissions[Omission.SKIPPED_CHANNELS] += 1

@@ -4,7 +4,7 @@ from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer.model import Omission, Person
-from bulletin.cli.admin.importer.phone_numbers import has_phone_number, is_phone_number
+from bulletin.cli.admin.importer.phone_numbers import phone_numbers_in
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import format_time
@@ -57,6 +57,7 @@ _NAMES_SHOWN_MAX: Final = 10
 def show_preview(admin: Admin, plan: Plan, target: Target) -> None:
     _show_channels(admin, plan, target)
     _show_authors(admin, plan, target)
+    _show_mentioned(admin, plan)
     omitted = {kind: plan.omissions[kind] for kind in Omission if plan.omissions[kind]}
     admin.show.record(type="omitted", **{kind.value: number for kind, number in omitted.items()})
     if omitted:
@@ -65,6 +66,10 @@ def show_preview(admin: Admin, plan: Plan, target: Target) -> None:
     for kind, number in omitted.items():
         admin.print_item(_OMISSIONS[kind], number=number)
     admin.show.line("")
+    if plan.is_private:
+        admin.show.say(
+            N_("The posts are private. The whole board will see the names of the channels and authors.")
+        )
     _warn(admin, plan, target)
 
 
@@ -122,38 +127,50 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
         admin.print_table((N_("author"), N_("in the export"), N_("posts"), N_("account")), rows)
 
 
+def _show_mentioned(admin: Admin, plan: Plan) -> None:
+    """Show the neutral names that the table of authors lacks."""
+    rows = []
+    for name, person in plan.namer.neutral.items():
+        if name not in plan.authors:
+            admin.show.record(type="mentioned", user=name, original=person.name)
+            rows.append((escape_controls(name), escape_controls(_describe(person))))
+    if rows:
+        admin.show.line("")
+        admin.print_table((N_("without posts"), N_("in the export")), rows)
+
+
 def _describe(person: Person) -> str:
     return (
         person.name if person.display_name in {"", person.name} else f"{person.name} ({person.display_name})"
     )
 
 
+def _exposed_numbers(plan: Plan, target: Target) -> list[str]:
+    """Return the names on the board that have a number which this import hides. Version 1 imported them so."""
+    names = [person.name for person in plan.namer.neutral.values()]
+    names += [channel.original for channel in plan.channels]
+    hidden = {number for name in names for number in phone_numbers_in(name)}
+    existing = (
+        {*target.people, *target.channels} - plan.authors.keys() - {each.name for each in plan.channels}
+    )
+    return sorted(name for name in existing if hidden.intersection(phone_numbers_in(name)))
+
+
 def _warn(admin: Admin, plan: Plan, target: Target) -> None:
     def warn(template: str, names: list[str]) -> None:
         if names:
             more = ["…"] if len(names) > _NAMES_SHOWN_MAX else []
-            admin.show.notice(template, number=len(names), names=", ".join(names[:_NAMES_SHOWN_MAX] + more))
+            admin.show.notice(template, names=", ".join(names[:_NAMES_SHOWN_MAX] + more))
 
-    channels = [channel.name for channel in plan.channels]
-    new_authors = [author.name for author in target.new_authors(plan)]
     mapped = [
         target.people[name] for name in sorted(plan.namer.mapped & plan.authors.keys() & target.people.keys())
     ]
     warn(
         N_(
-            "Warning: phone numbers will become names that others can see ({number}): {names}. Rename them with --names."
+            "Warning: these accounts or channels are already on the board, and show a phone number of this "
+            "export: {names}. To hide it, erase or delete them after the import. Their newer posts go too."
         ),
-        [*filter(is_phone_number, channels), *filter(has_phone_number, new_authors)],
-    )
-    warn(
-        N_("Warning: posts mention people by phone number ({number}): {names}. Replace them with --names."),
-        list(plan.namer.mentioned_numbers),
-    )
-    warn(
-        N_(
-            "Warning: --private hides the posts, but the whole board will see the new accounts' names: {names}"
-        ),
-        new_authors if plan.is_private else [],
+        _exposed_numbers(plan, target),
     )
     warn(
         N_(

@@ -13,6 +13,7 @@ from typing import Any, Final, NamedTuple
 from bulletin.cli.admin.importer.json_list import read_objects
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import REDACTED, Namer, as_mention
+from bulletin.cli.admin.importer.phone_numbers import has_phone_number, replace_phone_numbers
 from bulletin.cli.admin.importer.slack_coverage import lacks_words, loses_content
 from bulletin.cli.archive import Archive, check_listed, damage_error
 from bulletin.core.errors import N_
@@ -290,7 +291,8 @@ class SlackExport:
         bot = _name(entry, "username") or _name(_node(entry.get("bot_profile")), "name")
         if not id_:
             name = bot or self._user(_name(entry, "bot_id") or "Slack").name
-            return Person(f"bot:{name}", name, is_inactive=True)
+            # A gateway for text messages posts under phone numbers. The first one's time stands for an id.
+            return Person(f"bot:{name}", name, is_inactive=True, seed=str(_microseconds(entry.get("ts"))))
         if id_ not in self._people and (bot or "user_profile" in entry):
             profile = _node(entry.get("user_profile"))
             self._people[id_] = _person(
@@ -320,7 +322,8 @@ class SlackExport:
         others = [block for block in blocks if _node(block).get("type") != "rich_text"]
         body = self._post(from_message(own | {"text": ""}), labels) if others != blocks else ""
         if not body or lacks_words(body, self._convert(text)):
-            body = self._post(from_message(own | {"blocks": others}))
+            numbers = {id_: label for id_, label in labels.items() if has_phone_number(label)}
+            body = self._post(from_message(own | {"blocks": others}), numbers)
         quotes = [self._quote(each) for each in attachments if each.get("is_share")]
         return "\n".join(filter(None, (body, *quotes)))
 
@@ -348,7 +351,7 @@ class SlackExport:
             if sign == "@" and id_ in self._people:
                 return as_mention(self._namer.user(self._people[id_]))
             name = self._channel_names.get(id_) or (labels or {}).get(id_)
-            return name and sign + name
+            return name and sign + (replace_phone_numbers(name, REDACTED) if sign == "@" else name)
 
         return _without_addresses(to_post(quiet(marked), name_of))
 

@@ -15,15 +15,14 @@ import re
 import unicodedata
 from collections.abc import Callable, Iterator
 from datetime import date, tzinfo
-from functools import partial
 from itertools import islice
 from typing import Final, NamedTuple
 
 from bulletin.cli.admin.importer import whatsapp_phrases as phrases
 from bulletin.cli.admin.importer.model import Message, Omission, Omissions, Person
-from bulletin.cli.admin.importer.names import Namer, as_mention, without_tilde
-from bulletin.cli.admin.importer.phone_numbers import has_phone_number
-from bulletin.cli.admin.importer.whatsapp_authors import AuthorSplitter, author_name
+from bulletin.cli.admin.importer.names import Namer
+from bulletin.cli.admin.importer.phone_numbers import replace_phone_numbers
+from bulletin.cli.admin.importer.whatsapp_authors import AuthorSplitter
 from bulletin.cli.admin.importer.whatsapp_dates import (
     MARKS,
     DateOrder,
@@ -32,6 +31,7 @@ from bulletin.cli.admin.importer.whatsapp_dates import (
     possible_orders,
     without_marks,
 )
+from bulletin.cli.admin.importer.whatsapp_people import ChatPeople, identity, without_card_numbers
 from bulletin.cli.archive import Archive, check_listed
 from bulletin.client.outgoing_files import decode_file_name
 from bulletin.core.errors import N_
@@ -61,7 +61,6 @@ _ANDROID_FILE: Final = re.compile(r"(?P<name>.{1,300}?)\s?[(<（](?P<words>[^()<
 _FILE_NAME: Final = re.compile(r".{1,300}\.\w{1,8}")
 _MEDIA_NAME: Final = re.compile(r"[A-Z]{3}-\d{8}-WA\d+\.?\w*|\d{8}-.+\.\w+")
 _MARKER: Final = re.compile(rf"[{MARKS}]*+([<\[][^<>\[\]]{{3,40}}[>\]])\s*")
-_MENTION: Final = re.compile(r"@(?:\u2068([^\u2069\n]{1,100})\u2069|(\+?\d{8,15})\b)")
 _TITLE: Final = re.compile(
     r".*?whatsapp.*?[\s_](?:-|–|with|com|con|avec|mit|met)[\s_](.+?)(?:\s\(\d+\))?", re.IGNORECASE
 )
@@ -119,6 +118,15 @@ def channel_name(archive: Archive, path: str) -> str:
     stems = [re.sub(r"\.(?:txt|zip)$", "", name, flags=re.IGNORECASE) for name in reversed(names)]
     stem = unicodedata.normalize("NFC", next((stem for stem in stems if stem.lower() != "_chat"), ""))
     title = match[1] if (match := _TITLE.fullmatch(stem)) else stem
+    return _as_channel(title)
+
+
+def default_name(channel: str) -> str:
+    """Return a result of `channel_name` without phone numbers, which title a chat with an unsaved contact."""
+    return _as_channel(replace_phone_numbers(channel, " "))
+
+
+def _as_channel(title: str) -> str:
     return "-".join(re.findall(r"[^\W_]+", title.lower())) or "whatsapp"
 
 
@@ -169,10 +177,12 @@ class WhatsAppChat:
 
     def _survey(self, progress: Callable[[int, int], object]) -> Iterator[tuple[int, Stamp, bool]]:
         """Yield each entry's line and stamp, and whether it is a message. Collect the authors on the way."""
+        known: dict[str, Person] = {}
         for entry in self._entries(progress):
             name, is_message = entry.author, not _is_notice(entry)
             if is_message and name not in self._people:
-                self._people[name] = Person(name, name, is_unnamed=name in phrases.EXPORTER_NAMES)
+                person = Person(name, name, is_unnamed=name in phrases.EXPORTER_NAMES)
+                self._people[name] = known.setdefault(identity(name), person)
                 check_listed(len(self._people), self._path)
             yield entry.line, entry.stamp, is_message
 
@@ -188,13 +198,10 @@ class WhatsAppChat:
 
         :param zone: the phone's time zone, or None for this machine's.
         """
-        namer.identify(self._people.values())
-        # Named in the order of their first messages, so that a mention doesn't change who gets a number.
-        for person in self._people.values():
-            namer.user(person)
-        mention = partial(_mention, namer)
+        people = ChatPeople(namer, self._people, self._path)
         unnamed = self._archive.sizes.keys() - {self._path}
         for key, entry in enumerate(self._entries(progress)):
+            people.advance(entry.stamp)
             if key == 0:
                 omissions[Omission.LEADING_LINES] += entry.line - 1
             if omission := _omission(entry):
@@ -210,17 +217,22 @@ class WhatsAppChat:
                 unnamed.discard(path)
                 if "." not in name[:-1] and lines and _FILE_NAME.fullmatch(lines[0]) and "/" not in lines[0]:
                     name = lines.pop(0)  # the name under which it was sent
-            text = "\n".join(lines).strip()
+            author, text = people.convert(
+                entry.author,
+                "\n".join(lines).strip(),
+                has_file=name is not None,
+                is_by_phone=entry.lines[0].startswith(entry.marks),
+            )
             if name == "" and not text:
                 continue
             moment = entry.stamp.moment(order)
             assert moment is not None, "date_orders has checked every date"
             yield Message(
                 key,
-                self._people[entry.author],
+                author,
                 moment.replace(tzinfo=zone).timestamp(),
-                without_language_labels(with_double_tildes(_MENTION.sub(mention, text))).strip(MARKS),
-                files=() if path is None or name is None else ((path, name, ""),),
+                without_language_labels(with_double_tildes(text)).strip(MARKS),
+                files=() if path is None or name is None else ((path, without_card_numbers(name), ""),),
             )
         omissions[Omission.UNNAMED_FILES] += len(unnamed)
 
@@ -279,17 +291,6 @@ class WhatsAppChat:
             "{file} has a message of more than {most} MiB, so it is no chat as WhatsApp exports it."
         )
         return UserError(template, file=self._path, most=_ENTRY_BYTES_MAX // MIB)
-
-
-def _mention(namer: Namer, match: re.Match[str]) -> str:
-    written = author_name(match[1] or match[2])
-    authors = namer.people.called(written)
-    name = namer.user(authors[0]) if len(authors) == 1 else namer.renames.find(written)
-    if name is None or (authors and has_phone_number(name) and name not in namer.mapped):
-        name = without_tilde(written)
-    if has_phone_number(name):
-        namer.note_mentioned_number(written)
-    return as_mention(name)
 
 
 def _entry(authors: AuthorSplitter, number: int, line: str, header: tuple[str, Stamp, str]) -> _Entry:

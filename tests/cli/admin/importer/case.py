@@ -128,6 +128,10 @@ class ImportCase(AccountsTestCase):
         return {kind: number for kind, number in self.shown("omitted")[0].items() if kind != "type"}
 
     def posts(self, channel="turma", **login):
+        """Return a channel's posts. Unless somebody is logged in, ana joins a private channel to read it."""
+        if not login and "messages" not in self.ask("history", channel=channel):
+            login = {"user": "ana", "token": self.token("ana")}
+            self.administer("set", channel=channel, setting="papel", which="ana", value="membro")
         return self.done("history", channel=channel, since=0, limit=500, **login)["messages"]
 
     def lines(self, channel="turma", **login):

@@ -17,7 +17,8 @@ import apsw
 
 from bulletin.cli import archive, foreground_job
 from bulletin.cli.admin import control_client
-from bulletin.cli.admin.importer import json_list, plan, target
+from bulletin.cli.admin.importer import json_list, names as naming, plan, target
+from bulletin.cli.admin.importer.model import Person
 from bulletin.cli.output import Console, Printer
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat
@@ -246,7 +247,8 @@ class NameTests(ImportCase):
 
     def test_erased_person_does_not_return_under_another_spelling(self):
         names = "Léo", "+55 11 90000-0002"
-        self.imports(self.chat(*names), "--channel", "antiga")
+        as_written = self.write("n.txt", f"{names[1]} = {names[1]}")
+        self.imports(self.chat(*names), "--channel", "antiga", "--names", as_written)
         for name in names:
             self.assertEqual(self.run_command("users", name, "erase", "--yes"), 0)
         export = self.chat("Leo", "LÉO", "+55\xa011\xa090000\u20110002", "Nina")
@@ -313,12 +315,10 @@ class NameTests(ImportCase):
         for line in ("Dora = Dora [admin]", "#turma = Dora 🛡"):
             self.assert_refused("Dora", self.chat("Dora"), "--names", self.write("names.txt", line))
 
-    def test_phone_numbers_get_a_warning_unless_they_are_renamed(self):
+    def test_phone_number_is_renamed_in_any_spelling(self):
         chat = self.write(
             "turma.txt", "25/12/2023 19:02 - \u202a+55 11 98765‑4321\u202c: sou @5511987654321\n"
         )
-        self.run_import(chat, "--dry-run")
-        self.assertIn("98765", self.err)
         for names in (
             "+5511987654321 = Dora",
             "\ufeff+55 11 98765-4321;Dora;\r\n;;\r\n",
@@ -327,17 +327,19 @@ class NameTests(ImportCase):
             self.imports(chat, "--names", self.write("names.csv", names))
             self.assertEqual((self.lines(), self.err), (["Dora: sou @Dora"], ""))
 
-    def test_names_that_are_exposed_or_can_be_claimed_get_a_warning(self):
+    def test_accounts_that_can_be_claimed_get_a_warning(self):
         self.token("ana")
         names = self.write("names.txt", "Ana = ana\nCaio = caio")
-        chat = self.chat("Ana", "Caio", "Dora", "Edu (11) 98765-4321")
+        self.run_import(self.chat("Ana", "Caio", "Dora"), "--dry-run", "--names", names, "--public")
+        self.assertEqual(re.findall(r"\b(?:ana|caio|Dora)\b", self.err), ["caio"])
 
-        def warned(*options):
-            self.run_import(chat, "--dry-run", "--names", names, *options)
-            return re.findall(r"\b(?:ana|caio|Dora|Edu)\b", self.err)
-
-        self.assertEqual(set(warned()), {"caio", "Edu"})
-        self.assertEqual(set(warned("--private")), {"caio", "Dora", "Edu"})
+    def test_namesakes_are_numbered_in_linear_time(self):
+        forms = Mock(wraps=naming.lookalike_forms)
+        self.patch(naming, "lookalike_forms", forms)
+        namer, count = naming.Namer(naming.Renames(), ()), 300
+        given = [namer.user(Person(str(n), f"Maria {chr(0x1F600 + n % 50)}")) for n in range(count)]
+        self.assertEqual([name.partition("-")[2] for name in given], ["", *map(str, range(2, count + 1))])
+        self.assertLess(forms.call_count, 5 * count)
 
     def test_invalid_file_of_names_is_refused_with_its_line(self):
         self.assert_refused("Line 2", self.chat("Dora"), "--names", self.write("names.txt", "# quem\nDora\n"))
@@ -356,15 +358,35 @@ class NameTests(ImportCase):
         self.assert_refused("3 members", self.chat("Dora", "Edu", "Rui", "Tito"), "--private")
         self.imports(self.chat("Dora", "Edu", "Rui"), "--private")
 
-    def test_private_channel_is_for_its_authors_only(self):
+    def test_chat_is_for_its_authors_only(self):
         ana, bia = ({"user": user, "token": self.token(user)} for user in ("ana", "bia"))
         names = self.write("names.txt", "Ana = ana\nCaio = caio")
-        self.imports(self.chat("Ana", "Dora", "Caio"), "--private", "--names", names)
+        self.imports(self.chat("Ana", "Dora", "Caio"), "--names", names)
+        self.assertEqual(self.shown("channel")[0]["readers"], "authors")
         self.assertIn("caio", self.err)
         self.assertEqual(len(self.posts(**ana)), 3)
         self.refused("sem_permissao", "history", channel="turma", **bia)
         self.refused("nao_autorizado", "history", channel="turma")
         self.assertNotIn("importados", self.done("settings", **bia)["settings"])
+
+    def test_options_change_the_audience(self):
+        slack = self.slack(("edu", ""))
+        for channel, export, options, is_public in (
+            ("a", self.chat("Dora"), ["--public"], True),
+            ("b", self.chat("Dora"), ["--private"], False),
+            ("c", slack, [], True),
+            ("d", slack, ["--public"], True),
+            ("e", slack, ["--private"], False),
+        ):
+            self.imports(export, "--channel", channel, *options)
+            self.assertEqual("messages" in self.ask("history", channel=channel), is_public, channel)
+        self.assertEqual(self.run_import(slack, "--channel", "f", "--yes", "--public", "--private"), 2)
+
+    def test_public_chat_is_continued_only_on_request(self):
+        self.imports(self.chat("Dora"), "--public")
+        self.assert_refused("--public", self.chat("Dora"))
+        self.imports(self.chat("Dora"), "--public")
+        self.assertEqual(self.texts(channel="turma"), ["oi"])
 
 
 @on_three_servers

@@ -89,7 +89,7 @@ class ChatTests(ImportCase):
         ]
         chat = "".join(f"25/12/2023 19:02 - Dora: {text}\n" for text in (*kept, *omitted, "```a\nb```"))
         self.imports(self.write("turma.txt", chat))
-        self.assertEqual(self.texts(channel="turma"), [*kept, "```\na\nb```"])
+        self.assertEqual([post["message"] for post in self.posts()], [*kept, "```\na\nb```"])
 
     def test_iphone_in_any_encoding(self):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):
@@ -205,13 +205,6 @@ class ChatTests(ImportCase):
         kept = "a sala", "um\ndois", "oi", "a.pdf", "[Prova] <b>", "null"
         self.assertEqual(self.lines(), [f"Gil: {text}" for text in kept])
         self.assertEqual(self.omitted(), {"missing_files": 5, "deleted_messages": 1})
-
-    def test_mentioned_numbers_get_a_warning_until_they_are_replaced(self):
-        chat = self.android("Ugo: @5511900000002 vem? E @\u2068+55 11 90000-0003\u2069?")
-        self.imports(chat, "--dry-run")
-        self.assertIn("5511900000002, +55 11 90000-0003", self.err)
-        self.imports(chat, "--names", self.write("names.txt", "+55 11 90000-0002 = Lia\n5511900000003 = -"))
-        self.assertEqual((self.lines(), self.err), (["Ugo: @Lia vem? E @[…]?"], ""))
 
     def test_ambiguous_dates_need_the_option(self):
         chat = self.write("turma.txt", "Turma de 2023\n01/02/2023 19:02 - Dora: oi\n")
