@@ -9,7 +9,7 @@ import attrs
 from bulletin.cli.last_teacher import warn_before_leaving_staff
 from bulletin.cli.lists.groups import GroupChoice, review_groups
 from bulletin.cli.lists.preview import notify_of_columns
-from bulletin.cli.output import CommandContext, name_list, shown_name
+from bulletin.cli.output import CommandContext, Printer, name_list, shown_name
 from bulletin.cli.parser import Argument, command
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
@@ -27,13 +27,17 @@ from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.directory import ClassListEntry, ClassListRead
 from bulletin.core.operations.people_replies import Person
-from bulletin.core.operations.replies import Noted
+from bulletin.core.operations.replies import Noted, Webhook
 from bulletin.core.operations.settings import SetSetting
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option
 
 PROBLEMS_SHOWN_MAX: Final = 20
+
+KEEP_WEBHOOKS: Final = Option(
+    "keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")
+)
 
 
 def read_list_from_stdin() -> str:
@@ -176,14 +180,20 @@ def _unconfirmed_error(person: Person) -> UserError:
 
 
 async def set_roles(
-    host: CommandContext, channel: str, role: Value, words: Sequence[str], choice: GroupChoice | None
+    host: CommandContext,
+    channel: str,
+    role: Value,
+    words: Sequence[str],
+    choice: GroupChoice | None,
+    *,
+    keep_webhooks: bool = False,
 ) -> None:
     """Give a role to the people in a list, or with None remove theirs. If a name is wrong, nothing changes."""
     board = host.board
     if len(words) == 1 and not SEPARATOR.search(words[0]) and not await _has_sso(board):
         await _warn_of_last_teacher(host, channel, role, words)
         try:
-            return await board.set(ROLE, role, channel=channel, which=words[0])
+            return await _set_role(host, SetSetting(board.user, ROLE, channel, words[0], role, keep_webhooks))
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:  # it may be a display name
                 raise
@@ -197,12 +207,44 @@ async def set_roles(
     # The user's own change comes last, because it may end their permission for the others.
     for user in sorted(users, key=lambda user: user == board.user):
         try:
-            await board.ask(SetSetting(board.user, ROLE, channel, user, role, only_higher=only_higher), Noted)
+            await _set_role(
+                host, SetSetting(board.user, ROLE, channel, user, role, keep_webhooks, only_higher)
+            )
         except Refused as refused:
             if refused.refusal.reason is not Reason.UNREACHABLE:
                 raise
             left_out.append(user)
     return check_nobody_left_out(left_out)
+
+
+async def _set_role(host: CommandContext, change: SetSetting) -> None:
+    """Change one role, and name the webhooks that this revokes."""
+    revokes = change.value is None and not change.keeps_webhooks
+    webhooks = await lost_webhooks(host.board, change.channel, [change.which]) if revokes else []
+    await host.board.ask(change, Noted)
+    report_revoked(host.show, webhooks)
+
+
+async def lost_webhooks(board: Board, channel: str, removed: Sequence[str]) -> list[Webhook]:
+    """Return the webhooks that a removal would revoke. A single name may be spelled as it was typed."""
+    try:
+        person = await board.person(removed[0]) if len(removed) == 1 else None
+        return await board.webhooks_revoked_by_removal(channel, *([person.name] if person else removed))
+    except Refused as refused:
+        if refused.refusal.retry_after is not None:
+            raise
+        return []  # The user only leaves, or the removal is refused too, and says why.
+
+
+def report_revoked(show: Printer, webhooks: Sequence[Webhook], *, dry_run: bool = False) -> None:
+    """Name the webhooks that a removal has revoked, or would revoke."""
+    message = (
+        N_("This would revoke the webhook {name} in {channel}, which {creator} created.")
+        if dry_run
+        else N_("Revoked the webhook {name} in {channel}, which {creator} created.")
+    )
+    for hook in webhooks:
+        show.notice(message, name=hook.name, channel=hook.channel, creator=hook.creator)
 
 
 def _demotes_nobody(role: Value, words: Sequence[str], people: Sequence[Person]) -> bool:

@@ -153,6 +153,8 @@ async def apply_subcommand(
     values: Mapping[str, str],
     users: Sequence[str],
     choice: GroupChoice | None = None,
+    *,
+    keep_webhooks: bool = False,
 ) -> None:
     """Change a channel. ``change``, ``values`` and ``users`` are the result of `parse_subcommand`."""
     board = host.board
@@ -162,7 +164,7 @@ async def apply_subcommand(
     setting, value = setting_for(change, values)
     if setting == ROLE:
         async with reporting_demoted_bots(host, channel, value):
-            await set_roles(host, channel, value, users, choice)
+            await set_roles(host, channel, value, users, choice, keep_webhooks=keep_webhooks)
     else:
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
     if setting not in (KEEP_DAYS, KEEP_POSTS):

@@ -338,13 +338,17 @@ class Board(ReportOperations, TrashOperations, BotOperations):
         request = setting_requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel, mine=mine)
         return english_settings((await self.ask(request, replies.SettingsShown)).settings)
 
-    async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None:
+    async def set(
+        self, setting: str, value: Value, *, channel: str = "", which: str = "", keep_webhooks: bool = False
+    ) -> None:
         """Change a setting, or remove it if the value is None.
 
         :param which: for a per-user setting, the user that it applies to.
+        :param keep_webhooks: whether removing a user, or their role, leaves the webhooks that they created.
         """
         setting, value = wire_setting(setting, value)
-        await self.ask(setting_requests.SetSetting(self.user, setting, channel, which, value), replies.Noted)
+        request = setting_requests.SetSetting(self.user, setting, channel, which, value, keep_webhooks)
+        await self.ask(request, replies.Noted)
 
     # Webhooks
 

@@ -5,7 +5,7 @@ from typing import Any, Final
 
 from bulletin.client.arguments import wrong_type
 from bulletin.client.connection import Refused
-from bulletin.client.directory import DirectoryOperations
+from bulletin.client.directory import DirectoryOperations, if_supported
 from bulletin.client.links import NewLink
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.settings import (
@@ -22,7 +22,8 @@ from bulletin.core.board.settings import (
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations import space_replies as replies, spaces as requests
 from bulletin.core.operations.english import wire_value
-from bulletin.core.operations.replies import Noted, SettingsShown
+from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
+from bulletin.core.operations.replies import Noted, SettingsShown, Webhook
 from bulletin.core.operations.settings import SetSetting, ShowSettings
 from bulletin.core.operations.table import ReadLevel
 
@@ -98,7 +99,7 @@ class SpaceOperations(DirectoryOperations):
         return (await self.ask(request, replies.SpaceChannelAdded)).channel
 
     async def set_roles(
-        self, space: str, roles: Mapping[str, str | None], *, adopt: bool = False
+        self, space: str, roles: Mapping[str, str | None], *, adopt: bool = False, keep_webhooks: bool = False
     ) -> replies.RolesChanged:
         """Change a space's roster. Each batch of 500 is atomic.
 
@@ -106,13 +107,24 @@ class SpaceOperations(DirectoryOperations):
 
         :param roles: ``owner``, ``moderator`` or ``member`` for each user, or None to remove them.
         :param adopt: whether this user, an administrator, is recorded as the space's creator.
+        :param keep_webhooks: whether the removed users' webhooks stay; see `webhooks_revoked_by_removal`.
         """
         total = replies.RolesChanged(0)
         for batch in _role_batches(await self._resolve_users(roles), self.user):
-            request = requests.SetRoles(self.user, space, adopts=adopt, **batch)
+            request = requests.SetRoles(self.user, space, adopts=adopt, keeps_webhooks=keep_webhooks, **batch)
             result = await self.ask(request, replies.RolesChanged)
             total = replies.RolesChanged(total.changed + result.changed, total.left_out + result.left_out)
         return total
+
+    async def webhooks_revoked_by_removal(self, channel: str, *users: str) -> list[Webhook]:
+        """Return the webhooks that removing these users from a channel or a space would revoke."""
+        found: list[Webhook] = []
+        for start in range(0, len(users) or 1, requests.ROLES_PER_REQUEST_MAX):
+            batch = users[start : start + requests.ROLES_PER_REQUEST_MAX]
+            request = PreviewRemoval(_LEVEL, self.user, channel, batch)
+            if preview := await if_supported(self.ask(request, RemovalPreview)):  # Else it revokes none.
+                found += preview.webhooks
+        return found
 
     async def reset_space(self, space: str) -> None:
         """Remove a space's mutes, retention limits and non-owners' webhooks, as an administrator."""

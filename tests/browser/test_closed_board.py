@@ -1,9 +1,11 @@
 """What a closed board shows to visitors, and to the people whom it has removed."""
 
+from urllib.error import HTTPError
+
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.driver import WebRole
-from tests.browser.gestures import PASSWORD, click, fill, log_in
+from tests.browser.gestures import CONFIRM, PASSWORD, click, fill, log_in
 from tests.browser.page_contents import wait_for_text
 from tests.browser.school_case import SchoolCase
 
@@ -68,3 +70,61 @@ class RemovedPersonTests(ClosedBoardCase):
         log_in(pupil)
         self.remove_and_expect_notice(pupil)
         self.check_screen(pupil, "removed")
+
+
+class RemovalTests(ClosedBoardCase):
+    """``bia`` owns the class 7A with root, and has a webhook in it."""
+
+    def setUp(self):
+        super().setUp()
+        self.set_up("contas")
+        self.write("bia", "login")
+        self.write("root", "set", setting="politica", value="convite")
+        self.write("root", "create_space", space="7A", owners=["bia"])
+        self.write("bia", "create_webhook", channel="7A", name="notas", key="bib_" + "w" * 32)
+        self.write("root", "create_link", kind="join", space="7A", key="j" * 22)
+        self.head.open()
+        log_in(self.head)
+        self.head.find("#invite-shortcut")
+
+    def link_ids(self, **scope):
+        return {link["id"] for link in self.write("root", "links", **scope)["links"]}
+
+    def webhooks(self):
+        return [webhook["name"] for webhook in self.write("root", "webhooks")["webhooks"]]
+
+    def test_removal_from_the_board_replaces_her_invitations(self):
+        head = self.head
+        self.write("root", "create_link", kind="invite", key="i" * 22)
+        self.write("root", "set", setting="convite", value="turma")
+        head.menu_entry("#open-people").click()
+        click(head, "#people-list [data-key='bia'] button", "#remove-person")
+        wait_for_text(head, "#removed-webhooks", "notas")
+        wait_for_text(head, "#replaced-invitations", "7A")
+        self.check_screen(head, "remove-from-board")
+        click(head, CONFIRM)
+        head.find("#new-invitations .share")
+        self.check_screen(head, "new-invitations")
+        links = head.run(
+            "return [...document.querySelectorAll('#new-invitations input')].map((it) => it.value)"
+        )
+        self.assertEqual((len(links), self.webhooks()), (2, []))
+        for number, link in enumerate(links):
+            WebRole.write(
+                self.page, "login", user=f"new {number}", password=PASSWORD, invite=link.partition("=")[2]
+            )
+        for old in "i" * 22, "j" * 22, "turma":
+            with self.assertRaises(HTTPError) as refused:
+                WebRole.write(self.page, "login", user="bia maria", password=PASSWORD, invite=old)
+            refused.exception.close()
+
+    def test_removal_from_a_class_names_her_webhooks_and_replaces_its_link(self):
+        head, before = self.head, self.link_ids(space="7A")
+        head.menu_entry("#open-people").click()
+        click(head, "#tab-classes", "#class-rows button", "#space-members .icon.danger")
+        wait_for_text(head, "#removed-webhooks", "notas")
+        self.check_screen(head, "remove-from-class")
+        click(head, "#keep-webhooks", CONFIRM)
+        head.find("#space .share")
+        self.assertEqual(self.webhooks(), ["notas"])
+        self.assertTrue(self.link_ids(space="7A").isdisjoint(before))

@@ -253,7 +253,7 @@ class TermTests(BrowserCase):
         self.check_screen(teacher, "space-members")
         fill(teacher, "#space-members > input", "BI")
         wait_for_texts(teacher, "#space-members .rows bdi", ["bia"])
-        click(teacher, "#space-members .person", "#card-remove", "#replace-link")
+        click(teacher, "#space-members .person", "#card-remove")
         teacher.confirm()
         replacement = teacher.find(".share input").get_property("value")
         self.check_screen(teacher, "space-link")

@@ -50,7 +50,7 @@ create [--private] [--announcements] [--threads] novo
 channel [--yes] extra delete
 channel [--only role=aluno] extra member -
 space list [--all]
-space remove [--dry-run] 7A bia
+space remove [--dry-run] [--keep-webhooks] 7A bia
 space deny-invites [--dry-run] bia
 space member [--dry-run] [--only role=aluno] 7A -
 space moderator [--dry-run] [--only role=aluno] 7A -

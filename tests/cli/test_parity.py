@@ -45,6 +45,7 @@ ENTRY_POINTS = {
     "preview_contact": (None, None, None),  # for `contact` and the page
     "warnings": (None, None, None),  # for the page
     "busiest": (None, None, None),  # for `doctor` and the page
+    "preview_removal": ("webhooks_revoked_by_removal", "channel", None),
     "check_webhook": (None, None, None),  # for the web role
     "updates": ("updates", None, None),  # for programs
     "people": ("people", "people", "users"),

@@ -219,6 +219,7 @@ class AccessControlTests(BoardTestCase):
             "busiest": ({},),
             "warnings": ({},),
             **dict.fromkeys(("lockouts", "grants", "extend_login", "end_logins"), ({"user": ana},)),
+            "preview_removal": ({"members": [ana]}, {"channel": private, "members": [ana]}),
             "check_webhook": ({"channel": public, "key": key},),
             "links": ({},),
             "teachers": ({},),

@@ -42,7 +42,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {}
+LOG_ADDITIONS = {"29.keeps_webhooks": "`SetRoles` needs level 26 for it"}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 

@@ -8,7 +8,9 @@ from bulletin.cli.last_teacher import warn_before_leaving_staff, warn_before_rev
 from bulletin.cli.lists.groups import GroupChoice
 from bulletin.cli.members import (
     check_nobody_left_out,
+    lost_webhooks,
     read_list_from_stdin,
+    report_revoked,
     reporting_demoted_bots,
     resolve_people,
     users_to_change,
@@ -113,20 +115,30 @@ def _show_dry_run(client: CommandRunner, users: Sequence[str], **fields: object)
 
 
 async def set_roles(
-    role: str | None, client: CommandRunner, space: str, words: Sequence[str], *, dry_run: bool, **choice: Any
+    role: str | None,
+    client: CommandRunner,
+    space: str,
+    words: Sequence[str],
+    *,
+    dry_run: bool,
+    keep_webhooks: bool = False,
+    **choice: Any,
 ) -> None:
     board, show, words = client.board, client.show, _with_stdin(words)
     people = await _people(client, words, removes=role is None, **choice)
     users = await users_to_change(client, space, role, words, people)
     if role in (None, MEMBER):
         await warn_before_leaving_staff(show, board, space, users)
+    webhooks = await lost_webhooks(board, space, users) if role is None and not keep_webhooks else []
     if dry_run:
         current = (await board.space_members(space)).roles
         changing = [user for user in users if current.get(user) != role]
+        report_revoked(show, webhooks, dry_run=True)
         _show_dry_run(client, changing, space=space, role=role and VALUES[ROLE][role])
         return
     async with reporting_demoted_bots(client, space, role):
-        result = await board.set_roles(space, dict.fromkeys(users, role))
+        result = await board.set_roles(space, dict.fromkeys(users, role), keep_webhooks=keep_webhooks)
+    report_revoked(show, webhooks)
     show.say(N_("Changes to the roster: {number}"), number=result.changed)
     show.record(space=space, changed=result.changed, left_out=result.left_out)
     check_nobody_left_out(result.left_out)

@@ -6,6 +6,7 @@ from typing import Any, Final
 from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.lists.options import COLUMNS, ONLY, WORDS
+from bulletin.cli.members import KEEP_WEBHOOKS
 from bulletin.cli.parser import DRY_RUN, YES, Argument, command, subcommand
 from bulletin.cli.spaces import actions, clearing, trash
 from bulletin.cli.spaces.selection import resolve_space
@@ -50,7 +51,7 @@ _SUBCOMMANDS: Final = (
             summary,
             _SPACE,
             _USERS,
-            options=_ADDING if role else (DRY_RUN,),
+            options=_ADDING if role else (DRY_RUN, KEEP_WEBHOOKS),
         )
         for name, role, summary in _ROSTER_CHANGES
     ),

@@ -153,3 +153,5 @@ class Gate:
     """Unless the policy is open, a name without a password gets no messages, and its inbox is protected."""
     REMOVED_TOKENS_KEPT: Final = 15
     """A removal from the board stores the ids of the user's tokens."""
+    REMOVAL_REVOKES_WEBHOOKS: Final = 15
+    """Removing somebody else from a channel or a space revokes their webhooks there."""

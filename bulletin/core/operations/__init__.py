@@ -21,6 +21,7 @@ The other subjects::
     files, receipts, home           attachments; read receipts; a user's questions and announcements
     settings, trash, reports        settings; the trash; reports of posts
     directory, contact, teachers    finding people; who may write privately; the list of teachers
+    removal                         what removing somebody ends, and leaves usable
     logins, sso, email              renewing and ending logins; single sign-on; a user's address
     bots, webhooks, push            bots; webhooks; Web Push
     accounts, erasure, imports      for the operator: all accounts; export and erasure; imports
@@ -50,6 +51,7 @@ from bulletin.core.operations import (  # noqa: F401
     polls,
     push,
     receipts,
+    removal,
     reports,
     settings,
     spaces,

@@ -62,5 +62,6 @@ LIMIT: Final = number_field("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_DEFAUL
 SEQ: Final = number_field("seq", 1, CLOCK_MAX, required=True)
 WHICH: Final = Field("qual which", validation.name, "")
 MINE: Final = Field("meus mine", is_true, default=False)
+KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=False)
 ONLY_HIGHER: Final = Field("so_maior only_higher", is_true, default=False)
 MESSAGE: Final = Field("message content", multiline(validation.new_message))

@@ -49,6 +49,7 @@ from bulletin.core.operations.replies import (
 )
 from bulletin.core.operations.request_fields import (
     CHANNEL,
+    KEEP_WEBHOOKS,
     MINE,
     ONLY_HIGHER,
     OPTIONAL_CHANNEL,
@@ -85,7 +86,6 @@ _VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
 
 
 _GENERATION: Final = number_field("geracao generation", 0, 2**40)
-_KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=False)
 _WHOLE_SPACE: Final = Field("espaco_inteiro whole_space", is_true, default=False)
 
 
@@ -122,7 +122,7 @@ def _read_set(fields: Fields) -> "SetSetting":
         which = WHICH.read(fields) or WHICH.refuse_missing(fields)
     elif what == DISPLAY_NAME:
         which = WHICH.read(fields)
-    keeps_webhooks = what == BANNED and _KEEP_WEBHOOKS.read(fields)
+    keeps_webhooks = (what == BANNED or (what == ROLE and raw is None)) and KEEP_WEBHOOKS.read(fields)
     only_higher = what in (READ_POSITION, ROLE) and raw is not None and ONLY_HIGHER.read(fields)
     generation = _GENERATION.read(fields) if what == READ_POSITION else None
     whole_space = what == ARCHIVED and _WHOLE_SPACE.read(fields)
@@ -148,7 +148,7 @@ class SetSetting(Write):
     channel: Annotated[str, OPTIONAL_CHANNEL]
     which: Annotated[str, WHICH]
     value: Annotated[Value, _VALUE]
-    keeps_webhooks: Annotated[bool, _KEEP_WEBHOOKS] = False
+    keeps_webhooks: Annotated[bool, KEEP_WEBHOOKS] = False
     only_higher: Annotated[bool, ONLY_HIGHER] = False
     generation: Annotated[int | None, _GENERATION] = None
     whole_space: Annotated[bool, _WHOLE_SPACE] = False

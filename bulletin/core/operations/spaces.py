@@ -19,7 +19,7 @@ from bulletin.core.input_checks.imitations import ChannelName, NameUse, check_sp
 from bulletin.core.limits import NAME_BYTES_MAX, SPACE_CHANNELS_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import Reply
-from bulletin.core.operations.request_fields import OPTIONAL_USER, is_true
+from bulletin.core.operations.request_fields import KEEP_WEBHOOKS, OPTIONAL_USER, is_true
 from bulletin.core.operations.space_replies import (
     MovePreview,
     RolesChanged,
@@ -196,6 +196,7 @@ class SetRoles(Write):
 
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
+    :param keeps_webhooks: whether the webhooks that the removed users have created in the space stay.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -206,10 +207,14 @@ class SetRoles(Write):
     remove: Annotated[tuple[str, ...], Field("remover remove", _USERS, ())] = ()
     adopts: Annotated[bool, Field("adotar adopt", is_true, default=False)] = False
     resets: Annotated[bool, Field("redefinir reset", is_true, default=False)] = False
+    keeps_webhooks: Annotated[bool, KEEP_WEBHOOKS] = False
+
+    def first_level(self) -> int:
+        return 26 if self.keeps_webhooks else self.operation.first_level
 
     def draft(self) -> Draft:
         return spaces.CHANGE_ROSTER.draft(
-            self.space, spaces.RosterChange(role_pairs(self), self.adopts, self.resets)
+            self.space, spaces.RosterChange(role_pairs(self), self.adopts, self.resets, self.keeps_webhooks)
         )
 
     def names(self) -> Sequence[NameUse]:

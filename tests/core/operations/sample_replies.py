@@ -40,6 +40,7 @@ from bulletin.core.operations.people_replies import (
 )
 from bulletin.core.operations.push import PushKey, PushTested
 from bulletin.core.operations.receipts import SeenBy
+from bulletin.core.operations.removal import RemovalPreview, UsableInvitation
 from bulletin.core.operations.replies import (
     Amended,
     ChannelCreated,
@@ -143,6 +144,11 @@ EXAMPLES = {
     BotList: BotList((Bot("robo", "ana", is_revoked=True),)),
     ContactChecked: ContactChecked(False, True),
     ContactPreview: ContactPreview(2, (Unsupervised("7a", "7º A", True, 30, True, False, True),)),
+    RemovalPreview: RemovalPreview(
+        (Webhook("0a", "geral", "ci", "bia", 1.0),),
+        (UsableInvitation("0b", "7a", "7º A", 2.0),),
+        has_code=True,
+    ),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),
     EmailShown: EmailShown("ana@example.org", "pt", True, False, True, False, True, True),

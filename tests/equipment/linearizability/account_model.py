@@ -563,6 +563,15 @@ class Accounts:
             ):
                 del self.values[setting, subject, which]
 
+    def revoke_webhooks_after(self, requester: Requester, change: SettingChange, revision: int) -> None:
+        """If a change removes somebody else from a roster, revoke their webhooks in its channels."""
+        removes = change.setting == "papel" and change.value is None and change.which != requester.user
+        if not removes or change.keeps_webhooks or revision < Gate.REMOVAL_REVOKES_WEBHOOKS:
+            return
+        for (channel, id_), creator in self._webhook_creators.items():
+            if creator == change.which and self._source("papel", channel) == change.subject:
+                self.values.pop(("gancho", channel, id_), None)
+
     def _revoke_webhooks(self, removal: SettingChange) -> None:
         for webhook, creator in self._webhook_creators.items():
             if creator == removal.which and not removal.keeps_webhooks:

@@ -892,6 +892,7 @@ class BoardModel:
         if is_position and isinstance(change.value, int) and self._gives_receipts(change):
             change = attrs.evolve(change, value=min(change.value, len(self._posts[change.which])))
         self._spaces.set(requester, change, command.time)
+        self.accounts.revoke_webhooks_after(requester, change, command.revision)
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)
         elif change.setting == "removido" and change.value:

@@ -126,8 +126,11 @@ class Spaces:
         return Accepted(self._create_channel(space, new)) if self.has_room(1) else Code.FULL
 
     def _set_roles(self, requester: Requester, command: Command) -> Code | Accepted:
-        space, roles = command.target, dict(RosterChange.unpack(command.payload).roles)
-        changes = [SettingChange("papel", space, user, role) for user, role in roles.items()]
+        space, roster = command.target, RosterChange.unpack(command.payload)
+        roles = dict(roster.roles)
+        changes = [
+            SettingChange("papel", space, user, role, roster.keeps_webhooks) for user, role in roles.items()
+        ]
         only_leaves = requester.is_authenticated and roles == {requester.user: None}
         if not (only_leaves or self.accounts.moderates(requester, space)):
             return Code.FORBIDDEN
@@ -141,6 +144,7 @@ class Spaces:
         changed = sum(self.accounts.get("papel", space, user) != role for user, role in roles.items())
         for change in changes:
             self.set(requester, change, command.time)
+            self.accounts.revoke_webhooks_after(requester, change, command.revision)
         return Accepted(changed=changed)
 
     def _change_link(self, requester: Requester, command: Command) -> Code | Accepted:

@@ -16,7 +16,12 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.account_settings import check_grantee
 from bulletin.core.board.handlers.bot_membership import check_bots_may_join
 from bulletin.core.board.handlers.channel_deletion import delete_abandoned
-from bulletin.core.board.handlers.roles import demote_bots, finish_role_change, may_assign_role
+from bulletin.core.board.handlers.roles import (
+    demote_bots,
+    finish_role_change,
+    may_assign_role,
+    revoke_webhooks_of_removed,
+)
 from bulletin.core.board.handlers.space_settings import check_room_for_roles
 from bulletin.core.board.settings import ROLE
 from bulletin.core.board.state import BoardState
@@ -60,6 +65,8 @@ def _finish_change(board: BoardState, actor: Actor, change: SettingChange, previ
     channel, user = change.subject, change.which
     finish_role_change(board, actor, channel, user, had_role=previous is not None)
     demote_bots(board.settings, actor, channel, user, previous)
+    if change.value is None and not change.keeps_webhooks:
+        revoke_webhooks_of_removed(board.settings, actor, channel, user)
     if board.settings.groups.is_group(channel):
         delete_abandoned(board, actor, [channel])
 

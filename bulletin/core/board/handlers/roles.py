@@ -8,7 +8,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.arrivals import record_arrivals
-from bulletin.core.board.settings import BARRED, BOT_JOINED, MEMBER, MODERATOR, OWNER, ROLE
+from bulletin.core.board.settings import BARRED, BOT_JOINED, MEMBER, MODERATOR, OWNER, ROLE, WEBHOOK
 from bulletin.core.board.state import BoardState
 
 
@@ -50,6 +50,27 @@ def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str,
         elif not has_role and user != actor.user:
             # This includes non-members, or leaving first would evade a removal.
             settings.set(BARRED, channel, user, True)
+
+
+def webhooks_lost_by(settings: BoardSettings, user: str, channel: str) -> list[tuple[str, str]]:
+    """Return the channel and id of each webhook that a user or their bots have created.
+
+    :param channel: selects the channels that share its roster. If it is empty, all count.
+    """
+    roster_of = settings.spaces.roster_of
+    return [
+        place
+        for name in sorted(settings.bots.with_bots(user))
+        for place in settings.webhooks.created_by(name)
+        if not channel or roster_of(place[0]) == roster_of(channel)
+    ]
+
+
+def revoke_webhooks_of_removed(settings: BoardSettings, actor: Actor, channel: str, user: str) -> None:
+    """Revoke a user's webhooks after somebody else's removal. Having left first doesn't evade it."""
+    if user != actor.user and actor.revision >= Gate.REMOVAL_REVOKES_WEBHOOKS:
+        for place in webhooks_lost_by(settings, user, channel):
+            settings.set(WEBHOOK, *place, None)
 
 
 def demote_bots(settings: BoardSettings, actor: Actor, channel: str, user: str, previous: object) -> None:

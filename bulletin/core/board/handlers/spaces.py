@@ -25,6 +25,7 @@ from bulletin.core.board.handlers.roles import (
     is_enrolment,
     may_assign_role,
     record_access,
+    revoke_webhooks_of_removed,
 )
 from bulletin.core.board.handlers.space_settings import (
     check_not_archived,
@@ -103,11 +104,13 @@ class RosterChange(Payload):
     :param roles: pairs of a user and a role, which is None for a removal.
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
+    :param keeps_webhooks: whether the webhooks of the removed users stay.
     """
 
     roles: Sequence[Any]
     adopts: bool = False
     resets: bool = False
+    keeps_webhooks: bool = False
 
 
 def _create_space(board: BoardState, actor: Actor, command: Command, new: NewSpace) -> None:
@@ -264,6 +267,8 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     }
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
+        if role is None and not change.keeps_webhooks:
+            revoke_webhooks_of_removed(settings, actor, space, user)
     for user, old_role in previous.items():  # Only now, since the batch may repeat a bot's old role.
         demote_bots(settings, actor, space, user, old_role)
     if change.adopts:

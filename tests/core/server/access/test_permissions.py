@@ -44,7 +44,7 @@ NOBODY: set[str] = set()
 
 STATES = {
     "public": (),
-    "ownerless": ({"setting": "papel", "which": "owner", "channel": CHANNEL},),
+    "ownerless": ({"setting": "papel", "which": "owner", "channel": CHANNEL, "keep_webhooks": True},),
     "private": ({"setting": "privado", "value": True, "channel": CHANNEL},),
     "archived": ({"setting": "arquivado", "value": True, "channel": CHANNEL},),
     "announcements": ({"setting": "anuncios", "value": True, "channel": CHANNEL},),
@@ -288,6 +288,7 @@ TABLE = (
         token_id(KEY),
     ),
     Row("webhooks", {}, ADMINISTER, "legacy_webhook"),
+    Row("preview_removal", {"members": ["owner"]}, ADMINISTER),
     Row("login", {}, named(PEOPLE)),
     Row("present", {}, named(PEOPLE)),
     Row("channel", {"channel": "outra"}, named(PEOPLE - {"muted_everywhere"})),

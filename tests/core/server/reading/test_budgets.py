@@ -118,6 +118,7 @@ REQUESTS = (
     ("check_webhook", HERE | {"key": KEY}),
     ("hook", HERE | {"user": "ci", "token": KEY, "message": "oi"}),
     ("webhooks", HERE),
+    ("preview_removal", HERE | {"members": ["bia"]}),
     ("revoke_webhook", HERE | {"webhook": token_id(KEY)}),
     ("add_bot", {"name": "robo", "key": KEY}),
     *((name, {}) for name in ("bots", "grants", "lockouts", "extend_login", "end_logins")),

@@ -74,6 +74,7 @@ interface Operations {
   poll: { fields: Requests.Poll; reply: Replies.Posted; safe: false };
   present: { fields: Requests.Present; reply: Replies.Noted; safe: false };
   preview_contact: { fields: Requests.PreviewContact; reply: Replies.ContactPreview; safe: true };
+  preview_removal: { fields: Requests.PreviewRemoval; reply: Replies.RemovalPreview; safe: true };
   publish: { fields: Requests.Publish; reply: Replies.Posted; safe: false };
   push_key: { fields: Requests.PushKey; reply: Replies.PushKey; safe: true };
   react: { fields: Requests.React; reply: Replies.Amended; safe: false };
@@ -556,6 +557,11 @@ declare namespace Requests {
     & May<'leitura', 'linearizavel' | 'local'>
     & Must<'contato' | 'contact', SettingValues['contato']>
     & May<'desde' | 'since', string>;
+  type PreviewRemoval =
+    & May<'leitura', 'linearizavel' | 'local'>
+    & May<'user', string>
+    & May<'canal' | 'channel' | 'name', string>
+    & Must<'membros' | 'members', string[]>;
   type Publish =
     & May<'user', string>
     & Must<'canal' | 'channel' | 'name', string>
@@ -683,6 +689,7 @@ declare namespace Requests {
     & May<'remover' | 'remove', string[]>
     & May<'adotar' | 'adopt', boolean>
     & May<'redefinir' | 'reset', boolean>
+    & May<'manter_ganchos' | 'keep_webhooks', boolean>
     & May<'id', string>;
   type Settings =
     & May<'leitura', 'linearizavel' | 'local'>
@@ -1382,6 +1389,13 @@ declare namespace Replies {
     termo: number;
     hash: string;
   }
+  interface RemovalPreview {
+    webhooks: Webhook[];
+    invitations: UsableInvitation[];
+    has_code?: boolean;
+    mais: boolean;
+    more: boolean;
+  }
   interface ReplyCounts {
     respostas: Record<string, number>;
     replies: Record<string, number>;
@@ -1615,6 +1629,12 @@ declare namespace Replies {
     mais: boolean;
     more: boolean;
     reset: boolean;
+  }
+  interface UsableInvitation {
+    id: string;
+    space: string;
+    title: string;
+    expires: number;
   }
   interface UserData {
     entries?: Record<string, unknown>[];

@@ -15,5 +15,6 @@ export const FIRST_LEVELS = {
   home: 22,
   keep_waiting: 22,
   mark_thread_unread: 21,
+  preview_removal: 26,
   unanswered: 21,
 };

@@ -1,13 +1,25 @@
 // @ts-check
-// The question before a person is removed from the board, with the classes and webhooks that it affects.
+// The question before a person is removed from the board, with the classes, webhooks and invitations that it affects.
 
 import { read, write } from '../../api/ask.js';
-import { element } from '../../basics/dom.js';
 import { lastTeacherWarning } from '../../widgets/last-teacher.js';
+import { webhookOffer } from '../../widgets/lost-webhooks.js';
 import { question } from '../../widgets/question.js';
 import { shownName } from './people.js';
 import { deletionOffer } from './recent-posts.js';
+import { invitationOffer } from './replaced-invitations.js';
 import { say } from './sentences.js';
+
+/**
+ * @param {import('./dialog.js').AdminDialog} admin
+ * @param {string} name
+ * @returns {Promise<Pick<Replies.RemovalPreview, 'webhooks' | 'invitations' | 'has_code'>>}
+ */
+async function previewRemoval(admin, name) {
+  if (admin.account.board.supports('preview_removal')) return read('preview_removal', { members: [name] });
+  const { webhooks } = await read('webhooks', { user: admin.user });
+  return { webhooks: webhooks.filter(({ creator }) => creator === name), invitations: [] };
+}
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
@@ -16,29 +28,26 @@ import { say } from './sentences.js';
  */
 export async function askForRemoval(admin, person, deletePosts) {
   const keepsApprovals = admin.account.board.supports('APPROVALS_OUTLAST_REMOVAL');
-  const [{ webhooks }, warning] = await Promise.all([
-    read('webhooks', { user: admin.user }),
+  const [preview, warning] = await Promise.all([
+    previewRemoval(admin, person.name),
     lastTeacherWarning(admin.user, [person.name], undefined, keepsApprovals),
   ]);
-  const created = webhooks.filter(({ creator }) => creator === person.name);
   const values = { name: shownName(person) };
-  const keep = element('input', { type: 'checkbox', id: 'keep-webhooks' });
-  const details = element('div', { id: 'removed-webhooks' },
-    element('p', {}, say('removeWebhooks', values)),
-    element('ul', { tabIndex: 0 }, ...created.map(({ name, channel }) => element('li', {}, element('bdi', {}, name), ' · ', element('bdi', {}, `#${channel}`)))),
-    element('label', { className: 'tick' }, keep, element('span', {}, say('keepWebhooks', values))));
+  const webhooks = webhookOffer(preview.webhooks, person.name);
+  const invitations = invitationOffer(admin, preview);
   const deletion = deletionOffer('remove-delete');
   question({
     title: say('removeQuestion', values),
     help: say('removeConsequence', values),
-    details: [...warning, ...(created.length ? [details] : []), deletion.label],
+    details: [...warning, ...webhooks.details, ...invitations.details, deletion.label],
     button: say('remove'),
     isDestructive: true,
     async send() {
       const deletes = deletion.box.checked;
-      await write('set', { user: admin.user, setting: 'banido', which: person.name, value: true, keep_webhooks: keep.checked });
+      await write('set', { user: admin.user, setting: 'banido', which: person.name, value: true, ...webhooks.fields() });
       admin.refresh();
       if (deletes) await deletePosts();
+      await invitations.apply();
       await admin.reload();
     },
   });

@@ -59,8 +59,6 @@ export const say = sentenceTable({
   access: 'Access',
   removeHelp: 'Logs them out, and keeps them out. You can undo it.',
   remove: 'Remove',
-  removeWebhooks: 'These webhooks, which {name} created, will be revoked:',
-  keepWebhooks: 'Keep them. {name} may still know their URLs.',
   removeQuestion: 'Remove {name} from the board?',
   removeConsequence: '{name} will be logged out everywhere, lose all roles, and leave all group conversations permanently. The posts stay, and nobody else can take the name.',
   restore: 'Undo removal',

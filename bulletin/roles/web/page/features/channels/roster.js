@@ -12,6 +12,7 @@ import { displayName } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
+import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
@@ -231,15 +232,17 @@ export class Roster {
   }
 
   /** @param {string} user */
-  #remove(user) {
+  async #remove(user) {
     const { board, source: { channel, settings } } = this.view;
     if (settings.espaco) return removeFromSpace(channel, user);
-    const send = () => this.#set(channel, 'papel', user, null);
-    if (!settings.privado) return attempt(this.members, this.view, send); // they lose only their role
+    const webhooks = webhookOffer(await fetchLostWebhooks(board, user, channel), user);
+    const send = () => this.#set(channel, 'papel', user, null, webhooks.fields());
+    const losesOnlyRole = !settings.privado && !webhooks.details.length;
+    if (losesOnlyRole) return attempt(this.members, this.view, send);
     const names = { name: displayName(user), channel: rosterTitle(board, channel) };
     const help = settings.silencio_oculto ? say('removalIdentifies') : '';
     question({ title: sayOfModeration('removeQuestion', names), help, button: say('remove'), send,
-      isDestructive: true });
+      details: webhooks.details, isDestructive: true });
   }
 
   async #leave() {
@@ -303,9 +306,12 @@ export class Roster {
     return users;
   }
 
-  /** @type {(channel: string, setting: SettingName, which: string, value: unknown) => Promise<void>} */
-  #set = async (channel, setting, which, value) => {
-    await write('set', { user: this.view.board.user, channel, setting, which, value });
+  /**
+   * @type {(channel: string, setting: SettingName, which: string, value: unknown,
+   *   more?: {keep_webhooks?: boolean}) => Promise<void>}
+   */
+  #set = async (channel, setting, which, value, more = {}) => {
+    await write('set', { user: this.view.board.user, channel, setting, which, value, ...more });
     await this.view.source.load();
   };
 }

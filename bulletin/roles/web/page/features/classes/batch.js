@@ -4,6 +4,7 @@
 import { Refused } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { titleOf } from '../../state/space-requests.js';
+import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { question, reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
@@ -24,6 +25,18 @@ import { say } from './sentences.js';
 export const preview = (spaces, describe = () => []) =>
   element('ul', { className: 'class-preview', tabIndex: 0 },
     ...spaces.map((space) => element('li', {}, element('bdi', {}, titleOf(space)), ...describe(space))));
+
+/**
+ * Names the webhooks that somebody's removal from these spaces revokes.
+ * @param {import('./list.js').ClassList} list
+ * @param {string} member It may be empty, if nobody is removed.
+ * @param {Replies.Space[]} spaces
+ */
+export async function webhookOfferFor({ admin }, member, spaces) {
+  const channels = new Set(spaces.flatMap((space) => space.channels));
+  const all = member && member !== admin.user ? await fetchLostWebhooks(admin.account.board, member) : [];
+  return webhookOffer(all.filter(({ channel }) => channels.has(channel)), member);
+}
 
 /**
  * Changes one space at a time, so that other people's posts wait for at most one.

@@ -7,7 +7,7 @@ import { hasClasses } from '../../model/names/teachers.js';
 import { fetchSpaces, titleOf } from '../../state/space-requests.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { shownName } from '../admin/people.js';
-import { askToRun, changeEach, preview } from './batch.js';
+import { askToRun, changeEach, preview, webhookOfferFor } from './batch.js';
 import { ClassList } from './list.js';
 import { say } from './sentences.js';
 import { askForTeacher } from './substitute.js';
@@ -35,10 +35,10 @@ function showStep(list, { title, help, back }) {
  * Adds a person to all new classes before removing them from any, so that a failure locks them out of none.
  * @param {string} user
  * @param {string} member
- * @param {{leaves: Replies.Space[], joins: Replies.Space[]}} classes
+ * @param {{leaves: Replies.Space[], joins: Replies.Space[], removal: {keep_webhooks: boolean}}} classes
  * @param {HTMLProgressElement} progress
  */
-async function move(user, member, { leaves, joins }, progress) {
+async function move(user, member, { leaves, joins, removal }, progress) {
   const current = await fetchSpaces(user, { all: true, member });
   if (current.some((space) => !space.approval)) throw new Refused({ description: say('needsUpgrade') });
   const enrolled = new Set(current.map(({ name }) => name));
@@ -48,7 +48,7 @@ async function move(user, member, { leaves, joins }, progress) {
     if (reply.left_out?.length) throw new Refused({ description: say('leftOut') });
   }, progress);
   await changeEach(leaves.filter(({ name }) => enrolled.has(name)),
-    ({ name: space }) => write('set_roles', { user, space, remove: [member] }), progress);
+    ({ name: space }) => write('set_roles', { user, space, remove: [member], ...removal }), progress);
 }
 
 /**
@@ -59,14 +59,16 @@ async function move(user, member, { leaves, joins }, progress) {
 function chooseNewClasses(own, person, back) {
   const { admin, chosen: leaves } = own;
   const name = shownName(person);
-  const ask = () => {
+  const ask = async () => {
     const classes = { leaves, joins: list.chosen };
     const details = /** @type {const} */ (['leaves', 'joins']).map((side) => element('div', {},
       element('strong', {}, say(side, { count: classes[side].length })),
       classes[side].length ? preview(classes[side]) : ''));
+    const webhooks = await webhookOfferFor(list, person.name, leaves);
+    details.push(...webhooks.details);
     const title = say('moveQuestion', { name });
     askToRun(list, { title, help: say('moveHelp'), details, button: say('confirm') }, async (progress) => {
-      await move(admin.user, person.name, classes, progress);
+      await move(admin.user, person.name, { ...classes, removal: webhooks.fields() }, progress);
       for (const space of leaves) own.untick(space.name);
       own.status.textContent = say('moved', { left: leaves.length, joined: classes.joins.length });
       if (list.element.isConnected) back();

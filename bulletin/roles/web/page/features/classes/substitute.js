@@ -6,7 +6,7 @@ import { element } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { fetchTeachersAndOwners } from '../purpose/teacher-list.js';
-import { askToChangeTicked, preview } from './batch.js';
+import { askToChangeTicked, preview, webhookOfferFor } from './batch.js';
 import { say } from './sentences.js';
 
 /**
@@ -44,9 +44,12 @@ export async function askForTeacher(list) {
   const menu = await teacherMenu(user, member);
   const leaves = element('input', { type: 'checkbox', id: 'predecessor-leaves' });
   const details = [preview(list.chosen), element('label', {}, say('teacher'), menu)];
+  const webhooks = await webhookOfferFor(list, member ?? '', list.chosen);
   if (member) {
     const label = say('alsoRemove', { name: displayName(member) });
-    details.push(element('label', { className: 'tick' }, leaves, label));
+    details.push(element('label', { className: 'tick' }, leaves, label), ...webhooks.details);
+    leaves.onchange = () => webhooks.details.forEach((each) => (each.hidden = !leaves.checked));
+    leaves.onchange();
     if (!account.board.supports('STAFF_POSTS')) {
       details.push(element('p', { className: 'caution' }, say('upgradeHeld')));
     }
@@ -62,6 +65,6 @@ export async function askForTeacher(list) {
     }
     const remove = member && leaves.checked ? [member] : [];
     const added = await enrolment(space, menu.value, member ? role : 'owner');
-    await write('set_roles', { user, space, ...added, remove });
+    await write('set_roles', { user, space, ...added, remove, ...webhooks.fields() });
   });
 }

@@ -7,6 +7,7 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
 import { displayName } from '../../model/names/directory.js';
+import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { managePerson } from '../admin/menu.js';
@@ -61,18 +62,26 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
     const title = say(`${action}Question`, names);
     const changesRole = board.supports('BOTS_DEMOTED_WITH_OWNERS') && ['promote', 'demote'].includes(action);
     const help = changesRole ? say(action === 'promote' ? 'moderatorHelp' : 'demoteHelp') : '';
-    const isDestructive = action === 'remove';
     return button(action, async () => {
       const shown = action === 'demote' ? await staffWarning(board, settings, name) : details;
-      question({ title, help, details: shown, button: say('confirm'), send, isDestructive });
+      question({ title, help, details: shown, button: say('confirm'), send });
     });
+  };
+  const remove = async () => {
+    const webhooks = webhookOffer(await fetchLostWebhooks(board, name, channel), name);
+    const send = async () => {
+      await write('set', { user: board.user, channel, setting: 'papel', which: name, ...webhooks.fields() });
+      toast(say('saved'));
+    };
+    question({ title: say('removeQuestion', names), details: webhooks.details, button: say('confirm'), send,
+      isDestructive: true });
   };
   return name === board.user ? [] : [
     mayMute && !isMuted && change('mute', 'silenciado', () => Number(duration.value), duration),
     mayMute && isMuted && change('unmute', 'silenciado', () => null),
     mayAssign && !board.isRestricted && role !== 'moderador' && change('promote', 'papel', () => 'moderador'),
     mayAssign && role === 'moderador' && change('demote', 'papel', () => 'membro'),
-    !space && mayAssign && role && settings.privado && change('remove', 'papel', () => null),
+    !space && mayAssign && role && settings.privado && button('remove', remove),
     space && role && (mayAssign || (moderates && role === 'membro'))
       && button('remove', () => removeFromSpace(space, name)),
     board.settings.administrador && button('manage', () => managePerson(person)),

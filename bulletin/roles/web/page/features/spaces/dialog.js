@@ -9,6 +9,7 @@ import { displayName, loadNames } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { ignoreFailure } from '../../state/people-requests.js';
 import { lastTeacherWarning } from '../../widgets/last-teacher.js';
+import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { question } from '../../widgets/question.js';
 import { TabbedDialog } from '../../widgets/tabbed-dialog.js';
 import { invitations } from '../admin/invite-tab.js';
@@ -121,16 +122,19 @@ export class SpaceDialog extends TabbedDialog {
    */
   async askToRemove(space, which) {
     const { user, host: { board } } = this;
-    const [reply, shown, warning] = await Promise.all([
+    const [reply, shown, warning, lost] = await Promise.all([
       read('links', { space }).catch(ignoreFailure),
       board.spaces.has(space) ? read('settings', { channel: space, brief: true }).catch(ignoreFailure) : null,
       lastTeacherWarning(user, [which], space),
+      fetchLostWebhooks(board, which, space),
     ]);
     const isArchived = board.spaces.has(space) ? board.archived.has(space) : this.settings.arquivado;
     const hasLinks = reply?.links.length !== 0 && !isArchived;
-    const replaces = element('input', { type: 'checkbox', id: 'replace-link' });
+    const mayReplace = hasLinks && !board.isRestricted;
+    const replaces = element('input', { type: 'checkbox', id: 'replace-link', checked: mayReplace });
+    const webhooks = webhookOffer(lost, which);
     const send = async () => {
-      await write('set', { user, channel: space, setting: 'papel', which, value: null });
+      await write('set', { user, channel: space, setting: 'papel', which, value: null, ...webhooks.fields() });
       if (!replaces.checked) return this.reload();
       const link = await createLink(this, { kind: 'join', space, replace: true });
       replaces.closest('dialog')?.close();
@@ -144,7 +148,7 @@ export class SpaceDialog extends TabbedDialog {
     question({
       title: sayOfModeration('removeQuestion', names),
       help: say('removeHelp') + (shown?.settings.silencio_oculto ? `\n\n${sayCommon('removalIdentifies')}` : ''),
-      details: [...warning, ...(hasLinks && !board.isRestricted ? [offer] : [])],
+      details: [...warning, ...webhooks.details, ...(mayReplace ? [offer] : [])],
       button: sayCommon('remove'),
       isDestructive: true,
       send,

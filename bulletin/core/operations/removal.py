@@ -1,0 +1,50 @@
+"""The query for what a removal ends, and what it leaves usable, with its result."""
+
+from typing import Annotated
+
+from bulletin.core.board.text import validation
+from bulletin.core.operations import budgets
+from bulletin.core.operations.people_replies import objects_field
+from bulletin.core.operations.replies import MORE, Reply, Webhook
+from bulletin.core.operations.request_fields import OPTIONAL_CHANNEL, OPTIONAL_USER
+from bulletin.core.operations.table import Query, operation
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import FLAG, Field, Real, list_of, string
+
+
+@value
+class UsableInvitation:
+    """A link with which a removed person could return under another name.
+
+    :param space: the space that it joins, or empty for an invitation to the board.
+    :param title: the title or name of that space.
+    """
+
+    id: Annotated[str, Field("id", string)]
+    space: Annotated[str, Field("space", validation.name, "", always=True)]
+    title: Annotated[str, Field("title", string, "", always=True)]
+    expires: Annotated[float, Field("expires", Real(-1e18, 1e18))]
+
+
+@value
+class RemovalPreview(Reply):
+    """The webhooks that a removal would revoke. For the whole board, also the invitations that stay valid.
+
+    :param has_code: whether the board's invitation code stays valid too.
+    :param more: whether a list was truncated.
+    """
+
+    webhooks: Annotated[tuple[Webhook, ...], objects_field("webhooks", Webhook)]
+    invitations: Annotated[tuple[UsableInvitation, ...], objects_field("invitations", UsableInvitation)] = ()
+    has_code: Annotated[bool, Field("has_code", FLAG, default=False)] = False
+    more: Annotated[bool, MORE] = False
+
+
+@operation("prever remocao", "preview_removal", result=RemovalPreview, budget=budgets.NAMES, first_level=26)
+@value
+class PreviewRemoval(Query):
+    """A request for the effects of removing people from a channel or a space, or from the board if ``channel`` is empty."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, OPTIONAL_CHANNEL]
+    members: Annotated[tuple[str, ...], Field("membros members", list_of(validation.name))]

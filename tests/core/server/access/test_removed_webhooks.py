@@ -1,0 +1,106 @@
+"""What a removal does to the webhooks of the removed user, and what its preview lists."""
+
+from bulletin.core.board.commands import token_id
+from tests.core.server.set_up_case import SetUpBoardTestCase
+
+BOT_TOKEN = "bib_" + "b" * 32
+
+
+class RemovalCase(SetUpBoardTestCase):
+    """``bia`` and ``dora`` own the space 7a. Each has a webhook there, and ``bia`` another in her own channel."""
+
+    def setUp(self):
+        super().setUp()
+        self.dora = {"user": "dora", "token": self.token("dora")}
+        self.channels = self.done("create_space", **self.dora, space="7a", owners=["bia"])["channels"]
+        self.done("channel", **self.bia, channel="clube")
+        self.hooks = {}
+        self.add_webhook(self.bia, self.channels[0], "avisos")
+        self.add_webhook(self.bia, self.channels[1], "notas")
+        self.add_webhook(self.bia, "clube", "agenda")
+        self.add_webhook(self.dora, self.channels[0], "provas")
+
+    def add_webhook(self, who, channel, name):
+        key = "bib_" + name.ljust(32, "x")
+        self.done("create_webhook", **who, channel=channel, name=name, key=key)
+        self.hooks[name] = {"user": name, "token": key, "channel": channel}
+
+    def revoked(self):
+        return {name for name, hook in self.hooks.items() if "erro" in self.ask("hook", **hook, message="oi")}
+
+    def previewed(self, who, *members, **fields):
+        reply = self.done("preview_removal", **who, members=members, **fields)
+        return {webhook["name"] for webhook in reply["webhooks"]}
+
+
+class WebhookTests(RemovalCase):
+    def test_removal_revokes_hers_in_the_whole_space(self):
+        self.assertEqual(self.previewed(self.dora, "bia", "dora", channel="7a"), {"avisos", "notas"})
+        self.change(self.dora, "papel", None, channel="7a", which="bia")
+        self.assertEqual(self.revoked(), {"avisos", "notas"})
+
+    def test_a_batch_revokes_those_of_her_bots_too(self):
+        self.done("add_bot", **self.bia, name="robo", key=BOT_TOKEN)
+        self.done("set_roles", **self.bia, space="7a", owners=["robo"])
+        self.add_webhook({"token": BOT_TOKEN}, "7a", "avisador")
+        self.assertIn("avisador", self.previewed(self.dora, "bia", channel="7a"))
+        self.done("set_roles", **self.dora, space="7a", remove=["bia"])
+        self.assertEqual(self.revoked(), {"avisos", "notas", "avisador"})
+
+    def test_removal_from_a_public_channel_revokes_too(self):
+        self.change(self.ana, "papel", None, channel="clube", which="bia")
+        self.assertEqual(self.revoked(), {"agenda"})
+
+    def test_leaving_keeps_them_but_evades_no_removal(self):
+        self.done("set_roles", **self.bia, space="7a", remove=["bia"])
+        self.change(self.bia, "papel", None, channel="clube", which="bia")
+        self.assertEqual(self.revoked(), set())
+        self.done("set_roles", **self.dora, space="7a", remove=["bia"])
+        self.assertEqual(self.revoked(), {"avisos", "notas"})
+
+    def test_they_stay_on_request(self):
+        self.done("set_roles", **self.dora, space="7a", remove=["bia"], keep_webhooks=True)
+        self.change(self.ana, "papel", None, channel="clube", which="bia", keep_webhooks=True)
+        self.assertEqual(self.revoked(), set())
+
+    def test_a_held_level_removes_as_before(self):
+        self.patch(self.cluster.leader.replica.board, "level", 25)
+        reply = self.ask("set_roles", **self.dora, space="7a", remove=["bia"], keep_webhooks=True)
+        self.assertEqual(reply["motivo"], "atualizacao_pendente")
+        self.done("set_roles", **self.dora, space="7a", remove=["bia"])
+        self.assertEqual(self.revoked(), set())
+
+    def test_only_those_who_may_remove_somebody_get_the_preview(self):
+        self.done("set_roles", **self.dora, space="7a", members=["bia"])
+        self.refused("sem_permissao", "preview_removal", **self.bia, channel="7a", members=["dora"])
+        self.done("set_roles", **self.dora, space="7a", moderators=["bia"])
+        self.assertEqual(self.previewed(self.bia, "dora", channel="7a"), {"provas"})
+        self.refused("sem_permissao", "preview_removal", **self.dora, channel="clube", members=["bia"])
+
+
+class InvitationTests(RemovalCase):
+    def link(self, who, letter, **fields):
+        self.done("create_link", **who, key=letter * 22, **fields)
+        return token_id(letter * 22)
+
+    def test_preview_lists_the_invitations_that_she_could_use(self):
+        for space in "former", "other":
+            self.done("create_space", **self.ana, space=space)
+        self.done("set_roles", **self.ana, space="former", remove=["bia"])
+        board = self.link(self.ana, "a", kind="invite")
+        own_class = self.link(self.ana, "b", kind="join", space="7a")
+        former_class = self.link(self.ana, "c", kind="join", space="former")
+        for_accounts = self.link(self.dora, "d", kind="join", space="7a")
+        self.link(self.ana, "e", kind="join", space="other")
+        self.link(self.ana, "f", kind="invite", teacher=True)
+        self.link(self.bia, "g", kind="join", space="7a")
+        self.change(self.ana, "convite", "turma")
+        for policy, expected in (
+            ("contas", ({own_class, former_class, for_accounts}, False)),
+            ("convite", ({board, own_class, former_class}, True)),
+        ):
+            self.change(self.ana, "politica", policy)
+            reply = self.done("preview_removal", **self.ana, members=["bia"])
+            listed = {each["id"] for each in reply["invitations"]}
+            self.assertEqual((listed, reply.get("has_code", False)), expected)
+        self.assertEqual(self.previewed(self.ana, "bia"), {"avisos", "notas", "agenda"})
