@@ -12,12 +12,14 @@ from bulletin.core.board.settings import (
     BANNED,
     BLOCKED,
     CHANNEL_POLICY,
+    CONTACT_RULE,
     DISPLAY_NAME,
     MUTED_CONVERSATION,
     NOTIFY,
     PAGE_URL,
     PAUSE,
     POLICY,
+    PURPOSE,
     QUIET_HOURS,
 )
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
@@ -140,6 +142,10 @@ class CommunityOperations(ABC):
         channel: str = requests.FIRST_CHANNEL,
         device: str = "",
         channel_policy: str = "",
+        purpose: str = "",
+        contact: str = "",
+        rate_limit: bool = False,
+        revoke_webhooks: bool = False,
     ) -> LoggedIn:
         """Use a setup link: log in, and become an administrator and the owner of ``channel``.
 
@@ -147,11 +153,25 @@ class CommunityOperations(ABC):
         :param policy: who may join: ``open``, ``accounts`` or ``invite``.
         :param channel_policy: the public channels that members may create: ``all``, ``no_announcements`` or
             ``none``. By default, that stays as it is.
+        :param purpose: ``school``, ``university`` or ``team``.
+        :param contact: who may write privately: ``everybody``, ``classmates`` or ``teachers``.
+        :param revoke_webhooks: whether to revoke all existing webhooks, which `check_link` lists.
         """
         policy, channel_policy = wire_value(POLICY, policy), wire_value(CHANNEL_POLICY, channel_policy)
         return await self._log_in(
             requests.SetUp(
-                self.user, key, password, device, board_name, policy, channel, channel_policy=channel_policy
+                self.user,
+                key,
+                password,
+                device,
+                board_name,
+                policy,
+                channel,
+                channel_policy=channel_policy,
+                purpose=wire_value(PURPOSE, purpose),
+                contact=wire_value(CONTACT_RULE, contact),
+                rate_limit=rate_limit,
+                revokes_webhooks=revoke_webhooks,
             )
         )
 

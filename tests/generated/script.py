@@ -243,6 +243,10 @@ def webhooks(board):
     board.do("ana", "webhooks", channel="geral")
     board.do("davi", "check_webhook", channel="geral", key=key("hook"))
     board.do("caio", "report", channel="geral", seq=seq)  # It accuses both creators.
+
+
+@scene
+def removal_preview(board):
     board.do("root", "preview_removal", channel="geral", members=["bia"])
 
 

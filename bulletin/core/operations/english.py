@@ -155,7 +155,7 @@ def with_wire_names(fields: Mapping[str, Any]) -> dict[str, Any]:
     }
     setting = str(wire_value("ajuste", fields.get("ajuste") or fields.get("setting")))
     aliases = {"setting": "ajuste", "policy": "politica", "channel_policy": "criar_canais"}
-    aliases |= {"contact": "contato", "valor": setting, "value": setting}
+    aliases |= {"contact": "contato", "purpose": "finalidade", "valor": setting, "value": setting}
     return {name: wire_value(aliases.get(name, name), value) for name, value in wire.items()}
 
 

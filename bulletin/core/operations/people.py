@@ -11,7 +11,22 @@ from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversations, joining
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import Batch, InChannel
-from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, JOIN_LINK, POLICY, RULES, TEACHER_LINK
+from bulletin.core.board.settings import (
+    ANNOUNCEMENTS,
+    BOARD_NAME,
+    BOTS_RESERVED,
+    CHANNEL_POLICY,
+    CONTACT_RULE,
+    EVIDENCE_DAYS,
+    EVIDENCE_DAYS_MAX,
+    JOIN_LINK,
+    MEMBERS_PIN_AND_CALL,
+    POLICY,
+    PURPOSE,
+    RATE_LIMITED,
+    RULES,
+    TEACHER_LINK,
+)
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
@@ -247,6 +262,14 @@ class ResetPassword(LinkLogin):
     shared: Annotated[bool, SHARED] = False
 
 
+WHOLE_SETUP_LEVEL: Final = 26
+"""From this level, the setup's one command also stores further settings, and revokes webhooks."""
+
+
+def _flag(names: str) -> Field:
+    return Field(names, is_true, default=False)
+
+
 @operation("configurar", "setup", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
 @value
 class SetUp(LinkLogin):
@@ -254,6 +277,9 @@ class SetUp(LinkLogin):
 
     :param channel: the channel that the founder will own. It is created unless it exists.
     :param channel_policy: the public channels that members may create, or empty to leave that as it is.
+    :param purpose: like the next fields, the value of a setting. An omitted one stays as it is.
+    :param announcements: whether ``channel`` is only for announcements.
+    :param revokes_webhooks: whether all existing webhooks and legacy tokens are revoked.
     """
 
     board_name: Annotated[str, Field("nome board_name", RULES[BOARD_NAME].values.check)]
@@ -264,6 +290,33 @@ class SetUp(LinkLogin):
         str, Field("criar_canais channel_policy", RULES[CHANNEL_POLICY].values.check, "")
     ] = ""
     shared: Annotated[bool, SHARED] = False
+    purpose: Annotated[str, Field("finalidade purpose", RULES[PURPOSE].values.check, "")] = ""
+    contact: Annotated[str, Field("contato contact", RULES[CONTACT_RULE].values.check, "")] = ""
+    evidence_days: Annotated[int | None, number_field("provas_dias evidence_days", 1, EVIDENCE_DAYS_MAX)] = (
+        None
+    )
+    rate_limit: Annotated[bool, _flag("limite_ritmo rate_limit")] = False
+    bots_reserved: Annotated[bool, _flag("robos_reservados bots_reserved")] = False
+    members_pin_and_call: Annotated[bool, _flag("fixar_e_chamar members_pin_and_call")] = False
+    announcements: Annotated[bool, _flag("anuncios announcements")] = False
+    revokes_webhooks: Annotated[bool, _flag("revogar_ganchos revoke_webhooks")] = False
+
+    def further_settings(self) -> tuple[tuple[str, object], ...]:
+        """Return the chosen settings from ``purpose`` on, each with its value."""
+        values = {
+            PURPOSE: self.purpose,
+            CONTACT_RULE: self.contact,
+            EVIDENCE_DAYS: self.evidence_days,
+            RATE_LIMITED: self.rate_limit,
+            BOTS_RESERVED: self.bots_reserved,
+            MEMBERS_PIN_AND_CALL: self.members_pin_and_call,
+            ANNOUNCEMENTS: self.announcements,
+        }
+        return tuple((str(setting), chosen) for setting, chosen in values.items() if chosen)
+
+    def first_level(self) -> int:
+        is_extended = self.further_settings() or self.revokes_webhooks
+        return WHOLE_SETUP_LEVEL if is_extended else self.operation.first_level
 
     def names(self) -> Sequence[NameUse]:
         return [

@@ -5,7 +5,7 @@ from typing import Annotated, Any, Final
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.operations.replies import Reply
+from bulletin.core.operations.replies import Reply, Webhook
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import (
     FLAG,
@@ -151,6 +151,8 @@ class LinkChecked(Reply):
     :param creates_accounts: whether a join link also works for somebody without an account.
     :param is_mailed: whether it is a reset link from a mail, which cannot link an identity.
     :param for_teacher: whether it is a teacher's invitation.
+    :param webhooks: for a setup link, the board's webhooks and legacy tokens.
+    :param takes_settings: whether the setup takes further settings. It doesn't while an upgrade is held.
     """
 
     kind: Annotated[LinkKind, _KIND]
@@ -160,6 +162,8 @@ class LinkChecked(Reply):
     creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
     for_teacher: Annotated[bool, _FOR_TEACHER] = False
     is_mailed: Annotated[bool, Field("mailed", FLAG, default=False)] = False
+    webhooks: Annotated[tuple[Webhook, ...], objects_field("webhooks", Webhook, default=())] = ()
+    takes_settings: Annotated[bool, Field("takes_settings", FLAG, default=False)] = False
 
 
 @value

@@ -504,6 +504,14 @@ class Accounts:
             self.values["senha", user, ""] = new_token.rehashed_verifier
         return None
 
+    def store_setup_choices(self, setup: NewToken, channel: str) -> None:
+        """Store a setup's further settings, and revoke the webhooks if it says so."""
+        for setting, value in setup.setup_settings:
+            self.set(SettingChange(setting, channel if setting == "anuncios" else "", "", value), 0.0)
+        for key in list(self.values) if setup.revokes_webhooks else ():
+            if key[0] == "gancho" or (key[0] == "ficha" and self.is_legacy_token(*key[1:])):
+                del self.values[key]
+
     def may_claim_name(self, user: str, invite: str) -> bool:
         """Return whether a login with this invitation may give an existing user their first password."""
         creator = self.get("link_espaco", self.space_of_link(invite), invite)

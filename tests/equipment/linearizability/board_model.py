@@ -384,6 +384,8 @@ class BoardModel:
             refused = Code.FORBIDDEN
         if setup and self._contact.forbids_value(SettingChange("politica", "", "", setup[1])):
             refused = refused or Code.FORBIDDEN
+        if setup and setup[1] == "aberto" and dict(login.setup_settings).get("contato", "todos") != "todos":
+            refused = refused or Code.FORBIDDEN
         refused = refused or accounts.apply_login(user, login, command.time)
         if refused is not None:
             return WriteOutcome(refused)
@@ -401,6 +403,7 @@ class BoardModel:
                 ("administrador", "", user): True,
                 ("papel", channel, user): "dono",
             }
+            accounts.store_setup_choices(login, channel)
         return WriteOutcome(existing=existing)
 
     @property

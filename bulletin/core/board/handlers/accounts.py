@@ -6,7 +6,8 @@ remembers its request, whose retry is treated as a plain login.
 """
 
 from collections import Counter
-from typing import Final
+from collections.abc import Sequence
+from typing import Any, Final
 
 import attrs
 
@@ -39,6 +40,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bots import revoke_tokens
 from bulletin.core.board.handlers.email_addresses import pause_mail
 from bulletin.core.board.handlers.joining import admit, check_admission, new_account_refusal
+from bulletin.core.board.handlers.webhooks import revoke_all_webhooks
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.results import Registered
 from bulletin.core.board.setting_values import NOT_RENEWABLE, Creation, StoredLink, StoredToken
@@ -49,6 +51,7 @@ from bulletin.core.board.settings import (
     BOT,
     CHANNEL_POLICY,
     CHANNEL_SHARE,
+    CONTACT_RULE,
     CREATED,
     EMAIL,
     INVITE,
@@ -62,12 +65,14 @@ from bulletin.core.board.settings import (
     PRIVATE,
     PUSH,
     ROLE,
+    RULES,
     SET_UP,
     TEACHER_LINK,
     THREADED,
     TOKEN,
     USER_SHARE,
     VALUES_PER_SETTING_MAX,
+    any_setting,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -149,6 +154,8 @@ class NewToken(Payload):
     :param setup: with a setup link, the board's name, its policy, its first channel and, optionally, its channel policy.
     :param has_fixed_expiry: whether the client chose the token's lifetime, which rules out renewals.
     :param rehashed_verifier: a stronger verifier of the unchanged password, or empty. It revokes nothing.
+    :param setup_settings: pairs of a setting and its value, for the board or its first channel. The setup stores them.
+    :param revokes_webhooks: whether the setup revokes all webhooks and legacy tokens.
     """
 
     checked_verifier_hash: bytes
@@ -162,6 +169,8 @@ class NewToken(Payload):
     setup: tuple[str, ...] | list[str] = ()
     has_fixed_expiry: bool = False
     rehashed_verifier: bytes = b""
+    setup_settings: Sequence[Any] = ()
+    revokes_webhooks: bool = False
 
 
 def _check_user_name(board: BoardState, actor: Actor, _command: Command, _new_token: object) -> None:
@@ -345,13 +354,14 @@ def _store_token(settings: BoardSettings, actor: Actor, new_token: NewToken) -> 
 
 
 def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Registered:
-    """Name the board, set its policy, and make the founder an administrator and the owner of a channel."""
+    """Name the board, store its settings, and make the founder an administrator and the owner of a channel."""
     settings, (board_name, policy, channel, *channel_policy) = board.settings, new_token.setup
     if channel == founder.user or settings.groups.is_group(channel) or settings.spaces.space_of(channel):
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.check_channel_name(channel, founder.revision)
     check_access_policy(settings.logins.provider, policy)
-    check_policy_fits(settings.contact_restriction, policy)
+    chosen = dict(new_token.setup_settings)
+    check_policy_fits(chosen.get(CONTACT_RULE, settings.contact_restriction), policy)
     _issue_token(settings, founder, new_token)
     existed = board.create_stream(StreamKind.INBOX, founder.user, founder.position)
     board.create_stream(StreamKind.CHANNEL, channel, founder.position)
@@ -359,6 +369,12 @@ def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Registere
     settings.set(POLICY, "", "", policy)
     if channel_policy:
         settings.set(CHANNEL_POLICY, "", "", channel_policy[0])
+    for setting, stored in chosen.items():
+        settings.set(any_setting(setting), channel if RULES[setting].of_channel else "", "", stored)
+    if ANNOUNCEMENTS in chosen:
+        settings.discard(THREADED, channel)
+    if new_token.revokes_webhooks:
+        revoke_all_webhooks(settings)
     settings.set(ADMINISTRATOR, "", founder.user, True)
     settings.set(ROLE, channel, founder.user, OWNER)
     audit(settings, founder, SET_UP, channel, founder.user, policy)

@@ -100,4 +100,14 @@ def revoke_webhooks_of(settings: BoardSettings, creator: str) -> None:
         settings.set(WEBHOOK, channel, id_, None)
 
 
+def revoke_all_webhooks(settings: BoardSettings) -> None:
+    """Revoke every webhook and legacy token."""
+    for channel in sorted(settings.by_subject(WEBHOOK)):
+        for id_ in sorted(settings.get_all(WEBHOOK, channel)):
+            settings.set(WEBHOOK, channel, id_, None)
+    for user in sorted(settings.by_subject(TOKEN)):
+        for id_ in sorted(filter(settings.logins.legacy_webhook_user, settings.get_all(TOKEN, user))):
+            settings.set(TOKEN, user, id_, None)
+
+
 on_change(RATE_EXEMPT, ChangeRule(takes_webhooks=lambda revision: revision >= Gate.WEBHOOKS_EXEMPTED))

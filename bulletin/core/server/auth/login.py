@@ -169,15 +169,16 @@ class PasswordLogins:
         operation = request.operation
         if not isinstance(operation, LinkLogin):
             return {}, False
-        setup: tuple[str, ...] = ()
-        if isinstance(operation, SetUp):
-            setup = (operation.board_name, operation.policy, operation.channel)
-            setup += (operation.channel_policy,) if operation.channel_policy else ()
         attempt = secret_hash(f"{operation.user}\n{request.retry_id}".encode())
-        fields: dict[str, Any] = {"link": token_id(operation.key), "request": attempt, "setup": setup}
+        fields: dict[str, Any] = {"link": token_id(operation.key), "request": attempt}
+        if isinstance(operation, SetUp):
+            optional = (operation.channel_policy,) if operation.channel_policy else ()
+            fields["setup"] = (operation.board_name, operation.policy, operation.channel, *optional)
+            fields["setup_settings"] = operation.further_settings()
+            fields["revokes_webhooks"] = operation.revokes_webhooks
         actor = Actor(operation.user, request.auth_method, self._time.read(self._now()), 0)
         link = link_of_login(board.settings, actor, NewToken(b"", b"", "", "", 0.0, "", **fields))
-        return fields, link is not None and not setup
+        return fields, link is not None and not isinstance(operation, SetUp)
 
     async def _try_log_in(self, request: Request, login: PasswordLogin, board: StateMachine) -> Result:
         settings, user = board.settings, login.user

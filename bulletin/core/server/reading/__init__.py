@@ -19,5 +19,6 @@ The resolvers, by subject::
     space_queries, trash_queries         spaces; the trash
     report_queries, import_queries       reports of posts; imports
     bot_queries, grant_queries           bots; a user's bots, webhooks and links
-    sso_queries, removal_queries         single sign-on; the effects of removing somebody
+    webhook_queries, removal_queries     webhooks; the effects of removing somebody
+    sso_queries                          single sign-on
 """

@@ -33,7 +33,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.limits import KIB
 from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
-from bulletin.core.operations.people import CheckLink, ListLinks, ListPeople, ShowAbout
+from bulletin.core.operations.people import WHOLE_SETUP_LEVEL, CheckLink, ListLinks, ListPeople, ShowAbout
 from bulletin.core.operations.people_replies import (
     About,
     ClaimedName,
@@ -44,6 +44,7 @@ from bulletin.core.operations.people_replies import (
     Person,
 )
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
+from bulletin.core.server.reading.webhook_queries import webhooks_in
 from bulletin.core.server.request_steps import Request
 
 PEOPLE_BYTES_PER_PAGE: Final = 64 * KIB
@@ -80,6 +81,11 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
     link = find_link(settings, id_, request.time)
     if link is None:
         raise Refusal(Code.INVALID_LINK, "chave")
+    if link.kind == LinkKind.SETUP:
+        webhooks, takes_settings = webhooks_in(settings, "").webhooks, board.level >= WHOLE_SETUP_LEVEL
+        return LinkChecked(
+            LinkKind.SETUP, "", link.expires_at, webhooks=webhooks, takes_settings=takes_settings
+        )
     return LinkChecked(
         LinkKind(link.kind), link.user, link.expires_at, for_teacher=is_for_teacher(settings, id_)
     )

@@ -24,7 +24,7 @@ from bulletin.core.board.access.quotas import teacher_quota
 from bulletin.core.board.access.reviewers import Reviewers, kept_reports_for, reports_for
 from bulletin.core.board.capacity import group_usage
 from bulletin.core.board.command_rules import CommandRule
-from bulletin.core.board.commands import AuthMethod, token_id
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.imports import last_imported_seq
@@ -52,7 +52,6 @@ from bulletin.core.board.settings import (
     HIDDEN_MUTES,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
-    LEGACY_WEBHOOK_DEVICE,
     MEMBER,
     MUTED,
     PASSWORD,
@@ -67,7 +66,6 @@ from bulletin.core.board.settings import (
     TITLE,
     TOKEN,
     VALUES_PER_SETTING_MAX,
-    WEBHOOK,
     AnySetting,
 )
 from bulletin.core.board.state_machine import StateMachine
@@ -86,12 +84,9 @@ from bulletin.core.operations.replies import (
     Result,
     SettingsShown,
     UserNames,
-    Webhook,
-    WebhookList,
 )
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query
-from bulletin.core.operations.webhooks import CheckWebhook, ListWebhooks
 from bulletin.core.server.reading.erased_conversation import (
     erased_receivers,
     has_erased_conversation,
@@ -112,9 +107,6 @@ from bulletin.core.wire.envelope import Encoding
 
 BRIEF_ROLES_MAX: Final = 300
 """Above this number of roles, a channel's brief settings name only its owners and moderators."""
-
-WEBHOOKS_LISTED_MAX: Final = 2000
-"""The maximum number of webhooks in one listing, so that the reply fits into a frame."""
 
 GROUPS_LISTED_BYTES_MAX: Final = 256 * KIB
 """Bounds the members of group conversations in a user's settings, since anybody can add that user to a thousand of them."""
@@ -291,37 +283,6 @@ def _fitting_names(heads: list[StreamHead], bytes_max: int) -> tuple[tuple[str, 
         (head.name for head in heads), lambda name: len(name.encode()) + NAME_OVERHEAD_BYTES, bytes_max
     )
     return tuple(names), more
-
-
-@resolves(ListWebhooks, Askers.MEMBERS)
-def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -> WebhookList:
-    settings, channel = board.settings, query.channel
-    if channel and not board.has_channel(channel):
-        raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
-    if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
-        raise forbidden(request)
-    webhooks = [
-        Webhook(id_, place, webhook.name, webhook.creator, webhook.created_at)
-        for place in ([channel] if channel else settings.by_subject(WEBHOOK))
-        for id_, webhook in settings.get_all(WEBHOOK, place).items()
-    ]
-    if not channel:
-        webhooks += [
-            Webhook(id_, "", user, "", token.issued_at)
-            for user in settings.by_subject(TOKEN)
-            for id_, token in settings.logins.tokens(user).items()
-            if token.device == LEGACY_WEBHOOK_DEVICE
-        ]
-    webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
-    return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
-
-
-@resolves(CheckWebhook, Askers.ANYBODY)
-def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -> Noted:
-    settings, key = board.settings, token_id(query.key)
-    if not (settings.webhooks.name_of(query.channel, key) or settings.logins.token_owner(key, request.time)):
-        raise Refusal(Code.NOT_AUTHORIZED)
-    return Noted()
 
 
 @resolves(ShowSettings, Askers.MEMBERS)

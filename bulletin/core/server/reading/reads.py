@@ -74,6 +74,7 @@ from bulletin.core.server.reading import (
     space_queries,  # noqa: F401 - they declare resolvers
     teacher_queries,  # noqa: F401 - they declare resolvers
     trash_queries,  # noqa: F401
+    webhook_queries,  # noqa: F401
 )
 from bulletin.core.server.reading.author_queries import authors_page
 from bulletin.core.server.reading.erased_conversation import (

@@ -2,7 +2,7 @@
 
 from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.board.handlers import webhooks
-from bulletin.core.server.reading import queries
+from bulletin.core.server.reading import webhook_queries
 from bulletin.core.store.records import post_key
 from bulletin.storage.sql.tables import read_posts
 from tests.core.server.case import AccountsTestCase
@@ -140,7 +140,7 @@ class WebhookTests(WebhookTestCase):
 
     def test_number_of_webhooks_and_length_of_their_list_are_limited(self):
         self.patch(webhooks, "WEBHOOKS_MAX", 2)
-        self.patch(queries, "WEBHOOKS_LISTED_MAX", 1)
+        self.patch(webhook_queries, "WEBHOOKS_LISTED_MAX", 1)
         first, _ = self.create(), self.create(key=OTHER_KEY)
         self.refused("cheio", "create_webhook", name="alertas", key=KEY + "3", **self.owner)
         listed = self.administer("webhooks")

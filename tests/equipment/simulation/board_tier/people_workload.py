@@ -83,7 +83,17 @@ def community_request(
     return rng.choice(
         (
             community_administration(rng, accounts, others, account),
-            SetUp(account, _key(rng, LinkKind.SETUP), password, "", "Turma", OPEN, channel),
+            SetUp(
+                account,
+                _key(rng, LinkKind.SETUP),
+                password,
+                "",
+                "Turma",
+                OPEN,
+                channel,
+                announcements=rng.random() < 0.2,
+                revokes_webhooks=rng.random() < 0.5,
+            ),
             ResetPassword(account, _key(rng, LinkKind.RESET), password, ""),
             SetSetting(user, DISPLAY_NAME, "", "", rng.choice(("Profe", "profe", None))),
             SetSetting(user, NOTIFY, "", channel, rng.choice((NOTIFY_NONE, None))),

@@ -710,6 +710,14 @@ declare namespace Requests {
     & May<'conferir', boolean>
     & May<'criar_canais' | 'channel_policy', SettingValues['criar_canais']>
     & May<'compartilhado' | 'shared', boolean>
+    & May<'finalidade' | 'purpose', SettingValues['finalidade']>
+    & May<'contato' | 'contact', SettingValues['contato']>
+    & May<'provas_dias' | 'evidence_days', number>
+    & May<'limite_ritmo' | 'rate_limit', boolean>
+    & May<'robos_reservados' | 'bots_reserved', boolean>
+    & May<'fixar_e_chamar' | 'members_pin_and_call', boolean>
+    & May<'anuncios' | 'announcements', boolean>
+    & May<'revogar_ganchos' | 'revoke_webhooks', boolean>
     & May<'id', string>;
   type SpaceChannel =
     & Must<'titulo' | 'title', string>
@@ -1145,6 +1153,8 @@ declare namespace Replies {
     professor?: boolean;
     teacher?: boolean;
     mailed?: boolean;
+    webhooks?: Webhook[];
+    takes_settings?: boolean;
   }
   interface LinkCreated {
     link: string;

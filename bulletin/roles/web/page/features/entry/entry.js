@@ -60,7 +60,7 @@ export async function identify(known, refused, arrived) {
   }
   if (link.kind === 'join') return (await import('./join.js')).joinSpace(link.key, valid, known, refused);
   const user = await {
-    setup: async () => (await import('./setup.js')).setUp(link, known ?? ''),
+    setup: async () => (await import('./setup.js')).setUp(link, valid, known ?? ''),
     reset: () => screens.resetPassword(link, valid.which, known, valid.mailed),
     invite: () => login(refused, link.key),
   }[link.kind]();

@@ -12,6 +12,7 @@ import { reason } from '../../widgets/question.js';
 import { purposeChoice } from '../purpose/choice.js';
 import { say as sayPurpose } from '../purpose/sentences.js';
 import { teacherList } from '../purpose/teacher-list.js';
+import { earlierWebhooks } from './earlier-webhooks.js';
 import { boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice } from './fields.js';
 import { blame, redeem, showScreen } from './screens.js';
 import { say } from './sentences.js';
@@ -37,47 +38,53 @@ async function proposedChannelPolicy(hasAdministrator) {
 }
 
 /**
- * Stores the purpose and the accepted proposals. People may have used the board before its setup.
+ * While an upgrade is held, the setup takes no further settings, so they follow it one by one.
+ * @param {string} user
+ * @param {string} channel The board's first one.
+ * @param {[SettingName, any][]} settings
+ * @param {Replies.Webhook[]} revoked
+ */
+async function finishStepByStep(user, channel, settings, revoked) {
+  for (const { id: webhook, channel: place } of revoked) {
+    await insist(() => write('revoke_webhook', { user, channel: place, webhook })).catch(ignoreRefusal);
+  }
+  for (const [setting, value] of settings) {
+    await insist(() => write('set', { user, setting, value, ...(setting === 'anuncios' && { channel }) }));
+  }
+}
+
+/**
+ * People may have used the board before its setup. This asks who of them teaches, and says what is read-only.
  * @param {string} user
  * @param {ReturnType<typeof purposeChoice>} choice
- * @param {string} channel The board's first one.
  */
-async function savePurpose(user, choice, channel) {
-  const [purpose, accepted] = [choice.purpose(), choice.accepted()];
-  const teachers = hasTeachers(purpose) && (await insist(() => teacherList(user)));
+async function reviewEarlierUse(user, choice) {
+  const teachers = hasTeachers(choice.purpose()) && (await insist(() => teacherList(user)));
   if (teachers && !teachers.isEmpty) {
     const texts = { title: sayPurpose('teachers'), help: '', action: sayCommon('save') };
     await showScreen({ id: 'setup-teachers', ...texts, fields: [teachers.field], submit: teachers.save });
   }
-  const contact = /** @type {SettingValues['contato'] | undefined} */ (accepted.get('contato'));
+  const contact = /** @type {SettingValues['contato'] | undefined} */ (choice.accepted().get('contato'));
   const preview = contact && (await insist(() => write('preview_contact', { user, contact })));
-  const needsReview = preview && preview.unsupervised.length > 0;
-  if (needsReview) accepted.delete('contato');
-  // The purpose is last, so that the board's settings propose the rest again after an interruption.
-  // A team's proposal follows it, because a board whose upgrade is held refuses that one.
-  const chosen = /** @type {const} */ (['finalidade', purpose]);
-  for (const [setting, value] of purpose === 'equipe' ? [chosen, ...accepted] : [...accepted, chosen]) {
-    await insist(() => write('set', { user, setting, value, ...(setting === 'anuncios' && { channel }) }));
+  if (preview && preview.unsupervised.some((each) => each.read_only)) {
+    await explain('needs-review', sayPurpose('needsReview'), sayPurpose('needsReviewHelp'));
   }
-  if (needsReview) await explainUnsaved(sayPurpose('needsReview'));
 }
 
-/** @param {string} cause */
-const explainUnsaved = (cause) => showScreen({
-  id: 'not-saved',
-  title: sayPurpose('notSaved'),
-  help: sayPurpose('notSavedHelp', { reason: cause }),
-  action: say('proceed'),
-  submit: async () => {},
-});
+/** @type {(id: string, title: string, help: string) => Promise<void>} */
+const explain = (id, title, help) =>
+  showScreen({ id, title, help, action: say('proceed'), submit: async () => {} });
 
 /**
  * Sets the board up, and returns the founder's name.
  * @param {Link} link
+ * @param {Replies.LinkChecked} checked
  * @param {string} knownUser Who is logged in in this browser, if anybody.
  */
-export async function setUp({ key }, knownUser) {
+export async function setUp({ key }, { webhooks = [], takes_settings: takesSettings }, knownUser) {
   const about = await insist(() => read('about'));
+  // A later setup link only lets a locked-out administrator back in.
+  const isFirst = !about.has_administrator;
   const board = Object.assign(boardNameField('setup-board', about.name), { required: true });
   const name = element('input', { id: 'setup-name', value: knownUser, required: true,
     dir: 'auto', autocomplete: 'username', autocapitalize: 'off', spellcheck: false });
@@ -90,6 +97,14 @@ export async function setUp({ key }, knownUser) {
   const choice = purposeChoice({ politica: 'convite' }, (purpose) => {
     if (purpose === 'escola') policies.querySelector('[value=convite]').checked = true;
   }, true);
+  const earlier = earlierWebhooks(webhooks);
+  const revokes = () => isFirst && earlier.revokes();
+  /**
+   * The purpose is last, so that the board's settings propose the rest again if single steps are interrupted.
+   * @returns {[SettingName, any][]}
+   */
+  const furtherSettings = () => [['limite_ritmo', true], ...choice.accepted(),
+    ...(isFirst ? [/** @type {[SettingName, any]} */ (['finalidade', choice.purpose()])] : [])];
   let channel = '';
   /** @param {HTMLFormElement} form */
   const submit = async (form) => {
@@ -103,9 +118,10 @@ export async function setUp({ key }, knownUser) {
     if (objection(password.value) && !(await hasPassword(user))) {
       throw blame(password, objection(password.value));
     }
+    const further = takesSettings && { ...Object.fromEntries(furtherSettings()), revoke_webhooks: revokes() };
     try {
       await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(),
-        ...Object.fromEntries(answers), channel, conferir: true });
+        ...Object.fromEntries(answers), ...further, channel, conferir: true });
     } catch (error) {
       if (error instanceof Refused && error.similar) {
         throw blame(name, say('similarName', { name: error.similar }));
@@ -115,16 +131,12 @@ export async function setUp({ key }, knownUser) {
       }
       throw error;
     }
-    // This may be refused, as during an upgrade.
-    await insist(() => write('set', { user, setting: 'limite_ritmo', value: true })).catch(ignoreRefusal);
     showBoardName(board.value.trim());
     history.replaceState(null, '', address(`#${channel}`));
     return user;
   };
   const founder = element('div', { className: 'pair' },
     labelled(say('yourName'), name), newPasswordField(say('yourPassword'), password));
-  // A later setup link only lets a locked-out administrator back in.
-  const asksPurpose = !about.has_administrator;
   const [purposes, proposals] = choice.fields;
   const channels = channelPolicy && channelPolicyChoice('setup-channels', channelPolicy);
   const outline = element('small', { className: 'muted' });
@@ -132,7 +144,9 @@ export async function setUp({ key }, knownUser) {
     element('div', {}, policies, proposals, channels || ''));
   const showChoices = () => {
     const accepted = choice.accepted();
-    const joiners = `${say('whoMayJoin')} ${say(policies.querySelector(':checked').value)}.`;
+    const chosenPolicy = policies.querySelector(':checked').value;
+    const joiners = `${say('whoMayJoin')} ${say(chosenPolicy)}.`;
+    earlier.follow(chosenPolicy);
     const number = accepted.size;
     outline.textContent = number ? `${joiners} ${say('proposed', { number })}` : joiners;
     // Under a contact rule, pupils create no channels, whatever this field says.
@@ -140,9 +154,14 @@ export async function setUp({ key }, knownUser) {
   };
   purposes.onchange = more.onchange = showChoices;
   showChoices();
-  const fields = [labelled(say('boardName'), board), founder, ...(asksPurpose ? [purposes] : []), more];
+  const fields = [labelled(say('boardName'), board), founder, ...(isFirst ? [purposes, earlier.field] : []), more];
   const texts = { title: say('setupTitle'), help: say('setupHelp'), action: say('setUp') };
   const user = await showScreen({ id: 'setup', ...texts, fields, mayCancel: Boolean(knownUser), submit });
-  if (asksPurpose) await savePurpose(user, choice, channel).catch((error) => explainUnsaved(reason(error)));
+  try {
+    if (!takesSettings) await finishStepByStep(user, channel, furtherSettings(), revokes() ? webhooks : []);
+    if (isFirst) await reviewEarlierUse(user, choice);
+  } catch (error) {
+    await explain('not-saved', sayPurpose('notSaved'), sayPurpose('notSavedHelp', { reason: reason(error) }));
+  }
   return user;
 }

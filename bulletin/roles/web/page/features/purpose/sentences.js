@@ -22,7 +22,9 @@ export const say = sentenceTable({
   provas_dias: 'Administrators keep a reported post for {value} days after its deletion',
   needsPasswords: 'Private messages can be restricted only if everybody has a password. '
     + 'Change who may join, or untick that proposal.',
-  needsReview: 'Private messages are not restricted yet, because existing channels could become read-only.',
+  needsReview: 'Some existing channels are read-only now',
+  needsReviewHelp: 'Private channels and spaces need a teacher’s approval. '
+    + 'Review them under “Administration › Board settings” in your menu.',
   notSaved: 'The board is set up, but some settings were not saved',
   notSavedHelp: '{reason} You can finish under “Administration › Board settings” in your menu.',
   teachers: 'Teachers',

@@ -1,0 +1,55 @@
+"""Resolves the queries in :mod:`bulletin.core.operations.webhooks`."""
+
+from typing import Final
+
+from bulletin.core.board.access.permissions import may_manage_webhooks
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import LEGACY_WEBHOOK_DEVICE, TOKEN, WEBHOOK
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.input_checks.imitations import unknown_name_refusal
+from bulletin.core.operations.replies import Noted, Webhook, WebhookList
+from bulletin.core.operations.webhooks import CheckWebhook, ListWebhooks
+from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.request_steps import Request
+
+WEBHOOKS_LISTED_MAX: Final = 2000
+"""The maximum number of webhooks in one listing, so that the reply fits into a frame."""
+
+
+@resolves(ListWebhooks, Askers.MEMBERS)
+def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -> WebhookList:
+    settings, channel = board.settings, query.channel
+    if channel and not board.has_channel(channel):
+        raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
+    if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
+        raise forbidden(request)
+    return webhooks_in(settings, channel)
+
+
+def webhooks_in(settings: BoardSettings, channel: str) -> WebhookList:
+    """Return a channel's webhooks, or all webhooks and legacy tokens if ``channel`` is empty."""
+    webhooks = [
+        Webhook(id_, place, webhook.name, webhook.creator, webhook.created_at)
+        for place in ([channel] if channel else settings.by_subject(WEBHOOK))
+        for id_, webhook in settings.get_all(WEBHOOK, place).items()
+    ]
+    if not channel:
+        webhooks += [
+            Webhook(id_, "", user, "", token.issued_at)
+            for user in settings.by_subject(TOKEN)
+            for id_, token in settings.logins.tokens(user).items()
+            if token.device == LEGACY_WEBHOOK_DEVICE
+        ]
+    webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
+    return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
+
+
+@resolves(CheckWebhook, Askers.ANYBODY)
+def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -> Noted:
+    settings, key = board.settings, token_id(query.key)
+    if not (settings.webhooks.name_of(query.channel, key) or settings.logins.token_owner(key, request.time)):
+        raise Refusal(Code.NOT_AUTHORIZED)
+    return Noted()
