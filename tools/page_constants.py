@@ -9,7 +9,6 @@ from bulletin.cli.admin.audit_sentences import AUDIT_SENTENCES
 from bulletin.core.board import settings
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.settings import Setting
-from bulletin.core.operations.files import DESCRIPTION_LEVEL
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 
 PAGE = Path(__file__).parents[1] / "bulletin/roles/web/page"
@@ -34,7 +33,7 @@ SOURCES = {
 }
 """The constants that the page needs, by their module in ``bulletin``."""
 
-ABILITY = re.compile(r"\.supports\('(\w+)'\)|FIRST_LEVELS\.(\w+)")
+ABILITY = re.compile(r"\.supports\('(\w+)'\)")
 """Finds the operations, settings and gates whose first level a script of the page asks for."""
 
 
@@ -55,9 +54,8 @@ def _first_levels() -> list[str]:
     for name, revision in vars(Gate).items():
         if name.isupper():
             levels[name] = min(level for level, newest in REVISION_OF_LEVEL.items() if newest >= revision)
-    levels["DESCRIPTIONS"] = DESCRIPTION_LEVEL
     scripts = "".join(path.read_text() for path in PAGE.rglob("*.js"))
-    asked = {called or read for called, read in ABILITY.findall(scripts)}
+    asked = set(ABILITY.findall(scripts))
     return [
         *HEADER,
         "",

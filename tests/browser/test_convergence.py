@@ -15,7 +15,6 @@ from random import Random
 from bulletin.core.board.handlers.arrivals import starting_position
 from bulletin.core.board.handlers.read_positions import stored_position
 from bulletin.core.server.feed import journal, query
-from bulletin.core.server.upgrades import Upgrades
 from tests.browser.unread_model import unread_model, unread_posts
 from tests.roles.web.feed_case import FeedTestCase
 from tests.support.optional import NODE
@@ -228,13 +227,6 @@ class TeamReaderTests(FeedTestCase):
 
     def test_with_another_week(self):
         self.read(seed=2)
-
-    def test_at_a_held_level(self):
-        self.patch(Upgrades, "_is_upgraded", lambda *_: False)
-        for server in self.cluster.alive:
-            server.replica.board.level = 24
-        self.read(seed=3)
-        self.assertNotIn("geral 0", self.done("settings", **self.bia)["settings"]["lido_fios"])
 
     def read(self, seed):
         self.rng, self.posts, self.for_reader = Random(seed), [], set()

@@ -36,7 +36,7 @@ test('a count is not taken from the batch after the settings were read again', a
 });
 
 for (const [fault, text, status, wanted] of [
-  ['an older web role', '{"erro":"nao_encontrado"}\n', 404, ''],
+  ['a refusal', '{"erro":"nao_encontrado"}\n', 404, ''],
   ["a proxy's login page", '<html>\n</html>\n', 200, ''],
   ['a response that is cut short', '{"cursor":"a:1"}\nnull\n{"status":2', 200, 'a:1'],
 ]) {

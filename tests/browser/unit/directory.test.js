@@ -14,7 +14,6 @@ const { excerpt, withChannelEvent } = await load('model/formatting/plain', 'mode
 // Debouncing takes no time. No timeout starts, since Node would wait for it before exiting.
 mock.method(globalThis, 'setTimeout', (resume, duration = 0) => duration < 500 && setImmediate(resume));
 
-const OLD_SERVER = { erro: 'operacao_desconhecida' };
 const person = (name, shown = name.toUpperCase()) => ({ name, display_name: shown });
 
 /** Returns a store that has only Zé Sá of a large board, and the fields of its requests. */
@@ -141,9 +140,8 @@ test('a search tells why matches may be missing', async () => {
     ['.', found, 'typeMore'], // a longer text may match others
     ['ca', REFUSED, 'noSearch'],
     ['ca', UNAVAILABLE, 'noSearch'],
-    ['Caíque', OLD_SERVER, 'noSearch'],
   ]) {
-    const { store } = largeBoard(({ which }) => (which ? found : answer));
+    const { store } = largeBoard(() => answer);
     const answered = mock.fn();
     const search = new PeopleSearch(store, 5, answered);
     search.update(typed);
@@ -189,13 +187,13 @@ test('a search asks once for quick typing, and on a small board only under the c
   }
 });
 
-test('servers of the previous release look up exact names, and refuse a list', async () => {
-  const { store } = largeBoard(({ which }) => (which ? { people: [person(which)] } : OLD_SERVER));
+test('while no list can be read, a single cached user name still counts', async () => {
+  const { store } = largeBoard(({ names }) => (names ? { people: names.map((name) => person(name)) } : REFUSED));
   await loadNames(['Zé Sá Jr', 'Caíque', 'Eva']);
   assert.equal(displayName('Zé Sá Jr'), 'ZÉ SÁ JR');
   assert.deepEqual((await readClassList(store, ' Caíque\n')).entries, [{ entry: 'Caíque', users: ['Caíque'] }]);
   store.directory.put([{ name: 'Eva', removed: true }]);
   for (const text of ['Zé Sá\nCaíque', 'Eva', 'Unknown']) {
-    await assert.rejects(readClassList(store, text), { code: OLD_SERVER.erro }, text);
+    await assert.rejects(readClassList(store, text), { code: REFUSED.erro }, text);
   }
 });

@@ -180,7 +180,7 @@ test('a change cancels a send that waits, but consent does not', async () => {
   }
 });
 
-test('the drafts of version 1.1 survive, and its tabs find none of the new ones', () => {
+test('the drafts of version 1.1 survive', () => {
   const legacy = {
     [`draft/${IN_KEYS}/${PLACE}`]: 'details',
     [`draft/${IN_KEYS}/0${PLACE}`]: 'first\nsecond',

@@ -9,9 +9,9 @@ const HANDOUTS = ['lista10.pdf', 'Lista_02.pdf', 'Álgebra.pdf', 'lista 3.pdf'];
 const POSTS = ['Redação.odt', ...HANDOUTS, ...Array(1000).fill('foto.jpg')]
   .map((nome, clock) => ({ clock, arquivos: [{ id: clock, nome }] })).reverse();
 
-async function readPage({ limit, before = Infinity, staff_only: staffOnly }) {
+async function readPage({ limit, before = Infinity, by_staff: byStaff }) {
   const found = POSTS.filter(({ clock, arquivos: [{ nome }] }) =>
-    clock < before && (!staffOnly || HANDOUTS.includes(nome)));
+    clock < before && (!byStaff || HANDOUTS.includes(nome)));
   return { messages: found.slice(0, limit), more: found.length > limit };
 }
 

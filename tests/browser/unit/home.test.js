@@ -11,13 +11,14 @@ const { HomeState, MUTED, QUOTE_CHARACTERS_MAX, findTeachersIn } =
 const summary = (waiting, last = 0) =>
   ({ replies: last && 1, last, answered: last > 0, waiting_since: waiting });
 const SETTINGS = { fios: true, espaco: 'Área 1', papel: { 'Zé Sá': 'dono' } };
+const BY_STAFF = { user: 'Zé Sá', staff: true };
 const posted = (each, more) => ({ event: 'post', post: each, attention: 0, ...more });
 const edited = (each, more) => posted(each, { event: 'edit', ...more });
 
 /** Loads Zé Sá's Home. Question 1 is answered by post 2, and question 3 waits. */
-async function openHome(t, { level = 22, waiting = 1, duringRequest = [], unsent = [] } = {}) {
+async function openHome(t, { waiting = 1, duringRequest = [], unsent = [] } = {}) {
   const store = newStore(3, { settings: { fios: ['Área 1'], fios_moderados: ['Área 1'] } });
-  Object.assign(store, { upgradeLevel: level }).spaces.set('Área 1', 'Área 1');
+  store.spaces.set('Área 1', 'Área 1');
   const asked = [];
   t.mock.timers.reset();
   t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -41,8 +42,8 @@ const queue = (home) => home.spaces.waiting.map((row) => row.post.seq);
 
 const CASES = [
   ['a question', posted(post(4)), [3, 4]],
-  ["the staff's thread", posted(post(4, { user: 'Zé Sá' })), [3]],
-  ['an answer', posted(reply(4, 3, { user: 'Zé Sá' })), []],
+  ["the staff's thread", posted(post(4, BY_STAFF)), [3]],
+  ['an answer', posted(reply(4, 3, BY_STAFF)), []],
   ["a classmate's reply", posted(reply(4, 3, { user: 'Caíque' })), [3]],
   ['a follow-up', posted(reply(4, 1), { question: post(1), summary: summary(4, 4) }), [3, 1]],
   ['reopening', edited(post(1), { summary: summary(1, 2) }), [3, 1]],
@@ -83,7 +84,7 @@ test("a classmate's arrival causes no request from a pupil's page", async (t) =>
 
 test('questions beyond the listed ones are counted', async (t) => {
   const { store, home } = await openHome(t, { waiting: 250 });
-  store.apply(posted(reply(4, 3, { user: 'Zé Sá' })));
+  store.apply(posted(reply(4, 3, BY_STAFF)));
   assert.equal(home.spaces.countWaiting('Área 1').count, 249);
 });
 
@@ -100,10 +101,9 @@ for (const [name, event, expected] of [
   });
 }
 
-test('a held level has mentions, and no queue', async (t) => {
-  const { store, home, asked } = await openHome(t, { level: 21 });
+test('the replies for the user share a row for their thread', async (t) => {
+  const { store, home } = await openHome(t);
   store.applyAll([4, 5].map((seq) => posted(reply(seq, 1), { attention: 1, quoted: post(1) })));
-  assert.deepEqual([asked, home.spaces.hasQueue('Área 1')], [['mentions'], false]);
   assert.deepEqual(home.mentions.threads.map((row) => [row.post.seq, row.root.seq, row.count]), [[4, 1, 2]]);
 });
 
@@ -116,7 +116,7 @@ test('the offline copy gets no post that may have been deleted', async (t) => {
 
 test('the offline copy omits the questions that Home does not list', async (t) => {
   const { store, home } = await openHome(t);
-  store.applyAll([posted(post(4)), posted(reply(5, 4, { user: 'Zé Sá' }))]);
+  store.applyAll([posted(post(4)), posted(reply(5, 4, BY_STAFF))]);
   assert.deepEqual(home.snapshot().spaces.map((row) => row.post.seq), [3]);
 });
 
@@ -183,7 +183,7 @@ async function pupilsHome(t, answer, messages = []) {
   const channels = ['Área 1', '7A', '7B', 'Escola'];
   store.setChannels({ channels, seqs: [9, 9, 9, 9], espacos: { 'Área 1': '7A', '7A': '7A', '7B': '7B' } });
   const conversations = channels.map((name) => ({ name, read: 0, ranges: [1, 9], mentions: name === '7A' ? [1] : [] }));
-  await store.count(async () => ({ conversations, home: true, level: 23 }));
+  await store.count(async () => ({ conversations, level: 25 }));
   const home = new HomeState(store, () => []);
   home.navigated(true);
   await board.pass();
@@ -316,7 +316,7 @@ test("a question's wait begins with the follow-up, or with its reopening", async
   const { store, home } = await openHome(t);
   t.mock.method(Date, 'now', () => 90_000);
   const waits = (...events) => store.applyAll(events) ?? home.spaces.waiting.map((row) => [row.post.seq, row.since]);
-  assert.deepEqual(waits(posted(reply(4, 3, { user: 'Zé Sá' })), posted(reply(5, 3, { recebido: 50 }))), [[3, 50]]);
+  assert.deepEqual(waits(posted(reply(4, 3, BY_STAFF)), posted(reply(5, 3, { recebido: 50 }))), [[3, 50]]);
   const followUp = posted(reply(6, 1, { recebido: 40 }), { question: post(1), summary: summary(6, 6) });
   assert.deepEqual(waits(followUp), [[1, 40], [3, 50]]);
   assert.deepEqual(waits(edited(post(1), { summary: summary(7, 7) }), followUp), [[3, 50], [1, 90]]);
@@ -331,7 +331,7 @@ function teamsHome(t) {
     mentions: { messages: [] },
     history: ({ since }) => ({ messages: [post(Number(since) + 1)] }),
   });
-  const store = Object.assign(newStore(99, { settings: { finalidade: 'equipe' } }), { upgradeLevel: 25 });
+  const store = newStore(99, { settings: { finalidade: 'equipe' } });
   findTeachersIn(store);
   t.after(() => findTeachersIn(undefined));
   const home = Object.assign(new HomeState(store, () => []), { isOpen: true });

@@ -7,7 +7,7 @@ import { REFUSED, UNAVAILABLE, fakeBoard } from './board.js';
 import { load, newStorage, newStore, post, reply } from './page.js';
 
 const {
-  Chain, Follower, Loader, ReplyCounts, Store, displayName, fetchUnread, keepPositionsSaved, refill,
+  Chain, Follower, Loader, ReplyCounts, Store, displayName, keepPositionsSaved, refill,
   savePositions,
 } = await load(
   'model/names/directory', 'state/chain', 'state/follower', 'state/loader', 'state/offline/refill',
@@ -143,13 +143,11 @@ test('stalled settings are asked for again after two seconds, and a failure of t
   }
 });
 
-test("the previous release's people are read whole, and a lagging search index is reported", async (t) => {
+test("a small board's people are read whole, and a lagging search index is reported", async (t) => {
   const { board, store, loader } = await loaded(t);
   loader.onIncomplete = t.mock.fn();
   await loader.recount();
-  Object.assign(board.answers, {
-    find_people: { erro: 'operacao_desconhecida' }, people: { people: [{ name: 'Eva' }], incomplete: true },
-  });
+  board.answers.find_people = { people: [{ name: 'Eva' }], incomplete: true };
   await loader.follower.reload();
   assert.deepEqual([[...store.people], store.mayExist('@Ivo'), loader.onIncomplete.mock.callCount()], [['Eva'], false, 1]);
 });
@@ -190,7 +188,7 @@ test('positions are saved at intervals, at a load, when the page is hidden, and 
   }
 });
 
-test('positions go nowhere before the load, into a cookie without a password, and plainly to level 18', async (t) => {
+test('positions go nowhere before the load, into a cookie without a password, and else to the board', async (t) => {
   const board = fakeBoard(t, { set: {}, mark_thread: {}, remember: {} });
   const store = newStore(9);
   store.unread.see(NAME, 3);
@@ -199,24 +197,10 @@ test('positions go nowhere before the load, into a cookie without a password, an
   assert.deepEqual(await saved({ isLoaded: false }), []);
   const [cookie, ...others] = await saved({ isLoaded: true, settings: {} });
   assert.deepEqual([cookie[NAME], Object.values(cookie).includes('8'), others], ['3', false, []]);
-  store.unread.hasGenerations = false;
   assert.deepEqual(await saved({ settings: { canais: {} } }), [
-    { operation: 'set', user: 'Zé Sá', setting: 'lido', which: 'Área 1', value: 3, only_higher: true },
+    { operation: 'set', user: 'Zé Sá', setting: 'lido', which: 'Área 1', value: 3, generation: 0 },
     { operation: 'mark_thread', user: 'Zé Sá', channel: 'Área 1', thread: 7, seq: 8, only_higher: true },
   ]);
-});
-
-test("at level 18, a channel's position is the board's, the browser's, or its end unless it is new", async (t) => {
-  fakeBoard(t, {
-    unread: { channels: [] },
-    settings: { settings: { lido: { Saved: 2, 'Zé Sá Jr': 4 }, novos: ['New'] } },
-    channels: { channels: ['Saved', 'Local', 'New', 'Old'], seqs: [9, 9, 9, 9] },
-  });
-  const store = newStore(0);
-  for (const name of ['#Saved', '#Local']) store.unread.positions.advance(name, 5);
-  const { conversations } = await fetchUnread(store);
-  assert.deepEqual(conversations.map(({ name, read, ranges }) => [name, read, ranges]),
-    [['Saved', 2, [3, 9]], ['Local', 5, [6, 9]], ['New', 0, [1, 9]], ['Old', 9, []], ['Zé Sá Jr', 4, undefined]]);
 });
 
 test('a refill skips a refused place, ends at an outage, and overwrites nothing newer', async (t) => {

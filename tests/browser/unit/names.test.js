@@ -5,7 +5,7 @@ import test from 'node:test';
 
 import { load, newStore } from './page.js';
 
-const { DraftStorage, Drafts, Edits, Outbox, erase, erasedAmong, fileAddress, local, noteBoardLevel, unsavedPositions } = await load(
+const { DraftStorage, Drafts, Edits, Outbox, erase, erasedAmong, fileAddress, local, unsavedPositions } = await load(
   'basics/storage', 'model/names/erased', 'state/file-address', 'state/unread/requests',
   'state/writing/drafts', 'state/writing/draft-storage', 'state/writing/edits', 'state/writing/outbox');
 
@@ -48,11 +48,12 @@ test("the board's fingerprint of a name finds only that name", () => {
 });
 
 test("a file's address or the cookie has the whole name", () => {
-  noteBoardLevel(0);
   for (const user of PEOPLE) {
+    const address = () => new URL(fileAddress({ id: 'a'.repeat(32), nome: 'a.txt' }, user), globalThis.location);
+    local.set('name', 'somebody else');
+    assert.equal(address().searchParams.get('user'), user);
     local.set('name', user);
-    const { searchParams } = new URL(fileAddress({ id: 'a'.repeat(32), nome: 'a.txt' }, user), globalThis.location);
-    assert.equal(searchParams.get('user'), user);
+    assert.equal(address().search, '');
     assert.equal(decodeURIComponent(globalThis.document.cookie.split(';')[0].split('=')[1]), user);
   }
 });

@@ -38,7 +38,7 @@ test('a 401 is final while the login is valid', async (t) => {
   assert.deepEqual(refused, ['one']);
 });
 
-test('the posts of an earlier version are sent, and its tabs see no entries', async (t) => {
+test('the posts that an earlier version has left are sent', async (t) => {
   local.set('waiting/caio/1:1', JSON.stringify({ id: '1:1', time: 1, text: 'old' }));
   const { outbox, sent } = open(t, 'caio');
   outbox.add({ text: 'new' });
@@ -72,10 +72,10 @@ test('a tab that reconnects leaves a post to the tab that holds its unstored fil
   assert.deepEqual([first.sent, second.refused], [['foto'], []]);
 });
 
-test('an anonymous post is hidden from older tabs, and its public id does not name the browser', async (t) => {
+test('an anonymous post is stored where 1.5.0 finds it, and its public id does not name the browser', async (t) => {
   const { outbox, sent } = open(t, 'iara');
   outbox.add({ to: '#duvidas', text: 'why?', isAnonymous: true });
-  assert.deepEqual(local.keys('outbox/iara/'), []);
+  assert.deepEqual(['outbox', 'anonymous-outbox'].map((kind) => local.keys(`${kind}/iara/`).length), [0, 1]);
   assert.match(outbox.entries()[0].id, /^[0-9a-f]{32}$/);
   await outbox.flush();
   assert.deepEqual([sent, outbox.entries()], [['why?'], []]);

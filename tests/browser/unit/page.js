@@ -36,7 +36,7 @@ export function newStore(last, { settings, state, storage = newStorage() } = {})
   const store = new Store('Zé Sá', storage);
   const { read = 0 } = state ?? {};
   const conversations = [{ name: 'Área 1', read, ranges: last > read ? [read + 1, last] : [], ...state }];
-  store.unread.load({ conversations, generations: true }, new Map(store.unread.positions.all));
+  store.unread.load({ conversations }, new Map(store.unread.positions.all));
   store.setSettings({ canais: {}, ...settings });
   store.setChannels({ channels: ['Área 1'], seqs: [last] });
   store.isLoaded = true;

@@ -206,7 +206,7 @@ test('a list of threads reads as many pages as it needs', async (t) => {
   ]) {
     board.answers.threads = ({ limit, before }) => {
       const page = newestFirst(count, limit, before);
-      return { ...page, threads: page.messages.map(({ seq }) => ({ last: seq })), moderators: [] };
+      return { ...page, threads: page.messages.map(({ seq }) => ({ last: seq })) };
     };
     const list = new ThreadList(newStore(count), 'Área 1', 'all', () => {}, wanted);
     await board.pass();

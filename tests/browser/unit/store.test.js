@@ -6,9 +6,7 @@ import test from 'node:test';
 import { range } from './board.js';
 import { load, message, newStorage, newStore, post, reply } from './page.js';
 
-const {
-  Edits, PendingStates, Store, fileAddress, isAnybodyKnown, isKnown, local, markKnown, noteBoardLevel, noteWebRole,
-} = await load(
+const { Edits, PendingStates, Store, fileAddress, isAnybodyKnown, isKnown, local, markKnown } = await load(
   'basics/storage', 'state/file-address', 'state/known-users', 'state/pending-states', 'state/store',
   'state/writing/edits',
 );
@@ -104,31 +102,24 @@ test("a conversation's latest post follows its edits, and is read again after a 
   assert.equal(store.latest.size, 1);
 });
 
-const ABILITIES = ['accept', 'home', 'STAFF_POSTS', 'DESCRIPTIONS', 'TEAM_THREADS'];
-const abilitiesOf = (store) => ABILITIES.filter((each) => store.supports(each));
-
 test('the count tells the level of the board', async () => {
-  for (const [fields, count] of [
-    [{}, 0], [{ questions: true }, 1], [{ home: true }, 2], [{ home: true, level: 22 }, 2], [{ level: 23 }, 3],
-    [{ level: 24 }, 4], [{ level: 25 }, 5],
-  ]) {
+  for (const [level, expected] of [[25, false], [26, true]]) {
     const store = newStore(0);
-    await store.count(async () => ({ conversations: [], ...fields }));
-    assert.deepEqual(abilitiesOf(store), ABILITIES.slice(0, count));
+    await store.count(async () => ({ conversations: [], level }));
+    assert.equal(store.supports('preview_removal'), expected);
   }
 });
 
-test('an offline copy, also one from 1.4.0, tells the level until the board does', async () => {
+test('an offline copy tells the level until the board does, and one from 1.4.0 opens without it', async () => {
   const { fields, ...copy } = newStore(0).snapshot([]);
   delete fields.upgradeLevel;
-  const flags = { hasLevel21: true, hasLevel22: true, hasLevel23: true, hasLevel24: false };
-  for (const stored of [{ upgradeLevel: 23 }, flags]) {
+  for (const [stored, expected] of [[{ upgradeLevel: 26 }, true], [{ hasLevel24: true }, false]]) {
     const store = new Store('Zé Sá', newStorage());
     store.restore({ ...copy, fields: { ...fields, ...stored } });
-    assert.deepEqual(abilitiesOf(store), ABILITIES.slice(0, 3));
+    assert.deepEqual([store.exists(NAME), store.supports('preview_removal')], [true, expected]);
     await store.count(async () => ({ conversations: [], level: 25 }));
     store.restore({ ...copy, fields: { ...fields, ...stored } });
-    assert.deepEqual(abilitiesOf(store), ABILITIES);
+    assert.equal(store.supports('preview_removal'), false);
   }
 });
 
@@ -168,7 +159,6 @@ test("roles follow a channel's events, and tell who is staff", () => {
   const posts = [{}, { bot: true }, { imported: true }, { user: 'Eva' }, { user: 'Eva', administrator: true }]
     .map((fields) => post(1, fields));
   assert.deepEqual(posts.map(store.isByStaff), [true, false, false, false, false]);
-  assert.deepEqual(posts.map((each) => store.wroteAsStaff(each)), [true, false, true, false, true]);
   assert.deepEqual([store.level('Área 1'), store.isInSpace], ['mencoes', true]);
   store.apply(channelEvent({ papel, espaco: 'Área 1', arquivado: true }));
   assert.deepEqual([store.isInSpace, store.isArchivedInSpace(NAME), store.isArchived('@Área 1')], [false, true, false]);
@@ -237,14 +227,12 @@ test("a question keeps the state that the user chose until the board's event, or
   assert.deepEqual([1, 2, 3].map(shown), [post(1), post(2, { resolved: true }), post(3)]);
   t.mock.timers.tick(1);
   assert.deepEqual([shown(2).resolved, shown(4).resolved, changed.mock.callCount() > 0], [undefined, true, true]);
-  for (const [hasHome, question, unsent, since] of [
-    [true, post(1), change('keep_waiting'), 1],
-    [false, post(1), change('keep_waiting'), 0],
-    [true, post(1, { staff: true }), change('keep_waiting'), 0],
-    [true, post(1), change('keep_waiting', 2), 0],
-    [true, post(1), change('resolve'), 0],
+  for (const [question, unsent, since] of [
+    [post(1), change('keep_waiting'), 1],
+    [post(1, { staff: true }), change('keep_waiting'), 0],
+    [post(1), change('keep_waiting', 2), 0],
+    [post(1), change('resolve'), 0],
   ]) {
-    store.upgradeLevel = hasHome ? 22 : 21;
     assert.equal(states.apply({ post: question, waiting_since: 0 }, [change('delete'), unsent]).waiting_since, since);
   }
 });
@@ -268,16 +256,8 @@ test('a user is known once marked, and keeps the positions of an earlier version
   assert.deepEqual(['Eva', 'Zé Sá Jr'].map((user) => new Store(user).unread.readTo(NAME)), [7, 0]);
 });
 
-test("a file's address names the user, unless every web role reads the cookie that does", () => {
-  for (const [board, webRole, loggedIn, query] of [
-    [24, '24-abc', 'Zé Sá', ''],
-    [23, '24-abc', 'Zé Sá', '?user=Z%C3%A9%20S%C3%A1'],
-    [undefined, '24-abc', 'Zé Sá', '?user=Z%C3%A9%20S%C3%A1'],
-    [24, '23-abc', 'Zé Sá', '?user=Z%C3%A9%20S%C3%A1'],
-    [24, '24-abc', 'Zé Sá Jr', '?user=Z%C3%A9%20S%C3%A1'],
-  ]) {
-    noteBoardLevel(board);
-    noteWebRole(webRole);
+test("a file's address names the user, unless the cookie does", () => {
+  for (const [loggedIn, query] of [['Zé Sá', ''], ['Zé Sá Jr', '?user=Z%C3%A9%20S%C3%A1']]) {
     local.set('name', loggedIn);
     assert.equal(fileAddress({ id: 'f', nome: 'a #1.pdf' }, 'Zé Sá'), `api/file/f/a%20%231.pdf${query}`);
   }

@@ -13,9 +13,8 @@ const {
 const NAME = '#Área 1';
 
 /** Begins a visit to a team's channel. `state` is the board's count, and `show` returns the rows' keys. */
-function visit(items, state = {}, upgradeLevel = 25) {
-  const store =
-    Object.assign(newStore(items.at(-1).seq, { settings: { finalidade: 'equipe' }, state }), { upgradeLevel });
+function visit(items, state = {}) {
+  const store = newStore(items.at(-1).seq, { settings: { finalidade: 'equipe' }, state });
   const lines = new ThreadLines(store, NAME);
   const posts = Object.assign(new Posts(), { items, atEnd: true, staysInThread: lines.hides });
   const show = (inUse = []) => {
@@ -42,11 +41,10 @@ test('a line omits deleted replies, and has those that name only their parent', 
   assert.deepEqual(visit(items).show(), ['thread 1: 2']);
 });
 
-test('only a reply that names the reader or everybody is whole, or any for them at a held level', () => {
+test('only a reply that names the reader or everybody is whole', () => {
   const items = [reply(2, 1), reply(3, 1), reply(4, 1, { todos: true }), reply(5, 1)];
   const state = { read: 1, mentions: [2, 3, 4], roots: [1, 1, 1], named: [3] };
   assert.deepEqual(visit(items, state).show(), ['thread 1: 2', 'post 3', 'post 4']);
-  assert.deepEqual(visit(items, state, 24).show(), ['post 2', 'post 3', 'post 4', 'thread 1: 1']);
 });
 
 test('the "@" badge counts the replies that are whole, whether they were counted or arrived live', () => {
@@ -80,7 +78,7 @@ test('scrolling on reads the hidden replies that are not for the reader, and lin
 });
 
 test('a line looks new again when a mark as unread removes the position in its thread', () => {
-  const { store, lines, show } = visit([post(2), reply(3, 1)], { read: 1 }, 24);
+  const { store, lines, show } = visit([post(2), reply(3, 1)], { read: 1 });
   show();
   for (const [read, isNew] of [[3, false], [null, true]]) {
     store.apply({ event: 'thread', channel: NAME.slice(1), seq: 1, following: null, read });
@@ -171,18 +169,13 @@ test('only a team\'s board gives a space\'s threaded channel another title', asy
   assert.equal(team[1], plain[1]);
 });
 
-test('at a held level, only a mark or a list position from another device causes a recount', () => {
-  for (const [level, seq, marked, expected] of [
-    [24, LIST, false, 1],
-    [24, 1, true, 1],
-    [24, 1, false, 0],
-    [25, LIST, false, 0],
-  ]) {
-    const { store } = visit([post(1), reply(2, 1)], {}, level);
+test('a mark or a list position from another device causes no recount', () => {
+  for (const [seq, marked] of [[LIST, false], [1, true]]) {
+    const { store } = visit([post(1), reply(2, 1)]);
     const events = [];
     store.onChange(({ event }) => events.push(event));
     store.apply({ event: 'thread', channel: 'Área 1', seq, marked, following: null, read: null });
-    assert.equal(events.filter((event) => event === 'recount').length, expected);
+    assert.ok(!events.includes('recount'));
   }
 });
 

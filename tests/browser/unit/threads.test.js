@@ -25,7 +25,6 @@ function mockBoard(t, answer) {
 
 async function openList(t, count, view = 'all') {
   const asked = mockBoard(t, (operation, { before = count + 1, limit }) => {
-    if (operation === 'settings') return { settings: { papel: { marta: 'dono', 'Caíque': 'membro' } } };
     const messages = Array.from({ length: Math.min(limit, before - 1) }, (_, index) => post(before - 1 - index));
     return { messages, threads: messages.map(() => ({ replies: 0, last: 0, answered: false })), more: messages.at(-1).seq > 1 };
   });
@@ -44,10 +43,10 @@ async function openList(t, count, view = 'all') {
   return { list, asked, after };
 }
 
-test('a list of 10,000 threads opens with two requests, and new threads, replies and resolutions cause none', async (t) => {
+test('a list of 10,000 threads opens with one request, and new threads, replies and resolutions cause none', async (t) => {
   const { list, asked, after } = await openList(t, 10000);
-  assert.equal(asked.length, 2);
-  const posts = [post(10001), reply(10002, 10001, { user: 'Caíque' }), reply(10002, 10001, { user: 'Caíque' }), reply(10003, 7), reply(10004, 10000, { user: 'marta' })];
+  assert.equal(asked.length, 1);
+  const posts = [post(10001), reply(10002, 10001, { user: 'Caíque' }), reply(10002, 10001, { user: 'Caíque' }), reply(10003, 7), reply(10004, 10000, { user: 'marta', staff: true })];
   const edits = [post(10000, { resolved: true }), post(7, { resolved: true }), post(7), reply(10002, 10001)];
   assert.deepEqual(await after(...posts.map((each) => ({ event: 'post', post: each })), ...edits.map((each) => ({ event: 'edit', post: each }))), []);
   assert.deepEqual(list.threads.slice(0, 2), [
@@ -67,7 +66,7 @@ test('many deleted replies without a summary cause one reload, which keeps the o
   const { list, after } = await openList(t, 80);
   await list.loadOlder();
   const deletions = [1, 2, 3].map((root) => ({ event: 'edit', post: reply(80 + root, root, { deleted: true }) }));
-  assert.deepEqual(await after(...deletions), ['threads', 'settings']);
+  assert.deepEqual(await after(...deletions), ['threads']);
   assert.deepEqual([list.threads.length, list.hasOlder], [80, false]);
 });
 
@@ -125,7 +124,7 @@ test('a post whose event was sent while the channel had no threads gets its stat
   const asked = mockBoard(t, () => ({
     messages: threads.map(({ seq }) => post(seq, { user: 'marta' })), threads, more: false, moderators: ['marta'],
   }));
-  const store = Object.assign(newStore(0), { upgradeLevel: 23 });
+  const store = newStore(0);
   store.threaded.add('Área 1');
   const list = new ThreadList(store, 'Área 1', 'all', () => {});
   store.onChange((change) => list.follow(change));
@@ -176,8 +175,8 @@ test('a list is read again only if it may have missed something', async (t) => {
     [[channelEvent()], false],
     [[channelEvent({ importado_ate: 5 })], true],
     [[channelEvent({ importado_ate: 5 })], false],
-    [[channelEvent({ settings: { papel: { eva: 'dono' } } })], true],
-    [[channelEvent({ settings: { papel: { eva: 'dono' } }, channel: 'Área 1 B' })], false],
+    [[channelEvent({ settings: { fios: true, papel: { eva: 'dono' } } })], false],
+    [[channelEvent({ importado_ate: 9, channel: 'Área 1 B' })], false],
     [[{ event: 'post', post: post(61, { responde: 3 }) }], true],
     [[{ event: 'post', post: post(61, { responde: 3, channel: 'Área 1 B' }) }], false],
     [[{ event: 'post', post: reply(62, 61) }], true], // its root was deleted
@@ -199,20 +198,6 @@ test("an event's summary replaces a thread's, and brings a reopened question bac
     { event: 'edit', post: post(4), summary },
   ), []);
   assert.deepEqual(list.threads, [{ ...summary, post: post(4) }, { ...summary, post: post(2) }]);
-});
-
-test('below level 23, an older page with other moderators has the list read again', async (t) => {
-  const board = fakeBoard(t);
-  for (const [level, later, loads] of [[22, ['Zé', 'Eva'], 1], [22, ['Eva'], 2], [23, ['Eva'], 1]]) {
-    board.answers.threads = ({ before }) => (before
-      ? { messages: [], threads: [], moderators: later, more: true }
-      : { messages: [post(9)], threads: [{}], moderators: ['Eva', 'Zé'], more: true });
-    const list = new ThreadList(Object.assign(newStore(9), { upgradeLevel: level }), 'Área 1', 'all', () => {}, 1);
-    await list.loadOlder();
-    await board.pass(3);
-    list.close();
-    assert.equal(board.take().filter(({ before }) => !before).length, loads);
-  }
 });
 
 test('a list loses expired threads, and deleted ones unless they have replies', async (t) => {
@@ -248,7 +233,7 @@ test('a list retries until it is closed, ignores a refusal, and shows its copy w
 });
 
 test('the state decides what the asker is told, and whether the staff have something to confirm', () => {
-  const [staff, classmate] = ['marta', 'Caíque'].map((user) => reply(2, 1, { user }));
+  const [staff, classmate] = [reply(2, 1, { user: 'marta', staff: true }), reply(2, 1, { user: 'Caíque' })];
   for (const [fields, summary, answer, ...expected] of [
     [{}, { answered: true }, staff, 'didItAnswer', false],
     [{}, { answered: true, waiting_since: 1 }, staff, 'isWaiting', false],
@@ -259,20 +244,17 @@ test('the state decides what the asker is told, and whether the staff have somet
     [{ resolved: true, accepted_by: 'staff' }, {}, classmate, 'isResolved', false],
   ]) {
     const thread = { post: post(1, fields), replies: 1, ...summary };
-    const isStaff = (each) => each === staff;
-    assert.deepEqual([promptFor(thread, answer, isStaff), isUnconfirmed(thread, isStaff)], expected);
+    assert.deepEqual([promptFor(thread, answer), isUnconfirmed(thread)], expected);
   }
 });
 
 test('the page counts replies as the board does, whoever is staff today', () => {
-  const store = Object.assign(newStore(0), { upgradeLevel: 23 });
-  const wroteAsStaff = (each) => store.wroteAsStaff(each, ['Zé Sá Jr', 'eva']);
   const cases = JSON.parse(readFileSync(new URL('../../support/question_cases.json', import.meta.url)));
   for (const { posts, ...expected } of cases) {
     const [question, ...replies] = posts.map((author, index) =>
       post(index + 1, { user: author.split(' ')[0], staff: author.endsWith('as staff') }));
-    const thread = { post: question, ...firstSummary(question, wroteAsStaff) };
-    for (const each of replies) countReply(thread, each, wroteAsStaff);
+    const thread = { post: question, ...firstSummary(question) };
+    for (const each of replies) countReply(thread, each);
     assert.deepEqual({ answered: thread.answered, waiting_since: thread.waiting_since }, expected, `${posts}`);
   }
 });

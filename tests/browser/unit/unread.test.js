@@ -148,8 +148,8 @@ test('only the flags decide which live posts notify, once and without a request'
   assert.deepEqual([requests, notified], [0, [3, 4, 6]]);
 });
 
-test('a private message from a server without flags notifies once, after a request', async (t) => {
-  const conversations = [{ name: 'Zé Sá Jr', private: true, read: 0, ranges: [1, 1] }];
+test('a private message without flags notifies once, after a request', async (t) => {
+  const conversations = [{ name: 'Zé Sá Jr', private: true, read: 0, ranges: [1, 1], alert: 1 }];
   const { loader, notified, requestsAfter } = watch(t, {}, { conversations });
   assert.equal(await requestsAfter('post', [{ ...message(1), ...UNDECIDED }]), 1);
   await loader.recount();
@@ -178,11 +178,11 @@ test('edits and deletions change the count, and notify nobody', async (t) => {
   assert.deepEqual(notified, [3, 4, 6]);
 });
 
-test('a hundred posts from a server without flags share one request', async (t) => {
+test('a hundred posts without flags share one request', async (t) => {
   const { store, notified, requestsAfter } = watch(
     t,
     {},
-    { conversations: [{ name: 'Área 1', read: 0, ranges: [1, 200], mentions: [150] }] },
+    { conversations: [{ name: 'Área 1', read: 0, ranges: [1, 200], mentions: [150], alert: 150 }] },
   );
   assert.equal(
     await requestsAfter(
@@ -249,25 +249,12 @@ test('a private message whose event was lost notifies once', async (t) => {
   const { loader, notified, requestsAfter } = watch(
     t,
     {},
-    { conversations: [{ name: 'Zé Sá Jr', private: true, read: 0, ranges: [1, 1] }] },
+    { conversations: [{ name: 'Zé Sá Jr', private: true, read: 0, ranges: [1, 1], alert: 1 }] },
   );
   for (const step of [loader.recount, () => requestsAfter('post', [{ ...message(1), attention: 2 }]), loader.recount]) {
     await step();
   }
   assert.deepEqual(notified, ['@Zé Sá Jr']);
-});
-
-test('a server of level 18 gives an estimate', async (t) => {
-  const { store, loader } = watch(t, {}, {
-    'api/unread': { channels: [{ channel: 'Área 1', mentions: [5] }] },
-    'api/unread?private=true': { channels: [{ channel: 'Zé Sá Jr', mentions: [1, 3] }] },
-    settings: { lido: { 'Área 1': 3 } }, channels: ['Área 1'], seqs: [9],
-  });
-  await loader.recount();
-  assert.deepEqual(
-    [counts(store), store.unread.count('@Zé Sá Jr'), store.unread.hasGenerations],
-    [[6, 1], 2, false],
-  );
 });
 
 test('an answer of the board does not undo what happened while it was on its way', async () => {

@@ -124,7 +124,7 @@ async function send(user, board, entries, begin, introduce) {
  * @param {string} board The id of the board that the user knows.
  * @param {Read[]} reads The page's own reads follow the first of these.
  * @param {(cursor: string) => Promise<unknown>} load Gets a cursor that no reply predates, or '' if the batch has
- *   failed, as with an older web role. Prefetched replies are kept until it settles.
+ *   failed. Prefetched replies are kept until it settles.
  * @param {Introduce} introduce
  */
 export async function loadInBatch(user, board, reads, load, introduce = () => {}) {

@@ -71,7 +71,7 @@ type AccountSettings = {
 };
 
 /** The reply of `unread` with `final`. */
-type UnreadReply = Partial<Replies.UnreadChannels> & Required<Pick<Replies.UnreadChannels, 'conversations'>>;
+type UnreadReply = Replies.UnreadChannels & Required<Pick<Replies.UnreadChannels, 'conversations' | 'level'>>;
 
 interface ReactionsEvent {
   event: 'reactions';

@@ -63,6 +63,6 @@ export async function cancelUpload(user, file) {
   try {
     await insist(() => write('cancel_upload', { user, file }, { keepalive: true }));
   } catch (error) {
-    if (!(error instanceof Refused)) throw error; // an older server, or an ended login: the file then expires by itself
+    if (!(error instanceof Refused)) throw error; // an ended login: the file then expires by itself
   }
 }

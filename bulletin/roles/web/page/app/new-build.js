@@ -5,7 +5,6 @@
 import { timeout } from '../api/ask.js';
 import { spread } from '../basics/spread.js';
 import { session } from '../basics/storage.js';
-import { noteWebRole } from '../state/file-address.js';
 
 const OWN_BUILD = document.documentElement.dataset.build ?? '';
 const LAST_RELOAD = 'last-reload';
@@ -71,6 +70,5 @@ const reloadIfDue = spread(async () => {
  * @param {string} build
  */
 export function noteServedBuild(build) {
-  noteWebRole(build);
   if (build !== OWN_BUILD) reloadIfDue();
 }

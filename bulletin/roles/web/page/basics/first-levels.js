@@ -3,18 +3,5 @@
 
 /** The first levels that the page asks for. Settings and gates have their names from Python. */
 export const FIRST_LEVELS = {
-  ACCEPTED_BY: 22,
-  APPROVALS_OUTLAST_REMOVAL: 23,
-  BOTS_DEMOTED_WITH_OWNERS: 21,
-  DESCRIPTIONS: 24,
-  STAFF_POSTS: 23,
-  TEAM_THREADS: 25,
-  accept: 21,
-  ask_anonymously: 21,
-  close_matches: 21,
-  home: 22,
-  keep_waiting: 22,
-  mark_thread_unread: 21,
   preview_removal: 26,
-  unanswered: 21,
 };

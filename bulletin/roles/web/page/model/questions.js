@@ -9,7 +9,6 @@ import { isTeam } from './names/teachers.js';
  * @typedef {Pick<Replies.ThreadSummary, 'replies' | 'last' | 'answered'> & Partial<Replies.ThreadSummary>}
  *   Summary
  * @typedef {Summary & {post: Post}} Thread
- * @typedef {(post: Post) => boolean} StaffTest Whether a post's author was staff when writing it.
  */
 
 export const TITLE_LENGTH_MAX = 150;
@@ -51,34 +50,34 @@ export function stateOf({ post, answered, waiting_since: waitingSince }) {
 }
 
 /**
- * Returns the key of the label for a question's accepted answer. Before level 22, nobody's role was stored.
+ * Returns the key of the label for a question's accepted answer. Old acceptances have no role.
  * @param {Post} question
  */
 export const acceptanceOf = ({ accepted_by: role }) =>
   (!role || isTeam() ? 'acceptedAnswer' : role === 'staff' ? 'confirmedByStaff' : 'acceptedByAsker');
 
-/** @type {(post: Post, wroteAsStaff: StaffTest) => boolean} Only a member's question can wait. */
-export const isByMember = (post, wroteAsStaff) => !(post.bot || post.imported || wroteAsStaff(post));
+const wroteAsStaff = (/** @type {Post} */ post) => Boolean(post.staff || post.administrator);
 
-/** @type {(post: Post, wroteAsStaff: StaffTest) => Summary} Returns the summary of a new thread. */
-export const firstSummary = (post, wroteAsStaff) =>
-  ({ replies: 0, last: 0, answered: false, waiting_since: isByMember(post, wroteAsStaff) ? post.seq : 0 });
+/** @type {(post: Post) => boolean} Only a member's question can wait. */
+export const isByMember = (post) => !(post.bot || post.imported || wroteAsStaff(post));
+
+/** @type {(post: Post) => Summary} Returns the summary of a new thread. */
+export const firstSummary = (post) =>
+  ({ replies: 0, last: 0, answered: false, waiting_since: isByMember(post) ? post.seq : 0 });
 
 /**
  * Adds a reply to its thread's summary, unless it is deleted or already counted.
  * @param {Thread} thread
  * @param {Post} reply
- * @param {StaffTest} wroteAsStaff
  */
-export function countReply(thread, reply, wroteAsStaff) {
+export function countReply(thread, reply) {
   const { seq, user, deleted } = reply;
   if (deleted || seq <= thread.last) return;
   thread.replies += 1;
   thread.last = seq;
   if (wroteAsStaff(reply)) {
     Object.assign(thread, { answered: true, waiting_since: 0 });
-  } else if (thread.answered && user === thread.post.user && isByMember(reply, wroteAsStaff)
-    && isByMember(thread.post, wroteAsStaff)) {
+  } else if (thread.answered && user === thread.post.user && isByMember(reply) && isByMember(thread.post)) {
     thread.waiting_since ||= seq;
   }
 }
@@ -86,20 +85,19 @@ export function countReply(thread, reply, wroteAsStaff) {
 /**
  * Whether a member's question has an answer that the staff have yet to check: one that the asker accepted,
  * or any reply while the staff have written none.
- * @type {(thread: Thread, wroteAsStaff: StaffTest) => boolean}
+ * @type {(thread: Thread) => boolean}
  */
-export const isUnconfirmed = ({ post, replies, answered }, wroteAsStaff) =>
-  !post.deleted && isByMember(post, wroteAsStaff)
+export const isUnconfirmed = ({ post, replies, answered }) =>
+  !post.deleted && isByMember(post)
   && (post.accepted_by ? post.accepted_by === 'asker' : replies > 0 && !answered);
 
 /**
  * Returns the key of what the asker is told below the replies.
  * @param {Thread} thread
  * @param {Post | undefined} answer The last reply, unless the asker wrote it or has declined it.
- * @param {StaffTest} wroteAsStaff
  */
-export function promptFor({ post, waiting_since: waitingSince }, answer, wroteAsStaff) {
+export function promptFor({ post, waiting_since: waitingSince }, answer) {
   if (post.resolved) return 'isResolved';
   // If it waits despite the staff's reply, somebody has said that this reply is no answer.
-  return !waitingSince || (answer && isByMember(answer, wroteAsStaff)) ? 'didItAnswer' : 'isWaiting';
+  return !waitingSince || (answer && isByMember(answer)) ? 'didItAnswer' : 'isWaiting';
 }

@@ -42,8 +42,7 @@ export class PendingStates {
   apply(thread, unsent) {
     const [{ board }, { post }] = [this, thread];
     const changes = [...this.#confirmed, ...unsent].filter(({ target }) => isSamePost(target, post));
-    const waits = board.supports('keep_waiting') && changes.some(reopens)
-      && isByMember(post, board.wroteAsStaff);
+    const waits = changes.some(reopens) && isByMember(post);
     const since = waits ? post.seq : thread.waiting_since;
     return { ...thread, post: withChanges(post, changes, board.user), waiting_since: since };
   }

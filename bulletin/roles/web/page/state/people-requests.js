@@ -1,7 +1,7 @@
 // @ts-check
-// The requests that fill the directory. Servers of the previous release have only `people`.
+// The requests that fill the directory.
 
-import { Refused, Unavailable, ignoreRefusal, insist, read, write } from '../api/ask.js';
+import { Unavailable, ignoreRefusal, insist, write } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
 import { SMALL_BOARD_PEOPLE } from './directory.js';
 
@@ -16,9 +16,6 @@ const USER_FIELDS = new Set([
   'author', 'reporter', 'reviewers',
 ]);
 
-/** @param {unknown} error Whether the servers don't have an operation yet. */
-export const isUnsupported = (error) => error instanceof Refused && error.code === 'operacao_desconhecida';
-
 /** @type {(error: unknown) => undefined} For a request that the page can do without. */
 export function ignoreFailure(error) {
   if (!(error instanceof Unavailable)) ignoreRefusal(error);
@@ -28,17 +25,11 @@ export function ignoreFailure(error) {
  * Asks `find_people`.
  * @param {Store} store
  * @param {Requests.FindPeople} fields
- * @param {() => Promise<Replies.PeopleFound>} [fallback] Replaces it on servers of the previous release.
  */
-export const askForPeople = ({ user }, fields, fallback) =>
-  write('find_people', { user, ...fields }, { board: '' }).catch((error) => {
-    if (fallback && isUnsupported(error)) return fallback();
-    throw error;
-  });
+export const askForPeople = ({ user }, fields) => write('find_people', { user, ...fields }, { board: '' });
 
 /** @type {typeof askForPeople} Also caches the people. */
-export const findPeople = (store, fields, fallback) =>
-  store.directory.fill(() => askForPeople(store, fields, fallback));
+export const findPeople = (store, fields) => store.directory.fill(() => askForPeople(store, fields));
 
 /**
  * Loads the people whom the user is likely to see.
@@ -46,20 +37,10 @@ export const findPeople = (store, fields, fallback) =>
  * @param {Replies.Profile[]} introduced Profiles that came during this load, and must stay. It is emptied.
  */
 export async function loadNearPeople(store, introduced = []) {
-  const request = () => askForPeople(store, { near: true, limit: SMALL_BOARD_PEOPLE }, () => read('people'));
-  const { people, more } = await insist(request);
+  const { people, more } = await insist(() => askForPeople(store, { near: true, limit: SMALL_BOARD_PEOPLE }));
   const earlier = introduced.splice(0);
   store.setPeople(more ? [...earlier, ...people] : people, !more);
 }
-
-/** @type {(users: string[]) => Promise<Replies.PeopleFound>} */
-export const readOneByOne = async (users) => {
-  const people = [];
-  for (const which of users) {
-    people.push(...((await read('people', { which }).catch(ignoreRefusal))?.people ?? []));
-  }
-  return { people, more: false };
-};
 
 /**
  * Has the servers read a list of people to add. If they can't, a single cached user name still counts.
@@ -123,7 +104,7 @@ export class NameLookup {
     this.#queued.clear();
     while (users.length) {
       const names = users.splice(0, LOOKUP_NAMES_MAX);
-      const request = () => askForPeople(store, { names }, () => readOneByOne(names));
+      const request = () => askForPeople(store, { names });
       await insist(() => store.directory.fill(request, names)).catch(ignoreRefusal);
     }
   });

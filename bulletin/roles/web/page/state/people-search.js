@@ -3,7 +3,7 @@
 
 import { pause } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
-import { findPeople, ignoreFailure, readOneByOne } from './people-requests.js';
+import { findPeople, ignoreFailure } from './people-requests.js';
 
 const DEBOUNCE_SECONDS = 0.1;
 
@@ -67,16 +67,14 @@ export class PeopleSearch {
     await pause(DEBOUNCE_SECONDS);
     const query = this.#query;
     if (!query || !this.pending) return;
-    const exact = async () => ({ ...(await readOneByOne([query.matching].filter(Boolean))), isExact: true });
     const fields = { ...query, limit: this.limit, ...(this.isFiltered && { reachable: true }) };
-    /** @type {Replies.PeopleFound & {isExact?: true} | undefined} */
-    const reply = await findPeople(this.store, fields, exact).catch(ignoreFailure);
+    const reply = await findPeople(this.store, fields).catch(ignoreFailure);
     if (!this.#query) return;
     this.found = reply?.people.map(({ name }) => name) ?? [];
-    this.#hasFailed = !reply || Boolean(reply.isExact);
+    this.#hasFailed = !reply;
     // Punctuation alone is matched literally, but ignored before a word.
     const hasWord = /[\p{L}\p{N}]/u.test(query.matching);
-    if (hasWord && !this.#hasFailed && !reply?.more) this.#exhausted = query.matching;
+    if (hasWord && reply && !reply.more) this.#exhausted = query.matching;
     else if (this.isFiltered) this.#exhausted = null; // `found` no longer has those matches
     if (query === this.#query || this.isExhaustive) this.pending = null;
     this.answered();

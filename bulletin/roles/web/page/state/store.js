@@ -14,7 +14,6 @@ import { groupTitler, hasGroupName } from '../model/names/group-title.js';
 import { readable } from '../model/names/readable.js';
 import { placeOf, rootOf } from '../model/places.js';
 import { Directory } from './directory.js';
-import { noteBoardLevel } from './file-address.js';
 import { RecentPosts } from './offline/recent-posts.js';
 import { isFromBlocked, withOwnAttention } from './unread/attention.js';
 import { Unread } from './unread/unread.js';
@@ -206,10 +205,7 @@ export class Store {
     const [asked, wasReady] = [new Map(this.unread.positions.all), this.ready];
     const reply = await request().finally(() => (this.#sinceCount = null));
     this.#isCounted = true;
-    // Servers before 1.3.0 don't state their level, but show it by these fields.
-    const shownLevel = reply.home ? FIRST_LEVELS.home : reply.questions ? FIRST_LEVELS.accept : 0;
-    this.upgradeLevel = reply.level ?? shownLevel;
-    noteBoardLevel(reply.level);
+    this.upgradeLevel = reply.level;
     this.#isLatestStale = events.some(({ event }) => event === 'stale');
     const news = this.unread.load(reply, asked);
     this.latest = new Map(reply.latest?.map((post) => [placeOf(post, this.user), post]));
@@ -246,10 +242,7 @@ export class Store {
   restore({ fields, people, unread }) {
     const { settings, latest, upgradeLevel } = this;
     Object.assign(this, fields);
-    // A copy from 1.4.0 has a flag for each level instead.
-    const flagged = [24, 23, 22, 21].find((each) => Reflect.get(fields, `hasLevel${each}`));
     if (this.#isCounted) this.upgradeLevel = upgradeLevel;
-    else if (flagged) this.upgradeLevel = flagged;
     this.setBlocks(this.settings);
     if (!this.people.size) this.directory.put(people);
     if (this.#isCounted) this.latest = latest;
@@ -522,8 +515,7 @@ export class Store {
    * Whether the replies for the user are read in their threads, and not in the channel.
    * @param {string} name
    */
-  readsInThreads = (name) =>
-    this.isThreaded(name) || (this.supports('TEAM_THREADS') && this.foldsReplies(name));
+  readsInThreads = (name) => this.isThreaded(name) || this.foldsReplies(name);
 
   /** @param {string | undefined} channel */
   level(channel = '') {
@@ -548,14 +540,6 @@ export class Store {
 
   /** @type {(channel?: string) => string[]} Includes the owners. It is empty until the details are loaded. */
   moderatorsOf = (channel = '') => this.details.get(channel)?.moderators ?? [];
-
-  /**
-   * Below level 23, older servers omit a post's flag `staff`, so today's roles decide.
-   * @param {Post} post
-   */
-  wroteAsStaff = (post, moderators = this.moderatorsOf(post.channel)) =>
-    Boolean(post.staff || post.administrator)
-    || (!this.supports('STAFF_POSTS') && !post.bot && moderators.includes(post.user));
 
   /** @param {Post} post Whether its author is a human owner or moderator of its space now. */
   isByStaff = ({ channel = '', user, bot, imported }) =>

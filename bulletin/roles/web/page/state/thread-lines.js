@@ -39,14 +39,13 @@ export class ThreadLines {
   }
 
   /**
-   * The channel shows an unread reply only if it names the reader or everybody. At a held level, it shows all
-   * replies for the reader, because the board can't keep them unread while the reader scrolls on.
+   * The channel shows an unread reply only if it names the reader or everybody.
    * @param {Post} post
    */
   hides = ({ seq, responde: parent, todos: namesEverybody }) => {
     if (!parent || this.whole.has(seq)) return false;
-    const { name, store, store: { unread } } = this;
-    const standsOut = namesEverybody || unread.isNamed(name, seq) || !store.supports('TEAM_THREADS');
+    const { name, store: { unread } } = this;
+    const standsOut = namesEverybody || unread.isNamed(name, seq);
     return !(standsOut && unread.mentions(name).has(seq));
   };
 

@@ -5,7 +5,6 @@ import { ignoreRefusal, insist, read } from '../api/ask.js';
 import { retryDelay } from '../api/backoff.js';
 import { PAGE_POSTS_MAX } from '../basics/limits.js';
 import { spreadWindow } from '../basics/spread.js';
-import { moderatorsIn } from '../model/channel-settings.js';
 import { LIST, placeKey } from '../model/places.js';
 import { countReply, firstSummary } from '../model/questions.js';
 
@@ -29,9 +28,6 @@ export class ThreadList {
   #threads = [];
   /** @type {Promise<unknown>} */
   #queue = Promise.resolve();
-  /** @type {string[]} */
-  #moderators = [];
-  #wroteAsStaff = (/** @type {Post} */ post) => this.board.wroteAsStaff(post, this.#moderators);
   #wanted;
   /** The channel's last imported post, as far as the list has it. */
   #imported = 0;
@@ -164,20 +160,11 @@ export class ThreadList {
         ...(before && { before }),
       }));
       if (!page) return null;
-      const moderators = page.moderators?.sort() ?? (await this.#moderatorsFromSettings());
-      if (!before || typeof this.view === 'number') this.#moderators = moderators;
-      else if (this.#changesAnswers(moderators)) this.#expire();
       threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
       if (this.view === 'unanswered') return { threads, more: page.more };
       more = page.more && page.messages.length > 0;
     }
     return { threads, more };
-  }
-
-  /** Servers before 1.0 send no moderators with the threads. */
-  async #moderatorsFromSettings() {
-    const answer = await this.#insist(() => read('settings', { channel: this.channel, brief: true }));
-    return answer ? moderatorsIn(answer.settings) : [];
   }
 
   async #load() {
@@ -219,7 +206,7 @@ export class ThreadList {
    * @param {Post} post It may be in the loaded list already.
    * @param {Summary} summary
    */
-  #add(post, summary = firstSummary(post, this.#wroteAsStaff)) {
+  #add(post, summary = firstSummary(post)) {
     if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
     const threads = [{ ...summary, post }, ...this.#threads].sort((a, b) => b.post.seq - a.post.seq);
     this.#threads = this.view === 'unanswered' ? threads : threads.slice(0, this.#wanted + GROWTH_MAX);
@@ -246,7 +233,7 @@ export class ThreadList {
       board.unread.see(`#${channel}`, seq, root);
     }
     if (summary) Object.assign(thread, summary);
-    else countReply(thread, reply, this.#wroteAsStaff);
+    else countReply(thread, reply);
   }
 
   /**
@@ -268,15 +255,10 @@ export class ThreadList {
   }
 
   /** @param {ChannelEvent} event */
-  #updateChannel({ settings = { titulo: '' }, apagado_ate: gone = 0, importado_ate: imported = 0 }) {
+  #updateChannel({ apagado_ate: gone = 0, importado_ate: imported = 0 }) {
     if (gone >= (this.#threads.at(-1)?.post.seq ?? Infinity)) this.hasOlder = false;
     this.#threads = this.#threads.filter(({ post }) => post.seq > gone);
-    if (imported > this.#imported || this.#changesAnswers(moderatorsIn(settings))) this.#expire();
+    if (imported > this.#imported) this.#expire();
     this.#imported = imported;
-  }
-
-  /** @param {string[]} moderators Below level 23, the earlier replies of a new moderator become answers. */
-  #changesAnswers(moderators) {
-    return !this.board.supports('STAFF_POSTS') && String(moderators) !== String(this.#moderators);
   }
 }

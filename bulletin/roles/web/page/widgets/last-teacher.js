@@ -31,8 +31,7 @@ const caution = (text) => [element('p', { id: 'last-teacher', className: 'cautio
 export async function lastTeacherWarning(user, leaving, space, keepsApprovals = Boolean(space)) {
   if (!leaving.length) return [];
   const selection = { depending_on: leaving, ...(space ? { names: [space] } : { all: true }) };
-  const listed = (await fetchSpaces(user, selection).catch(ignoreFailure)) ?? [];
-  const classes = listed.filter((each) => each.approval); // an older server ignores `depending_on`
+  const classes = (await fetchSpaces(user, selection).catch(ignoreFailure)) ?? [];
   const lost = classes.filter(({ teachers = [] }) => teachers.every((name) => leaving.includes(name)));
   // A class that keeps a teacher is listed for its approval, also if a leaver's bot created it.
   const unapproved = keepsApprovals ? [] : classes.filter((each) =>

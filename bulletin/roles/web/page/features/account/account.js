@@ -17,8 +17,8 @@ import { devices } from './devices.js';
 /** What the person's list of devices calls this browser. */
 export const device = () => `${say('browser')} ${navigator.userAgentData?.platform ?? navigator.platform}`.trim().slice(0, 60);
 
-/** The fields that describe this browser in a login. `days` is for servers that don't know `shared` yet. */
-export const loginFields = (shared = wantsShared()) => ({ device: device(), ...(shared && { shared, days: 1 }) });
+/** The fields that describe this browser in a login. */
+export const loginFields = (shared = wantsShared()) => ({ device: device(), ...(shared && { shared }) });
 
 /** A cookie proves a name that has a password. */
 export function requireCookies() {

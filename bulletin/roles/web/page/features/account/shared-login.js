@@ -20,7 +20,6 @@ export function logOutWhenIdle(account, logOut) {
   const stay = element('button', { type: 'button', onclick: () => warning.close() }, say('stayLoggedIn'));
   const warning = panel('idle', say('idleTitle'), element('p', {}, say('idleHelp')), element('footer', {}, stay));
   const { user } = account.board;
-  // During an upgrade the board refuses this, and issues longer tokens instead.
   const extend = coalesced(() => insist(() => write('extend_login', { user })).catch(ignoreRefusal));
   let extendedFor = 0;
   let hasEnded = false;

@@ -96,7 +96,7 @@ function checklist(user, list) {
 
 /** @param {string} user Has just set a new password. */
 export async function reviewGrants(user) {
-  const list = await insist(() => read('grants')).catch(ignoreRefusal); // refused during an upgrade
+  const list = await insist(() => read('grants')).catch(ignoreRefusal);
   if (!list) return;
   if (list.email) {
     const email = await insist(() => read('email', { user })).catch(ignoreRefusal);

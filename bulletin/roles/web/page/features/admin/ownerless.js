@@ -53,8 +53,7 @@ export function ownerlessChannels(admin) {
     /** @param {string[]} names The spaces among them are left to the list of classes. */
     async show(names) {
       const listed = (await fetchSpaces(admin.user, { names }).catch(ignoreFailure)) ?? [];
-      // That list doesn't work with an older server, which omits `approval`.
-      const spaces = new Set(listed.filter((space) => space.approval).flatMap((space) => space.channels));
+      const spaces = new Set(listed.flatMap((space) => space.channels));
       const channels = names.filter((name) => !spaces.has(name));
       offer.hidden = !channels.length;
       arrange(list, channels.slice(0, ROWS_MAX).map((key) => ({ key })), createRow, undefined);

@@ -1,9 +1,7 @@
 // @ts-check
 // The board's users, as administrators see them.
 
-import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
-import { fold } from '../../basics/text.js';
 import { isPermanent } from '../../model/mute-durations.js';
 import { readable } from '../../model/names/readable.js';
 import { isTeacher } from '../../model/names/teachers.js';
@@ -19,32 +17,8 @@ import { time } from './times.js';
  * @param {number} limit
  */
 export async function fetchPeople(board, matching, limit) {
-  const reply = await findPeople(board, { matching, limit, manage: true }, () => filterAll(matching, limit));
+  const reply = await findPeople(board, { matching, limit, manage: true });
   return { total: 0, without_password: 0, ...reply, people: reply.people.map(fullProfile) };
-}
-
-/**
- * Does the same with servers of the previous release, so that people can be managed during an upgrade.
- * @param {string} matching
- * @param {number} limit
- */
-async function filterAll(matching, limit) {
-  /** @type {Replies.Profile[]} */
-  const people = [];
-  for (let more = true; more; ) {
-    const page = await read('people', people.length ? { since: people[people.length - 1].name } : {});
-    people.push(...page.people);
-    more = page.more;
-  }
-  const fits = (/** @type {Replies.Profile} */ one) =>
-    fold(`${one.name} ${shownName(one)}`).includes(fold(matching));
-  const found = people.filter(fits).sort((a, b) => Number(b.administrator) - Number(a.administrator));
-  return {
-    people: found.slice(0, limit),
-    more: found.length > limit,
-    total: people.length,
-    without_password: people.filter((person) => !person.has_password && !person.removed).length,
-  };
 }
 
 /** @param {Replies.Profile} person */

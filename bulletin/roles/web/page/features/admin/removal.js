@@ -27,10 +27,9 @@ async function previewRemoval(admin, name) {
  * @param {() => Promise<unknown>} deletePosts Deletes the person's recent posts.
  */
 export async function askForRemoval(admin, person, deletePosts) {
-  const keepsApprovals = admin.account.board.supports('APPROVALS_OUTLAST_REMOVAL');
   const [preview, warning] = await Promise.all([
     previewRemoval(admin, person.name),
-    lastTeacherWarning(admin.user, [person.name], undefined, keepsApprovals),
+    lastTeacherWarning(admin.user, [person.name], undefined, true),
   ]);
   const values = { name: shownName(person) };
   const webhooks = webhookOffer(preview.webhooks, person.name);

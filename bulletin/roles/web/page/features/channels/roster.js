@@ -207,11 +207,9 @@ export class Roster {
   #askToChangeRole = async (user, before, after) => {
     const { channel, settings } = this.view.source;
     const promotionHelp = sayOfModeration(after === 'dono' ? 'ownerHelp' : 'moderatorHelp');
-    const demotesBots = this.view.board.supports('BOTS_DEMOTED_WITH_OWNERS');
-    const demotionHelp = demotesBots ? sayOfModeration('demoteHelp') : '';
     question({
       title: sayOfModeration('roleQuestion', { name: displayName(user), role: say(ROLES[after]) }),
-      help: after === 'dono' || before === 'membro' ? promotionHelp : demotionHelp,
+      help: after === 'dono' || before === 'membro' ? promotionHelp : sayOfModeration('demoteHelp'),
       details: after === 'membro' ? await staffWarning(this.view.board, settings, user) : [],
       button: sayOfModeration('confirm'),
       send: () => this.#set(channel, 'papel', user, after),

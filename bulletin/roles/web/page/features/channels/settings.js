@@ -65,7 +65,6 @@ export class Settings {
       if (field.value === field.defaultValue && field.value !== value) field.value = value;
       if (field.defaultValue !== value) field.defaultValue = value;
     }
-    find('settings-anonymous').disabled = !this.board.supports('ask_anonymously');
     for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['mention-all', settings.mencao_todos],
       ['anonymous', settings.anonimas]]) {
       const field = find(`settings-${name}`);

@@ -8,7 +8,7 @@ import { publicUrl } from '../../basics/page-url.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
 import { displayName, namesOf } from '../../model/names/directory.js';
-import { findPeople, readOneByOne } from '../../state/people-requests.js';
+import { findPeople } from '../../state/people-requests.js';
 import { question, reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
@@ -91,7 +91,7 @@ export class Webhooks {
   /** @param {string} name */
   async #add(name) {
     // The board would let a webhook take over a name that has no password, and lock its owner out.
-    await findPeople(this.board, { called: name }, () => readOneByOne([name]));
+    await findPeople(this.board, { called: name });
     const taken = [...this.board.people].flatMap(namesOf).find((each) => fold(each) === fold(name));
     if (taken) throw new Refused({ description: say('nameTaken', { name: taken }) });
     const channel = this.#channel;

@@ -1,7 +1,6 @@
 // @ts-check
 // A list of spaces with a filter, in which an administrator ticks some for an action.
 
-import { Refused } from '../../api/ask.js';
 import { arrange, element } from '../../basics/dom.js';
 import { collator } from '../../basics/locale.js';
 import { say as sayCommon } from '../../basics/sentences.js';
@@ -103,8 +102,6 @@ export class ClassList {
   async load() {
     const { member, only = () => true } = this.options;
     const spaces = await fetchSpaces(this.admin.user, { all: true, member });
-    // An older server ignores `member`, and doesn't say which spaces are classes.
-    if (spaces.some((space) => !space.approval)) throw new Refused({ description: say('needsUpgrade') });
     await loadNames([...new Set(spaces.flatMap((space) => space.teachers ?? []))]);
     const urgency = (/** @type {Replies.Space} */ space) => Number(space.lacks_teacher && !space.archived);
     this.spaces = spaces.filter(only)

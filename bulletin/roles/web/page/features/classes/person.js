@@ -40,7 +40,6 @@ function showStep(list, { title, help, back }) {
  */
 async function move(user, member, { leaves, joins, removal }, progress) {
   const current = await fetchSpaces(user, { all: true, member });
-  if (current.some((space) => !space.approval)) throw new Refused({ description: say('needsUpgrade') });
   const enrolled = new Set(current.map(({ name }) => name));
   // Adding an assistant again would demote them.
   await changeEach(joins.filter(({ name }) => !enrolled.has(name)), async ({ name: space }) => {
@@ -127,7 +126,6 @@ export function classesRow(admin, person, back) {
   show('…');
   const load = async () => {
     const spaces = await fetchSpaces(admin.user, { all: true, member: person().name });
-    if (spaces.some((space) => !space.approval)) return show(say('needsUpgrade'));
     const titles = spaces.filter((space) => !space.archived).map(titleOf);
     show(titles.slice(0, TITLES_MAX).join(', ') + (titles.length > TITLES_MAX ? ', …' : '') || say('none'));
   };

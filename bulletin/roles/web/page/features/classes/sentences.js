@@ -22,7 +22,6 @@ export const say = sentenceTable({
   noOwner: 'No owner',
   notApproved: 'A pupil’s space',
   readOnly: 'Read-only',
-  needsUpgrade: 'A server is too old for this list. Ask the operator to finish the upgrade.',
   confirm: 'Confirm',
   archiveDone: 'The selection ({count}) is now under “Archived”.',
   reopenDone: 'The selection ({count}) is open again.',
@@ -60,8 +59,6 @@ export const say = sentenceTable({
   handOver: 'Give to a substitute',
   handOverHelp: 'Select the classes that a substitute takes over.',
   alsoRemove: 'Also remove {name} from these classes',
-  upgradeHeld: 'The board’s upgrade is unfinished. If this teacher leaves now, the questions that they '
-    + 'answered will wait again. Ask the operator to finish it first.',
   change: 'classes|Change',
   none: 'None active',
   back: 'Back',

@@ -40,7 +40,7 @@ async function enrolment(space, substitute, role) {
 
 /** @param {import('./list.js').ClassList} list If it lists one person's classes, that person may leave. */
 export async function askForTeacher(list) {
-  const { admin: { user, account }, options: { member } } = list;
+  const { admin: { user }, options: { member } } = list;
   const menu = await teacherMenu(user, member);
   const leaves = element('input', { type: 'checkbox', id: 'predecessor-leaves' });
   const details = [preview(list.chosen), element('label', {}, say('teacher'), menu)];
@@ -50,9 +50,6 @@ export async function askForTeacher(list) {
     details.push(element('label', { className: 'tick' }, leaves, label), ...webhooks.details);
     leaves.onchange = () => webhooks.details.forEach((each) => (each.hidden = !leaves.checked));
     leaves.onchange();
-    if (!account.board.supports('STAFF_POSTS')) {
-      details.push(element('p', { className: 'caution' }, say('upgradeHeld')));
-    }
   }
   const title = say(member ? 'handOver' : 'assign');
   const effect = member ? say('takesRoles', { name: displayName(member) }) : say('becomesOwner');

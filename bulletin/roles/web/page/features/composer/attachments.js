@@ -136,7 +136,7 @@ export class Attachments {
       row.classList.toggle('asking', Boolean(question));
       about.lastElementChild.textContent =
         problem || question || explainDelay(job) || item.description || size(label.size);
-      describe.hidden = Boolean(problem || question) || !this.board.supports('DESCRIPTIONS');
+      describe.hidden = Boolean(problem || question);
       row.classList.toggle('failed', Boolean(problem));
       progress.hidden = Boolean(upload?.about.id || problem || question);
       progress.value = job?.share ?? 0;

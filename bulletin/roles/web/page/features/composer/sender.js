@@ -96,15 +96,14 @@ export class Sender {
   }
 
   /**
-   * Resolves a question, or has it wait for the staff. Below level 22, it can only be reopened.
+   * Resolves a question, or has it wait for the staff.
    * @param {import('../../model/pending.js').Target} question
    * @param {'solved' | 'waiting'} outcome
    * @param {string} [follows] The id of a reply in the outbox. If that isn't sent, the state stays.
    */
   setOutcome(question, outcome, follows) {
-    const waits = outcome === 'waiting';
-    if (waits && this.board.supports('keep_waiting')) this.change('keep_waiting', question, {}, { follows });
-    else this.change('resolve', question, { remove: waits }, { follows });
+    if (outcome === 'waiting') this.change('keep_waiting', question, {}, { follows });
+    else this.change('resolve', question, { remove: false }, { follows });
   }
 
   /**

@@ -57,14 +57,13 @@ export class PostActions {
     const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
     const writes = !archived && !onlyReads && !contactNotice && !board.isRemoved(name);
     // Such a mark makes no post unread.
-    const isKept = board.foldsReplies(name) && board.supports('TEAM_THREADS');
+    const isKept = board.foldsReplies(name);
     const isCounted =
       (isKept || (!board.isOwn(post) && !post.imported)) &&
       !archived &&
       !board.isMuted(post.channel ?? '');
-    // In a thread of questions, the mark is on the first post. Below level 21, only that post offers it.
-    const marksThread = board.isThreaded(name)
-      ? asked && (board.supports('mark_thread_unread') || !post.responde) : isTeam();
+    // In a thread of questions, the mark is on the first post.
+    const marksThread = board.isThreaded(name) ? asked : isTeam();
     const link = (isChain = false) =>
       postAddress({ name, post: place(post), chain: isChain }, (each) => board.exists(each));
     const react = (/** @type {string} */ emoji, remove = false) => this.react(post, emoji, remove);
@@ -133,10 +132,10 @@ export class PostActions {
    */
   #acceptance({ seq, responde: parent }, { question: asked }) {
     const { board, sender, topic } = this;
-    if (!parent || !asked || !board.supports('accept') || !(topic.moderates || board.isOwn(asked))) return {};
+    if (!parent || !asked || !(topic.moderates || board.isOwn(asked))) return {};
     const isConfirmed = asked.accepted_by === 'staff';
     if (isConfirmed && !topic.moderates) return {};
-    const role = board.supports('ACCEPTED_BY') ? (topic.moderates ? 'staff' : 'asker') : undefined;
+    const role = topic.moderates ? 'staff' : 'asker';
     const accept = (remove = false) => () => sender.change('accept', asked, { seq, remove }, { role });
     const isAccepted = asked.accepted === seq;
     const confirms = role === 'staff' && !isTeam();
@@ -187,7 +186,7 @@ export class PostActions {
     const { name, posts, chain } = conversation;
     conversation.keepsMark = true; // else a thread's first redraw, which is delayed, could remove the mark
     const root = chain?.first || rootOf(post) || post.seq;
-    const isKept = this.board.foldsReplies(name) && this.board.supports('TEAM_THREADS');
+    const isKept = this.board.foldsReplies(name);
     const first = isKept && (chain?.root ?? conversation.answered(root));
     // The board keeps no mark for a thread whose first post is deleted. If that post has expired, the
     // thread begins with a reply. So may the offline copy of a long thread, whose first post still exists.
@@ -199,8 +198,7 @@ export class PostActions {
     if (chain) replacePlace(address(name)); // an open thread would be read again at once
     if (isKept) this.board.unread.markThreadUnread(name, post, root);
     else if (!this.board.isThreaded(name)) this.board.unread.markUnread(name, post.seq, posts.items);
-    else if (this.board.supports('mark_thread_unread')) this.sender.setThreadUnread(name, post.seq, true);
-    else this.board.unread.markThreadUnread(name, post);
+    else this.sender.setThreadUnread(name, post.seq, true);
     savePositions(this.board);
   };
 

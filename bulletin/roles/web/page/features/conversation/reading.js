@@ -157,7 +157,7 @@ export class Reading {
       );
       const seq = Math.min(last, ...unseen.map(([mention]) => mention - 1));
       this.isInOrder = seq === last;
-      if (seq && foldsReplies && this.board.supports('TEAM_THREADS') && !dismissesMentions) {
+      if (seq && foldsReplies && !dismissesMentions) {
         unread.seeChannel(name, seq, shown.map((post) => post.seq));
       } else if (seq) unread.see(name, seq, chain?.first, chain ? posts : []);
     }

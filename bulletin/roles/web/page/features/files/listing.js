@@ -8,7 +8,7 @@ import { masked } from '../../model/folding.js';
 
 /**
  * @typedef {{channel: string, whole_space?: boolean}} Scope
- * @typedef {{limit: number, before?: number, staff_only?: boolean, by_staff?: boolean}} Query
+ * @typedef {{limit: number, before?: number, by_staff?: boolean}} Query
  * @typedef {{key: string, name: string, words: string, post: Post, file: Attachment, isByStaff: boolean}} Row
  */
 
@@ -21,11 +21,10 @@ export class Listing {
   /** @type {Map<string, Row>} */
   #rows = new Map();
   /**
-   * The staff's files have their own query, or pupils' photos would bury old handouts. Servers before
-   * version 1.3 know only `staff_only`.
+   * The staff's files have their own query, or pupils' photos would bury old handouts.
    * @type {Query[]}
    */
-  #next = [{ limit: PAGE_POSTS, by_staff: true, staff_only: true }, { limit: PAGE_POSTS }];
+  #next = [{ limit: PAGE_POSTS, by_staff: true }, { limit: PAGE_POSTS }];
   /** Whether a page came from a server whose search index was behind. */
   mayLackFiles = false;
 
@@ -44,7 +43,7 @@ export class Listing {
     this.#next = this.#next.flatMap((query, index) => {
       const { messages, more, incomplete = false } = pages[index];
       this.mayLackFiles ||= incomplete;
-      for (const post of messages) this.#add(post, Boolean(query.staff_only));
+      for (const post of messages) this.#add(post, Boolean(query.by_staff));
       return more && messages.length ? { ...query, before: messages.at(-1)?.clock } : [];
     });
   }

@@ -218,7 +218,7 @@ export class Home {
     const { count, isCut } = spaces.countWaiting();
     const first = TWO_COLUMNS.matches ? 10 : 5;
     const shown = this.sections.waiting.show(rows, { first, total: isCut ? `${count}+` : count });
-    // Outside spaces and at a held level, Home has no queue. It must not say that all is done.
+    // Outside spaces, Home has no queue. It must not say that all is done.
     const lacksQueue = (/** @type {string} */ channel) => !isTeam() && !spaces.hasQueue(channel)
       && board.settings.fios_moderados?.includes(channel) && !board.archived.has(channel);
     this.sections.questions.show(

@@ -68,9 +68,7 @@ const placeTitle = (board, { channel }) =>
 export function postRow(board, { post, key = keyOf(post), root, count = 0, isCall = true }) {
   const [place, time] = [placeTitle(board, post), ago(writtenAt(post))];
   const standsOut = isCall || !board.foldsReplies(`#${post.channel}`);
-  // Older servers may not say which mention Reply has inserted. Then a leading one of the user is hidden.
-  const answered = board.supports('TEAM_THREADS') ? undefined : board.user;
-  const message = post.responde ? splitMention(post.message, answered, post)[1] : post.message;
+  const message = post.responde ? splitMention(post.message, undefined, post)[1] : post.message;
   return {
     key,
     // The thread opens at its first unread reply, which may be older than the loaded ones.

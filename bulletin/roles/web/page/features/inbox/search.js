@@ -138,7 +138,7 @@ export class Search {
     const notes = filters.filter(({ problema }) => problema in PROBLEMS).map(({ filtro, problema }) => say(PROBLEMS[problema], { filter: `\u2068${filtro}\u2069` }));
     if (incomplete) notes.unshift(sayOfInbox('indexing'));
     const isWorthIt = this.query && !problem && !incomplete && searchTerms(this.query.text, filters).length;
-    if (isWorthIt && this.board.supports('close_matches')) {
+    if (isWorthIt) {
       const wanted = results.length < FEW ? { limit: CLOSE_MATCHES } : OTHER_SPELLINGS;
       const [number, fields] = [this.asked, { ...this.query, ...wanted }];
       this.show();

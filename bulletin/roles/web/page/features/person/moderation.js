@@ -60,7 +60,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
       toast(say('saved'));
     };
     const title = say(`${action}Question`, names);
-    const changesRole = board.supports('BOTS_DEMOTED_WITH_OWNERS') && ['promote', 'demote'].includes(action);
+    const changesRole = ['promote', 'demote'].includes(action);
     const help = changesRole ? say(action === 'promote' ? 'moderatorHelp' : 'demoteHelp') : '';
     return button(action, async () => {
       const shown = action === 'demote' ? await staffWarning(board, settings, name) : details;

@@ -5,7 +5,6 @@
 import { element, find } from '../../basics/dom.js';
 import { isTeam } from '../../model/names/teachers.js';
 import { isByMember, promptFor, stateOf } from '../../model/questions.js';
-import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
 
 export class QuestionPrompt {
@@ -41,12 +40,12 @@ export class QuestionPrompt {
   show(thread, { items, atEnd }) {
     const { board } = this.sender;
     const channel = thread?.post.channel ?? '';
-    if (!thread || isTeam() || !isByMember(thread.post, board.wroteAsStaff)) return this.hide();
+    if (!thread || isTeam() || !isByMember(thread.post)) return this.hide();
     const { post } = thread;
     // Otherwise the staff would miss a follow-up, and the asker would judge an answer that isn't shown.
     const gap = board.isOffline && thread.last > (items.at(-1)?.seq ?? 0) && 'lacksReplies';
     if (!board.isOwn(post)) {
-      if (!board.supports('keep_waiting') || post.resolved) return this.hide();
+      if (post.resolved) return this.hide();
       this.followUp.offer('staff');
       this.#waiting.onclick = () => this.sender.setOutcome(post, 'waiting');
       return this.#draw(gap || (atEnd && stateOf(thread) === 'answered' && 'isAnswered'));
@@ -58,19 +57,16 @@ export class QuestionPrompt {
     const answer = last && !board.isOwn(last) && !this.#declined.has(last.clock) ? last : undefined;
     this.#solved.onclick = () => this.sender.setOutcome(post, 'solved');
     this.#waiting.onclick = () => this.#decline(thread, last);
-    this.#draw(gap || (atEnd && promptFor(thread, answer, board.wroteAsStaff)));
+    this.#draw(gap || (atEnd && promptFor(thread, answer)));
   }
 
   /**
    * @param {import('../../model/questions.js').Thread} thread
    * @param {Post} [reply]
    */
-  #decline({ post, answered }, reply) {
+  #decline({ post }, reply) {
     this.#declined.add(reply?.clock);
     this.sender.setOutcome(post, 'waiting');
-    if (this.sender.board.supports('keep_waiting') || !answered) return;
-    toast(say('writeFollowUp')); // below level 22, only a reply returns it to the queue
-    find('text')?.focus();
   }
 
   /** @param {ReturnType<typeof promptFor> | 'isAnswered' | 'lacksReplies' | false} prompt */

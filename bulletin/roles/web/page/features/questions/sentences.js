@@ -34,7 +34,6 @@ export const say = teamSentenceTable({
   solved: 'That solved it',
   needHelp: 'I still need help',
   keepWaiting: 'Keep waiting after my reply',
-  writeFollowUp: 'Write what is missing. That returns your question to the queue.',
 }, {
   needsTitle: 'The thread has no title. Write it in one line.',
   similar: 'Similar threads',

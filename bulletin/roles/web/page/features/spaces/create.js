@@ -61,8 +61,7 @@ export function askForSpace({ board, refresh, go }, created) {
     element('label', {}, say('name'), name),
     element('fieldset', { id: 'space-channels' },
       element('legend', {}, sayCommon('channels')), ...choices.map(({ row }) => row)),
-    element('label', { className: 'tick', hidden: !board.supports('ask_anonymously') },
-      anonymous, sayCommon('allowAnonymous')),
+    element('label', { className: 'tick' }, anonymous, sayCommon('allowAnonymous')),
   ];
   const send = async () => {
     const channels = choices.flatMap(({ chosen }) => chosen());

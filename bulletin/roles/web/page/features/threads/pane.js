@@ -166,9 +166,9 @@ export class ThreadPane {
     const { board, queue } = this;
     const channel = this.list?.channel ?? '';
     const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
-    queue.show(moderates && board.supports('unanswered') && !isTeam() ? channel : '', current);
+    queue.show(moderates && !isTeam() ? channel : '', current);
     // Outside spaces, incidents are often begun by bots or owners. Those never wait, so the open threads are offered.
-    const offered = board.spaces.has(channel) && board.supports('unanswered') && !isTeam()
+    const offered = board.spaces.has(channel) && !isTeam()
       ? ['unanswered', 'all', queue.list ? 'unconfirmed' : 'mine']
       : ['open', 'all', queue.list ? 'unanswered' : 'mine'];
     this.#filters.forEach((button, index) => (button.hidden = !offered.includes(VIEWS[index])));
@@ -242,8 +242,7 @@ export class ThreadPane {
 
   /** @param {ThreadList} list */
   #matching({ threads }) {
-    const { wroteAsStaff } = this.board;
-    if (this.#view === 'unconfirmed') return threads.filter((thread) => isUnconfirmed(thread, wroteAsStaff));
+    if (this.#view === 'unconfirmed') return threads.filter(isUnconfirmed);
     return this.#view === 'mine' ? threads.filter(({ post }) => this.board.isOwn(post)) : threads;
   }
 

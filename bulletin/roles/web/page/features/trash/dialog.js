@@ -1,7 +1,7 @@
 // @ts-check
 // The list of the trash, and the questions before something goes there or is deleted permanently.
 
-import { Refused, Unavailable, read, write } from '../../api/ask.js';
+import { Unavailable, read, write } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { element } from '../../basics/dom.js';
 import { dateFormatter, language } from '../../basics/locale.js';
@@ -25,8 +25,8 @@ const titleOf = (/** @type {Replies.TrashedItem} */ item) =>
 const fold = (/** @type {string} */ text) =>
   text.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().trim();
 
-/** @type {(name: string, send: () => Promise<unknown>, details?: HTMLElement[]) => void} */
-const confirmDeletion = (name, send, details = []) => question({
+/** @type {(name: string, send: () => Promise<unknown>, details: HTMLElement[]) => void} */
+const confirmDeletion = (name, send, details) => question({
   title: say('deleteQuestion', { name }), help: say('deleteHelp'), details, button: say('delete'),
   send, focusesCancel: true, isDestructive: true,
 });
@@ -41,16 +41,7 @@ export function confirmTrashing(board, channel, done) {
   const isSpace = board.spaces.get(channel) === channel;
   const name = isSpace ? board.spaceTitle(channel) : board.shown(`#${channel}`);
   const send = async () => {
-    try {
-      await write('trash', { user, channel, whole_space: isSpace });
-    } catch (error) {
-      if (!(error instanceof Refused) || error.reason !== 'atualizacao_pendente') throw error;
-      const remove = () => write('set', { user, channel, setting: 'removido', value: true }).then(done);
-      // This question replaces the first, so a double click must not be enough to answer it.
-      const consent = element('input', { type: 'checkbox', required: true });
-      return confirmDeletion(name, remove,
-        [element('label', { className: 'tick' }, consent, say('noTrashYet'))]);
-    }
+    await write('trash', { user, channel, whole_space: isSpace });
     done();
     toast(say('moved'));
   };

@@ -34,7 +34,6 @@ export const say = spaceSentenceTable({
   delete: 'Delete permanently',
   deleteQuestion: 'Delete {name} permanently?',
   deleteHelp: 'All its posts and files are deleted for everybody. This can’t be undone.',
-  noTrashYet: 'This board has no trash until its upgrade is finished. Delete it anyway.',
 }, {
   help: 'Deleted classes and channels stay here for 30 days. Nobody can read them until they are restored.',
   spaceQuestion: 'Move the class {name}, with all its channels, to the trash?',

@@ -38,7 +38,7 @@ export function splitMention(text, author, post) {
   const { mencoes: mentions, mencao_resposta: hidden } = post ?? {};
   if (hidden?.includes(NO_BREAK_SPACE)) return ['', text]; // the author has typed it
   if (hidden && text.startsWith(hidden)) return [hidden, text.slice(hidden.length)];
-  // Unsent posts, and those of older servers, get the rule of reply_mention.py here.
+  // Unsent posts, and old ones that store no such mention, get the rule of reply_mention.py here.
   if (!author || (mentions?.length && !mentions.includes(author))) return ['', text];
   const names = namesOf(author).sort((a, b) => b.length - a.length);
   const name = names.find((each) => text.startsWith(`@${each} `) || text.startsWith(`@${each}\n`));

@@ -42,9 +42,9 @@ export class HomeState {
   }
 
   #currentMembership() {
-    const [{ settings }, hasHome] = [this.store, this.store.supports('home')];
+    const { settings } = this.store;
     const roles = this.spaces.sources.sort()
-      .map((name) => [name, hasHome, Boolean(settings.fios_moderados?.includes(name))]);
+      .map((name) => [name, Boolean(settings.fios_moderados?.includes(name))]);
     return JSON.stringify(roles);
   }
 

@@ -2,7 +2,6 @@
 // The unread announcements, and the waiting questions and own questions of all the user's spaces.
 
 import { write } from '../../api/ask.js';
-import { moderatorsIn } from '../../model/channel-settings.js';
 import { isTeam } from '../../model/names/teachers.js';
 import { leavesQueue } from '../../model/pending.js';
 import { writtenAt } from '../../model/posts.js';
@@ -29,8 +28,6 @@ export class Spaces {
   channels = new Map();
   /** Whether the user has more questions than the board has listed. */
   hasMoreOwn = false;
-  #wroteAsStaff = (/** @type {Post} */ post) =>
-    this.store.wroteAsStaff(post, this.channels.get(post.channel)?.moderators);
 
   /**
    * @param {import('../store.js').Store} store
@@ -41,7 +38,7 @@ export class Spaces {
     this.store = store;
     /** @type {LiveRows<Row, Replies.Home>} */
     this.rows = new LiveRows(store, {
-      read: async () => (store.supports('home') && store.proven && this.sources.length
+      read: async () => (store.proven && this.sources.length
         ? write('home', { user: store.user, positions: unsavedPositions(store) })
         : NOTHING),
       fill: (reply) => this.#fill(reply),
@@ -159,7 +156,7 @@ export class Spaces {
       rows.drop((row) => !kept.has(row.post));
       rows.isOutdated ||= kept.size < needed.length;
     }
-    const row = { ...firstSummary(post, this.#wroteAsStaff), post, since: writtenAt(post) };
+    const row = { ...firstSummary(post), post, since: writtenAt(post) };
     rows.put(row);
     return row;
   }
@@ -169,10 +166,7 @@ export class Spaces {
     const { rows, store } = this;
     if (change.event === 'unread') rows.isOutdated ||= store.announcements.has(change.name.slice(1));
     if (change.event === 'channel' && change.settings && this.channels.has(change.channel)) {
-      // Below level 23, a new moderator's earlier replies become answers. Deleted ones no longer are.
-      const known = this.channels.get(change.channel)?.moderators.sort();
-      const hasNewStaff = `${known}` !== `${moderatorsIn(change.settings)}`;
-      rows.isOutdated ||= (hasNewStaff && !store.supports('STAFF_POSTS')) || Boolean(change.em_massa);
+      rows.isOutdated ||= Boolean(change.em_massa); // deleted replies are no longer answers
     }
     if (!('post' in change)) return;
     const { post } = change;
@@ -204,7 +198,7 @@ export class Spaces {
       Object.assign(row, { waiting_since: 0 }, summary);
     } else if (row && isNew && post.responde) {
       const wasWaiting = row.waiting_since;
-      countReply(row, post, this.#wroteAsStaff);
+      countReply(row, post);
       if (!wasWaiting && row.waiting_since) row.since = writtenAt(post);
     } else if (staff || (row && this.store.isOwn(row.post))) {
       // A deleted answer or a reopened question may wait again.

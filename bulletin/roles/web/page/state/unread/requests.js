@@ -1,7 +1,7 @@
 // @ts-check
 // Exchanges read positions with the board. A name without a password keeps them in a cookie instead.
 
-import { Refused, Unavailable, blockedAsOutage, read, write } from '../../api/ask.js';
+import { Refused, Unavailable, blockedAsOutage, write } from '../../api/ask.js';
 import { remember, rememberName } from '../../basics/storage.js';
 
 const SAVE_INTERVAL_MS = 30_000;
@@ -22,45 +22,9 @@ export const unsavedPositions = ({ unread }) =>
 /** @param {Store} store */
 export const unreadFields = (store) => ({ user: store.user, final: true, named: true, positions: unsavedPositions(store) });
 
-/** @type {(store: Store) => Promise<UnreadReply>} */
-export const fetchUnread = async (store) => {
-  const { unread } = store;
-  const reply = await write('unread', unreadFields(store));
-  const { conversations } = reply;
-  return conversations ? { ...reply, conversations } : estimateUnread(reply.channels, unread.positions);
-};
-
-/**
- * Stands in for the reply while servers of level 18 still run. Own and deleted posts count meanwhile.
- * @param {Replies.Unread[]} counted
- * @param {import('./positions.js').Positions} positions
- * @returns {Promise<UnreadReply>}
- */
-async function estimateUnread(counted, positions) {
-  const [{ settings }, list, inbox] = await Promise.all([
-    read('settings'),
-    read('channels'),
-    read('unread', { private: true }),
-  ]);
-  const stored = new Map(Object.entries(settings.lido ?? {}));
-  const mentions = new Map([...counted, ...inbox.channels].map((each) => [each.channel, each.mentions]));
-  const channels = list.channels.map((name, index) => {
-    const last = list.seqs[index] ?? 0;
-    const seq =
-      stored.get(name) ?? positions.all.get(`#${name}`)?.[1] ?? (settings.novos?.includes(name) ? 0 : last);
-    return { name, read: seq, ranges: last > seq ? [seq + 1, last] : [], mentions: mentions.get(name) };
-  });
-  const partners = [...new Set([...stored.keys(), ...mentions.keys()])].filter(
-    (name) => !list.channels.includes(name),
-  );
-  const messages = partners.map((name) => ({
-    name,
-    private: true,
-    read: stored.get(name) ?? 0,
-    ranges: mentions.get(name)?.flatMap((seq) => [seq, seq]),
-  }));
-  return { conversations: [...channels, ...messages] };
-}
+/** @param {Store} store */
+export const fetchUnread = (store) =>
+  /** @type {Promise<UnreadReply>} */ (write('unread', unreadFields(store)));
 
 /**
  * Returns false if the board did not answer. The next save then tries again.
@@ -70,10 +34,9 @@ async function estimateUnread(counted, positions) {
 async function save({ user, unread }, { key, name, root, generation, seq }) {
   const channel = name.slice(1);
   const options = { keepalive: true };
-  const order = unread.hasGenerations ? { generation } : { only_higher: !generation };
   // The board stores no generation for a thread. There, one only says that the position was lowered.
   const saved = root === undefined
-    ? write('set', { user, setting: 'lido', which: channel, value: seq, ...order }, options)
+    ? write('set', { user, setting: 'lido', which: channel, value: seq, generation }, options)
     : write('mark_thread', { user, channel, thread: root, seq, only_higher: !generation }, options);
   try {
     await saved.catch(blockedAsOutage);

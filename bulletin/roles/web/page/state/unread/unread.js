@@ -32,8 +32,6 @@ export class Unread {
    * @type {Map<string, number>} For each thread, the `seq` after which the user follows it, or UNFOLLOWED.
    */
   following = new Map();
-  /** Whether the board stores generations. It doesn't until an upgrade from level 18 is complete. */
-  hasGenerations = false;
   /** Whether the board would push a post that was read, unless it learns that soon. */
   hasReadNotification = false;
   /** @type {Map<string, number[]>} The new posts whose events had no attention flags, by conversation. */
@@ -67,10 +65,9 @@ export class Unread {
    * @param {UnreadReply} reply
    * @param {Positions['all']} asked The positions at the time of the request. The reply may repeat them.
    */
-  load({ conversations, generations = false }, asked) {
+  load({ conversations }, asked) {
     const states = new Map(conversations.map((state) => [(state.private ? '@' : '#') + state.name, state]));
     const before = this.posts;
-    this.hasGenerations = generations;
     this.positions.replace([...states].map(([name, { generation = 0, read }]) => {
       const own = asked.get(name);
       return [name, [generation, read, !own || own[2] || own[0] < generation]];
@@ -119,11 +116,9 @@ export class Unread {
   }
 
   /** @type {(name: string, state: Replies.ConversationState, after: number) => boolean} */
-  #hasNews = (name, { ranges = [], mentions = [], alert }, after) => {
+  #hasNews = (name, { alert = 0 }, after) => {
     const undecided = this.#undecided.get(name) ?? [];
-    // Servers before level 20 send no `alert`.
-    const last = alert ?? (this.isProminent(name) ? ranges : mentions).at(-1) ?? 0;
-    return this.count(name) > 0 && this.#has(name, last) && (last > after || undecided.includes(last));
+    return this.count(name) > 0 && this.#has(name, alert) && (alert > after || undecided.includes(alert));
   };
 
   /**
@@ -134,7 +129,6 @@ export class Unread {
     if (event.event === 'post' || event.event === 'edit') return this.#applyPost(event);
     if (event.event === 'read') {
       const { conversation, generation = 0, seq } = event;
-      this.hasGenerations ||= generation > 0;
       this.positions.merge([[this.store.conversationOf(conversation), [generation, seq, true]]]);
     } else if (event.event === 'thread') this.#applyThread(event);
     else if (event.event === 'channel' && event.settings) this.#applyChannel(event);
@@ -146,9 +140,6 @@ export class Unread {
     this.setMarked(`#${channel}`, root, marked, markedPost);
     const key = placeKey(`#${channel}`, root);
     this.setFollowing(channel, root, following);
-    // A mark or a list position from another device means that the level has risen, unnoticed by this page.
-    const isHeld = this.store.foldsReplies(`#${channel}`) && !this.store.supports('TEAM_THREADS');
-    if (isHeld && (marked || root === LIST)) this.#recount();
     // Posts that were flagged before the user unfollowed may have arrived after the recount for that.
     const roots = following === UNFOLLOWED ? this.posts.get(`#${channel}`)?.mentions.values() : [];
     if ([...(roots ?? [])].includes(root)) this.#recount();
@@ -275,7 +266,7 @@ export class Unread {
 
   /** @param {string} name Moves a team's channel's position past the replies that were read in threads. */
   #catchUp(name) {
-    if (!this.store.foldsReplies(name) || !this.store.supports('TEAM_THREADS')) return;
+    if (!this.store.foldsReplies(name)) return;
     const seq = Math.min(this.readTo(name, LIST), this.firstForUser(name) - 1);
     if (seq > this.readTo(name)) this.positions.advance(name, seq);
   }
@@ -321,12 +312,12 @@ export class Unread {
   /**
    * Makes a thread unread from one of its posts on, with the later posts that were seen only in the list.
    * Unlike `markUnread`, it keeps what was read between the channel's position and that post.
-   * This stands in for `mark_thread_unread` below level 21, and if the thread's first post is gone.
+   * This stands in for `mark_thread_unread` if the thread's first post is gone.
    * @param {string} name
    * @param {Post} post
-   * @param {number} [root]
+   * @param {number} root
    */
-  markThreadUnread(name, post, root = post.seq) {
+  markThreadUnread(name, post, root) {
     const { positions } = this;
     const covering = [...new Set([undefined, LIST, root, post.seq])]
       .map((each) => placeKey(name, each))

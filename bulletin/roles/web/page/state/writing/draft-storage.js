@@ -11,8 +11,6 @@ import { BLANK, hasText, isSame, merge, narrowest } from './draft.js';
  */
 
 // A draft is one line of JSON, under a key such as 'draft/bia/audience+#duvidas'.
-// That key is chosen for tabs of version 1.1, which could show the text without its audience. They never
-// read it, their sidebar skips what begins with 'audience', and their logout deletes all of 'draft/bia/'.
 const RECORD = 'audience+';
 /** What precedes the place in a record's key, and in each of the keys of version 1.1. */
 const BEFORE_PLACE = /^[^/]*\/[^/]*\/(?:audience\+?|0)?/;
@@ -45,7 +43,7 @@ export class DraftStorage {
     return this.placesWithText().some((place) => this.storage.risks(this.prefix + RECORD + place));
   }
 
-  /** @param {string} place Returns where version 1.1 keeps the text, answered post, title and audience. */
+  /** @param {string} place Returns where version 1.1 kept the text, answered post, title and audience. */
   #legacyKeys(place) {
     const ofQuestion = parsePlace(place).root ? [] : [placeKey(place, LIST), `audience${place}`];
     const { prefix, person } = this;
@@ -60,7 +58,7 @@ export class DraftStorage {
     /** @type {string[]} */
     const values = [this.prefix + RECORD + place, ...this.#legacyKeys(place)]
       .map((key) => this.storage.get(key) ?? '');
-    // A closing tab of version 1.1 appends each of its values as a line to the one that is stored.
+    // Version 1.1 stored a line for each closed tab.
     const [records, text, answered, titles = '', audiences = ''] = values;
     /** @type {Partial<Draft>[]} */
     const parts = [

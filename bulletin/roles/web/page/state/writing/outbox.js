@@ -52,7 +52,7 @@ export class Outbox {
     this.hooks = hooks;
     this.uploads = new Uploads(user);
     this.prefix = `outbox/${encodeURIComponent(user)}/`;
-    /** A tab of version 1.0 would send an anonymous post under the user's name, so it must not find them. */
+    /** Anonymous posts are stored under the second one. */
     this.prefixes = [this.prefix, `anonymous-${this.prefix}`];
     const kept = local.get(secretOf(user)) ?? random(24);
     local.set(secretOf(user), kept);
@@ -61,7 +61,7 @@ export class Outbox {
     /** Goes with each post, and lets this browser change it without a password. */
     this.secret = kept.slice(8);
     this.session = this.mark + random(8);
-    // An earlier version had this prefix. Its open tabs would mishandle our entries.
+    // An earlier version may have left entries under this prefix.
     for (const key of local.keys(`waiting/${encodeURIComponent(user)}/`)) {
       const entry = local.get(key);
       local.remove(key);

@@ -5,7 +5,7 @@ import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
 import { repair } from '../../model/pasting/repair.js';
-import { isUnsupported, readClassList } from '../../state/people-requests.js';
+import { readClassList } from '../../state/people-requests.js';
 import { PeopleSearch } from '../../state/people-search.js';
 import { reason } from '../question.js';
 import { avatar } from './avatar.js';
@@ -155,9 +155,8 @@ export class PeoplePicker {
       return !table.groups && entries.every(({ users }) => users.length === 1);
     } catch (error) {
       if (reading !== this.#reading) return false;
-      const isList = SEPARATOR.test(text);
-      this.#failure = isUnsupported(error) ? say(isList ? 'noLists' : 'noSearch') : reason(error);
-      if (!isList) this.input.value ||= text;
+      this.#failure = reason(error);
+      if (!SEPARATOR.test(text)) this.input.value ||= text;
       return false;
     }
   }

@@ -29,6 +29,5 @@ export const say = sentenceTable({
   searching: 'Searching…',
   typeMore: 'Type more to find other people.',
   noSearch: 'People can’t be searched right now. Type the exact user name, or try again later.',
-  noLists: 'Lists can’t be read until the board’s upgrade is finished. Add one person at a time.',
   more: 'and {count} more',
 });

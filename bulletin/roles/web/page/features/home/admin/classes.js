@@ -37,8 +37,7 @@ export class ClassesWithoutTeacher {
       ? await read('spaces', { all: true, needing_teacher: true }).catch(ignoreFailure)
       : { spaces: [], more: false };
     if (!page) return;
-    // An older server ignores `needing_teacher`.
-    const titles = page.spaces.filter((space) => space.lacks_teacher).map(titleOf);
+    const titles = page.spaces.map(titleOf);
     const count = page.more ? `${titles.length}+` : titles.length;
     this.node.hidden = !titles.length;
     this.#heading.textContent = say('heading', { number: count });

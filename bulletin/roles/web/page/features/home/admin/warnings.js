@@ -33,7 +33,7 @@ async function readWarnings() {
   try {
     return (await read('warnings')).warnings;
   } catch (error) {
-    // Before 1.4, a leader whose disk has no reserve left refuses even this request.
+    // A server that a full disk keeps from starting refuses even this request.
     const isFull = error instanceof Unavailable && error.code === 'disco_cheio';
     return isFull ? [{ code: 'disk_full', servers: [] }] : void ignoreFailure(error);
   }
