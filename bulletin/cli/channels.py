@@ -16,7 +16,6 @@ from bulletin.cli.post_warnings import warn_if_archived
 from bulletin.cli.posting import _shows_warnings
 from bulletin.cli.spaces import trash
 from bulletin.client.connection import Refused
-from bulletin.client.directory import if_supported
 from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, REMOVED, THREADED
 from bulletin.core.errors import N_, Code
 from bulletin.i18n import UserError
@@ -89,11 +88,10 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
     client.show.notice(N_("This permanently deletes {channel} and all its posts."), channel=channel)
     if not yes:
         if client.link.caller.token:  # Deleting a space's first channel deletes the space.
-            trashed = await if_supported(client.board.trashed())
-            trash.warn_of_trashed_channels(client, trashed or (), [channel])
-            is_space = await if_supported(client.board.spaces([channel]))
+            trash.warn_of_trashed_channels(client, await client.board.trashed(), [channel])
+            is_space = await client.board.spaces([channel])
             words = ("space", "trash", channel) if is_space else ("channel", channel, "trash")
-            await trash.offer_trash(client, *words)
+            trash.offer_trash(client, *words)
         await client.confirm(N_("Continue? [y/N]"))
     await client.board.set(REMOVED, True, channel=channel)
     client.show.say(N_("{channel} was deleted."), channel=channel)

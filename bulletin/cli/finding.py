@@ -152,7 +152,7 @@ async def _suggest_close_matches(host: CommandContext, words: str, options: dict
     try:
         page = await host.board.search(words, close_matches=True, **options | {"limit": limit})
     except (Refused, NoAnswer):
-        return  # The search itself has succeeded, and an older or busy board must not change that.
+        return  # The search itself has succeeded, and a busy board must not change that.
     if page.posts:
         host.show.notice(N_("Close matches, the best first:"))
     for post in page.posts:

@@ -4,7 +4,6 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 
 from bulletin.cli.output import Printer, name_list
 from bulletin.client.api import Board
-from bulletin.client.directory import if_supported
 from bulletin.core.errors import N_
 from bulletin.core.operations.space_replies import Space, SpaceList
 from bulletin.core.operations.spaces import ListSpaces
@@ -25,8 +24,7 @@ async def warn_before_leaving_staff(show: Printer, board: Board, space: str, use
     if not users:
         return
     query = ListSpaces(ReadLevel.LINEARIZABLE, board.user, (board.spelled(space),), depending_on=tuple(users))
-    if page := await if_supported(board.ask(query, SpaceList)):
-        warn_of_no_teacher(show, [each.name for each in _selected(page)])
+    warn_of_no_teacher(show, [each.name for each in (await board.ask(query, SpaceList)).spaces])
 
 
 async def warn_before_revocation(
@@ -44,8 +42,8 @@ async def warn_before_revocation(
             ListSpaces(ReadLevel.LINEARIZABLE, everything=True, after=after, depending_on=tuple(teachers))
         )
         assert isinstance(page, SpaceList)
-        classes += (selected := _selected(page))
-        has_more = page.more and bool(selected)
+        classes += page.spaces
+        has_more = page.more and bool(page.spaces)
     warn_of_no_teacher(show, [each.name for each in classes if set(each.teachers).issubset(teachers)])
     if older := [each.name for each in classes if each.approval == "creator" and each.creator in teachers]:
         warning = N_(
@@ -53,8 +51,3 @@ async def warn_before_revocation(
             "If they become read-only, a teacher in each must approve it in the web UI."
         )
         show.notice(warning, spaces=name_list(older, len(older)))
-
-
-def _selected(page: SpaceList) -> list[Space]:
-    """Return a page's spaces, unless it is from a server before 1.3, which ignores ``depending_on``."""
-    return [each for each in page.spaces if each.approval]

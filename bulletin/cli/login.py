@@ -142,12 +142,7 @@ class LoginPrompt:
         """Return whether an invite-only board refused the login. Members and strangers must then see the same."""
         if code is not Code.WRONG_PASSWORD:
             return code is Code.WRONG_INVITE
-        try:
-            return (await self._board.about()).policy == INVITE_ONLY
-        except Refused as refused:
-            if refused.refusal.code is not Code.UNKNOWN_OPERATION:
-                raise
-            return False  # an older board doesn't tell its policy
+        return (await self._board.about()).policy == INVITE_ONLY
 
     async def _ask_invitation(self) -> str | None:
         question = N_("Invitation, if you have one (Enter to try the password again):")

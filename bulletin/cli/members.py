@@ -14,7 +14,6 @@ from bulletin.cli.parser import Argument, command
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
-from bulletin.client.directory import if_supported
 from bulletin.client.space_names import folded
 from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.commands import Value
@@ -60,7 +59,7 @@ async def resolve_people(
     board = host.board
     names = (name for word in words if len(word) <= NAME_BYTES_MAX for name in (word, word.removeprefix("@")))
     people = await board.people_named(*dict.fromkeys(names))
-    has_sso = await _has_sso(board)
+    has_sso = (await board.about()).sso
     entries: list[ClassListEntry] = []
     groups: list[Group] = []
     for word in words:
@@ -120,11 +119,6 @@ def _usable_entries(host: CommandContext, read: ClassListRead, *, removes: bool)
         )
         raise UserError(template, rows=rows)
     return left_out
-
-
-async def _has_sso(board: Board) -> bool:
-    about = await if_supported(board.about())
-    return bool(about and about.sso)
 
 
 async def _check_unclaimed(board: Board, user: str) -> None:
@@ -190,7 +184,7 @@ async def set_roles(
 ) -> None:
     """Give a role to the people in a list, or with None remove theirs. If a name is wrong, nothing changes."""
     board = host.board
-    if len(words) == 1 and not SEPARATOR.search(words[0]) and not await _has_sso(board):
+    if len(words) == 1 and not SEPARATOR.search(words[0]) and not (await board.about()).sso:
         await _warn_of_last_teacher(host, channel, role, words)
         try:
             return await _set_role(host, SetSetting(board.user, ROLE, channel, words[0], role, keep_webhooks))
@@ -301,7 +295,7 @@ async def _visible_roles(board: Board, channel: str) -> Mapping[str, str]:
         if refused.refusal.code is not Code.FORBIDDEN:
             raise
     # Administrators can manage a private channel without reading it. Only a space shows them its roster.
-    return (await board.space_members(channel)).roles if await if_supported(board.spaces([channel])) else {}
+    return (await board.space_members(channel)).roles if await board.spaces([channel]) else {}
 
 
 @asynccontextmanager
@@ -315,10 +309,6 @@ async def reporting_demoted_bots(host: CommandContext, channel: str, role: Value
     bots = [name for name, each in (await host.board.people_named(*staff)).items() if each.owner in demoted]
     if lowered := [name for name in bots if name in demoted]:
         host.show.notice(N_("Their bots were demoted too: {users}"), users=name_list(lowered))
-    if higher := [name for name in bots if rank_of(after.get(name)) > rank_of(role)]:  # below level 21
-        host.show.notice(
-            N_("Their bots keep a higher role, so demote them too: {users}"), users=name_list(higher)
-        )
 
 
 async def open_group(host: CommandContext, words: Sequence[str]) -> str:

@@ -13,7 +13,6 @@ from bulletin.cli.parser import YES, Action, CommandParser
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ChannelKind
-from bulletin.client.directory import if_supported
 from bulletin.client.space_names import title_with_space
 from bulletin.core.board.commands import Value
 from bulletin.core.board.settings import (
@@ -169,7 +168,7 @@ async def apply_subcommand(
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
     if setting not in (KEEP_DAYS, KEEP_POSTS):
         return
-    if await if_supported(board.spaces([board.spelled(channel)])):
+    if await board.spaces([board.spelled(channel)]):
         message = N_(
             "This covers only the first channel of the space {space}. For all, use 'space {change}'."
         )

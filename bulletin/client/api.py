@@ -10,7 +10,7 @@ import socket
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable
 from functools import partial
-from itertools import chain, zip_longest
+from itertools import chain
 from math import inf
 from pathlib import Path
 from secrets import token_hex, token_urlsafe
@@ -307,7 +307,7 @@ class Board(ReportOperations, TrashOperations, BotOperations):
             page = await self.ask(
                 requests.ListChannels(_read_level(local=local), after, mine), replies.ChannelNames
             )
-            channels |= zip_longest(page.names, page.seqs)
+            channels |= zip(page.names, page.seqs, strict=False)
             if not (page.more and page.names):
                 break
             after = page.names[-1]
@@ -613,7 +613,7 @@ class Board(ReportOperations, TrashOperations, BotOperations):
     ) -> str:
         """Return the edited text of a post, with a line appended for each of the post's attachments.
 
-        Old clients rely on these lines to show attachments.
+        Clients that ignore a post's files rely on these lines.
 
         :param keep_mention: also restore the mention that `Published.text` hides.
         """

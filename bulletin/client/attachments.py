@@ -112,7 +112,7 @@ class FileReader:
 
 
 def pieces_of(reply: FileRead) -> list[bytes]:
-    """Return the contents of a reply's pieces. Older servers send base64 even if asked for bytes."""
+    """Return the contents of a reply's pieces. Over HTTP they are in base64, even if bytes were requested."""
     return [piece if isinstance(piece, bytes) else b64decode(piece) for piece in reply.pieces]
 
 

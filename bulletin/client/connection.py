@@ -320,7 +320,7 @@ class BoardConnection:
 
         :raises Refused: the token is invalid.
         """
-        # Without a cursor, this only names its listener. Servers of level 18 know it too.
+        # Without a cursor, this only names its listener.
         user = (await self.ask(ListChanges(ReadLevel.LOCAL), Changes, token=token)).users[0]
         if not user:  # servers ignore what does not look like a token
             raise Refused(Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN), "")

@@ -75,11 +75,7 @@ class ConversationOperations(DirectoryOperations):
             await self.set({"announcements": ANNOUNCEMENTS, "threads": THREADED}[kind], True, channel=channel)
             return
         await self.set(ANNOUNCEMENTS, None, channel=channel)
-        try:
-            await self.set(THREADED, None, channel=channel)
-        except Refused as refused:
-            if refused.refusal.code is not Code.INVALID_FIELD:  # older servers have no threaded channels
-                raise
+        await self.set(THREADED, None, channel=channel)
 
     async def threads(
         self,
@@ -195,20 +191,9 @@ class ConversationOperations(DirectoryOperations):
         """
         lines = [f"- {generation} {seq} {name}" for name, (generation, seq) in (positions or {}).items()]
         text = "\n".join(lines[-POSITIONS_MAX:])
-        state = await self.ask(
+        return await self.ask(
             CountUnread(ReadLevel.LINEARIZABLE, self.user, final=True, positions=text), UnreadChannels
         )
-        if state.conversations is not None:
-            return state
-        # A server of level 18 counts every post above the stored position.
-        read = (await self.settings(mine=True)).get(READ_POSITION, {})
-        estimates = {name: ConversationState(name, seq) for name, seq in read.items()} | {
-            one.channel: ConversationState(
-                one.channel, read.get(one.channel, 0), count=one.unread, mentions=one.mentions
-            )
-            for one in state.channels
-        }
-        return UnreadChannels((), tuple(estimates.values()))
 
     async def mark_unread(self, channel: str, seq: int) -> None:
         """Mark a post and the later ones of its conversation as unread, on all of the user's devices.
@@ -228,7 +213,7 @@ class ConversationOperations(DirectoryOperations):
         old = next(
             (each for each in state.conversations or () if each.name == name), ConversationState(name, 0)
         )
-        generation = old.generation + 1 if state.has_generations else None
+        generation = old.generation + 1
         change = SetSetting(self.user, READ_POSITION, "", name, min(old.read, seq - 1), generation=generation)
         await self.ask(change, Noted)
         # The channel's position may wait at an unread mention, far before `seq`. The board has now removed

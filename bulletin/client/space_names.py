@@ -7,7 +7,6 @@ from unicodedata import normalize
 
 import attrs
 
-from bulletin.client.directory import if_supported
 from bulletin.client.spaces import SpaceOperations
 from bulletin.client.suggestions import closest_match
 from bulletin.client.trash import TrashOperations
@@ -227,10 +226,10 @@ async def _add_unlisted(board: TrashOperations, names: SpaceNames, paths: list[s
     if (unresolved or names.managed) and not (await board.settings(mine=True))[ADMINISTRATOR]:
         names.managed.clear()
     elif unresolved:
-        for each in await if_supported(board.spaces(everything=True)) or ():
+        for each in await board.spaces(everything=True):
             prefixes = f"{folded(each.name)}/", f"{folded(each.title or each.name)}/"
             if any(path.startswith(prefixes) for path in unresolved):
                 names.add(each)
     if unresolved:
-        for item in await if_supported(board.trashed()) or ():
+        for item in await board.trashed():
             names.add_trashed(item, unresolved)

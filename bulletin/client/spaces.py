@@ -17,14 +17,13 @@ from bulletin.core.board.settings import (
     ROLE,
     SPACE,
     SPACE_TITLE,
-    TITLE,
 )
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations import space_replies as replies, spaces as requests
 from bulletin.core.operations.english import wire_value
 from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
-from bulletin.core.operations.replies import Noted, SettingsShown, Webhook
-from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.replies import Noted, Webhook
+from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
@@ -156,13 +155,7 @@ class SpaceOperations(DirectoryOperations):
         """Return the names of a space's channels by title. Other methods take those names."""
         if not (found := await self.spaces([space])):
             raise Refused(Refusal(Code.NO_SUCH_CHANNEL, "espaco", Reason.NOT_A_SPACE), "", space)
-        if found[0].titles:
-            return dict(zip(found[0].titles, found[0].channels, strict=False))
-        names = {}
-        for channel in found[0].channels:  # Servers before 1.1 send no titles.
-            shown = await self.ask(ShowSettings(_LEVEL, self.user, channel), SettingsShown)
-            names[shown.settings.get(TITLE) or channel] = channel
-        return names
+        return dict(zip(found[0].titles, found[0].channels, strict=False))
 
     async def space_members(self, space: str) -> replies.SpaceMembers:
         """Return a space's owners, moderators and members."""

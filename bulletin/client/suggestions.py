@@ -20,17 +20,8 @@ SIMILARITY_MIN: Final = 0.6
 class KnownNames(dict[str, None]):
     """An ordered set of the user names or the channel names that the client has seen."""
 
-    cursor: str | None = None
-    """The last name received in a listing, which is the cursor for the next page."""
-
     def add(self, name: str) -> None:
         self.setdefault(name)
-
-    def add_page(self, names: Iterable[str]) -> None:
-        """Add the names of the next page of the board's listing, and advance the cursor."""
-        for name in names:
-            self.add(name)
-            self.cursor = name
 
     def starting_with(self, prefix: str, most: int) -> list[str]:
         """Return up to ``most`` names that start with a prefix, ignoring case."""
@@ -141,9 +132,8 @@ class NameCache:
 
     def clear(self) -> None:
         """Forget all names. This is needed when the board was wiped and set up again at the same address."""
-        for names in (self.channels, self.users):
-            names.clear()
-            names.cursor = None
+        self.channels.clear()
+        self.users.clear()
         self.display_names.clear()
         self._removed.clear()
         self.looked_up.clear()

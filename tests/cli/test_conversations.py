@@ -298,4 +298,3 @@ class ExportTests(ConversationTestCase):
         self.assertIn("@ana, @bia, @caio", index.text)
         self.assertIn(Path(result["html"]), index.links)
         self.assertEqual(self.values("channel", "eva", f"export --to {to}-eva"), ["geral"])
-        self.assertNotIn("members", json.loads(Path(f"{to}-eva/export.json").read_text())["conversations"][0])

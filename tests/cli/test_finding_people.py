@@ -1,4 +1,4 @@
-"""The commands that find people, on a board that looks names up and on one that can only list them."""
+"""The commands that find people, which look names up instead of listing everybody."""
 
 import io
 import sys
@@ -7,20 +7,15 @@ from pathlib import Path
 from bulletin.cli.export import exporter
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.basics import ListUsers
-from bulletin.core.operations.directory import FindPeople, ListPartners, ReadClassList
 from bulletin.core.operations.people import ListPeople
 from tests.cli.conversation_case import ConversationTestCase
 
 
 class FindingPeopleTests(ConversationTestCase):
-    unavailable = ListPeople, ListUsers
-
     def setUp(self):
         super().setUp()
         self.run_as("caio", "name Łukasz Alves")
-        self.board.refuses = lambda each: (
-            isinstance(each, self.unavailable) and Refusal(Code.UNKNOWN_OPERATION)
-        )
+        self.board.refuses = lambda each: isinstance(each, ListPeople | ListUsers) and Refusal(Code.MALFORMED)
 
     def members(self):
         return sorted(self.values("papel", "ana", "channel geral")[0])
@@ -62,7 +57,3 @@ class FindingPeopleTests(ConversationTestCase):
         channel, private = self.records("ana", "export --to", self.mktemp())
         self.assertIn("Łukasz Alves", Path(channel["html"]).read_text(encoding="utf-8"))
         self.assertEqual(private["user"], "bia")
-
-
-class OlderBoardTests(FindingPeopleTests):
-    unavailable = FindPeople, ListPartners, ReadClassList

@@ -13,15 +13,12 @@ from bulletin.cli.last_teacher import warn_before_revocation
 from bulletin.cli.lists.enrolments import Enrolment, EnrolmentReader
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.output import Printer
-from bulletin.cli.spaces import clearing
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
-from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, REMOVED, SPACE_RESET
+from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, SPACE_RESET
 from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.operations.directory import ReadClassList
 from bulletin.core.operations.space_replies import Space, SpaceList
 from bulletin.core.operations.spaces import SetRoles
-from bulletin.core.operations.trash import ListTrash
 from bulletin.i18n import Language, UserError
 from tests.cli.answers import answer_with
 from tests.cli.conversation_case import ConversationTestCase
@@ -112,25 +109,6 @@ class SpaceTests(SpaceCase):
             self.assertEqual(refused, [("7A", "forbidden")] * updated)
             self.assertEqual([user in self.roster(space) for space in ("7A", "7B")], [False, bool(updated)])
 
-    def test_a_large_space_is_shrunk_first_on_a_board_without_batches(self):
-        self.patch(clearing, "POSTS_AT_ONCE_MAX", 3)
-        for space in "7A", "7B":
-            self.board.write(space, *"abcdef", user="ana", token=self.tokens["ana"])
-
-        def interrupt_the_deletion(request):
-            if isinstance(request, ListTrash):
-                return Refusal(Code.UNKNOWN_OPERATION)
-            self.board.run(clearing.POLL_SECONDS)
-            return Refusal(Code.MALFORMED) if getattr(request, "what", "") == REMOVED else None
-
-        self.board.refuses = interrupt_the_deletion
-        self.run_as("ana", "space delete 7A --yes", status=1)
-        self.assertEqual(self.values("message", "ana", "history 7A"), ["f"])
-        self.board.refuses = lambda _request: None
-        self.run_as("ana", "space delete 7A --yes")
-        self.assertEqual(self.values("space", "ana", "space list"), ["7B"])
-        self.assertEqual(self.values("message", "ana", "history 7B"), list("abcdef"))
-
     def test_deleting_a_space_removes_its_read_positions(self):
         for space in "7A", "7B":
             self.run_as("ana", f"publish {space} oi")
@@ -151,9 +129,7 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", "space member 7A", f"user,end_date\nbia,2999-01-01\ncaio,{end}")
             self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
 
-    def test_end_dates_also_count_if_the_board_is_too_old_to_read_the_list(self):
-        unknown = Refusal(Code.UNKNOWN_OPERATION)
-        self.board.refuses = lambda request: isinstance(request, ReadClassList) and unknown
+    def test_member_whose_end_date_has_passed_is_left_out(self):
         self.run_as("ana", "space member 7A", "user,end_date\nbia,2999-01-01\ncaio,1969-06-30")
         self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
 

@@ -4,6 +4,7 @@ from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.client import api
 from bulletin.client.api import Board
 from bulletin.core.operations.replies import Posted, Receipt
 
@@ -32,7 +33,11 @@ class ListTests(SynchronousTestCase):
     async def page_of_three(self, request, _expected, **_options):
         self.pages += 1
         rest = self.NAMES[self.NAMES.index(request.after) + 1 if request.after else 0 :]
-        return SimpleNamespace(names=rest[:3], seqs=(), more=len(rest) > 3)
+        return SimpleNamespace(names=rest[:3], seqs=(0,) * len(rest[:3]), more=len(rest) > 3)
+
+    def test_listing_of_users_stops_at_the_most_that_a_board_can_have(self):
+        self.patch(api, "USERS_MAX", 3)
+        self.assertEqual((tuple(self.successResultOf(self.board.users())), self.pages), (self.NAMES[:3], 1))
 
     def test_most_limits_the_names_and_the_pages_that_are_fetched(self):
         for method in (self.board.users, self.board.channels):

@@ -2,9 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client import Board, Code, Refusal
-from bulletin.core.operations.directory import FindPeople, ListPartners, ReadClassList
-from bulletin.core.operations.people import ListPeople
+from bulletin.client import Board
 from tests.client.direct_link import DirectLink
 from tests.support.core_backed_board import CoreBoard
 from tests.support.small_pages import NAMES, page_sizes
@@ -52,28 +50,17 @@ class ListTests(SynchronousTestCase):
                 size,
             )
 
-    def test_older_board_gives_the_same_people(self):
+    def test_people_are_found_by_word_by_whole_name_and_from_a_list(self):
         eva, now = self.eva, self.now
         now(eva.set_display_name("Beatriz Lima", "bia"))
         now(eva.send("bia", "oi"))
         now(self.others[0].send("eva", "oi"))
         now(eva.remove_user("Ana Lú"))
 
-        def found():
-            return (
-                [each.name for each in now(eva.find_people("an"))],
-                [each.name for each in now(eva.find_people("ce"))],
-                [each.name for each in now(eva.people_called("beatriz lima"))],
-                [*now(eva.people_named("Çé", "ce"))],
-                now(eva.partners()),
-                [each.users for each in now(eva.read_class_list("Beatriz Lima\nZeca\nçé"))],
-            )
-
-        expected = ["Ana"], ["Çé"], ["bia"], ["Çé"], ["Ana", "bia"], [("bia",), (), ("Çé",)]
-        unknown = ()
-        self.core.refuses = lambda request: isinstance(request, unknown) and Refusal(Code.UNKNOWN_OPERATION)
-        self.assertEqual(found(), expected)
-        unknown = FindPeople, ListPartners, ReadClassList
-        self.assertEqual(found(), expected)
-        unknown += (ListPeople,)
-        self.assertEqual([each.name for each in now(eva.find_people("an", limit=1))], ["Ana"])
+        self.assertEqual([each.name for each in now(eva.find_people("an"))], ["Ana"])
+        self.assertEqual([each.name for each in now(eva.find_people("ce"))], ["Çé"])
+        self.assertEqual([each.name for each in now(eva.people_called("beatriz lima"))], ["bia"])
+        self.assertEqual([*now(eva.people_named("Çé", "ce"))], ["Çé"])
+        self.assertEqual(now(eva.partners()), ["Ana", "bia"])
+        entries = now(eva.read_class_list("Beatriz Lima\nZeca\nçé"))
+        self.assertEqual([each.users for each in entries], [("bia",), (), ("Çé",)])

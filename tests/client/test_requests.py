@@ -251,7 +251,6 @@ class AnswerTests(RequestCase):
             (board.set_roles("s", {"bia": "member"}), [], Code.NO_SUCH_USER),
             (board.space_channels("s"), [MagicMock(spaces=())], Code.NO_SUCH_CHANNEL),
             (board.set_channel_kind("c", "chat"), [noted, full], Code.FULL),
-            (board.set_channel_kind("c", "chat"), [noted, refused(Code.INVALID_FIELD)], None),
             (board.delete("c", 1), [no_channel, full], Code.FULL),
             (board.delete("c", 1), [no_channel, no_user], Code.NO_SUCH_CHANNEL),
             (board.find_post("c", 1), [no_channel, full], Code.FULL),
@@ -260,15 +259,6 @@ class AnswerTests(RequestCase):
             (board.edit("c", 1, "oi"), [refused(Code.OVERLOADED)], Code.OVERLOADED),
         ):
             self.assertEqual((self.outcome(call, *answers), self.answers), (outcome, []), self.sent)
-
-    def test_titles_are_fetched_from_a_server_that_does_not_list_them(self):
-        listed = MagicMock(spaces=[MagicMock(titles=(), channels=("a", "b"))])
-        titles = self.outcome(
-            self.board.space_channels("s"), listed, MagicMock(settings={"titulo": "Avisos"})
-        )
-        self.assertEqual(
-            (titles, self.sent[-1]), ({"Avisos": "a", "b": "b"}, ShowSettings(LINEARIZABLE, "ana", "b"))
-        )
 
     def test_deletion_that_outlasts_its_request_is_awaited(self):
         timed_out, gone = refused(Code.TIMED_OUT), refused(Code.NO_SUCH_CHANNEL)

@@ -8,7 +8,7 @@ from bulletin.client.suggestions import KnownNames, closest_match
 class SuggestionTests(SynchronousTestCase):
     def test_name_resolves_ignoring_case_and_unicode_form_unless_it_is_ambiguous(self):
         names = KnownNames()
-        names.add_page(["jose\u0301", "Bia", "caio", "Caio", " eva"])
+        names.update(dict.fromkeys(["jose\u0301", "Bia", "caio", "Caio", " eva"]))
         for typed, expected in (
             ("josé", "jose\u0301"),
             ("JOSÉ", "jose\u0301"),

@@ -8,10 +8,14 @@ from pathlib import Path
 from bulletin.cli.output import Console
 from bulletin.core.board.content.attachments import split_pieces
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.text.mentions import find_mentions
+from bulletin.core.board.text.name_words import words_of
+from bulletin.core.board.text.names import NameIndex
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations import basics as requests, files, replies, request_codec
+from bulletin.core.operations.directory import FindPeople, PeopleFound, Profile
 from bulletin.core.operations.replies import (
     ChannelCreated,
     ChannelNames,
@@ -82,6 +86,8 @@ class FakeBoard:
                 return similar or ChannelCreated(self.register(self.channels, channel))
             case requests.ListUsers(_, after):
                 return UserNames(*self.names(self.users, after))
+            case FindPeople():
+                return self.find_people(request)
             case requests.ListChannels(_, after):
                 names, more = self.names(self.channels, after, len(self.channels))
                 return ChannelNames(names, more, tuple(map(self.last, names)))
@@ -132,12 +138,29 @@ class FakeBoard:
         start = names.index(after) + 1 if after else 0
         return tuple(names[start : start + most]), len(names) > start + most
 
+    def name_index(self):
+        return NameIndex.of(dict.fromkeys(self.users, ""))
+
+    def find_people(self, query):
+        if query.names is not None:
+            found = query.names
+        elif query.called:
+            found = self.name_index().meant_by(query.called)
+        elif query.matching:
+            found = set(self.name_index().words.with_prefixes(words_of(query.matching)))
+        else:
+            found = self.users
+        people = tuple(Profile(name, "", False, False, False, 0.0) for name in self.users if name in found)
+        return PeopleFound(people[: query.limit], len(people) > query.limit)
+
     def last(self, channel):
         return len(self.posts.get(Stream(StreamKind.CHANNEL, channel), ()))
 
     def post(self, stream, user, message, id_, **fields):
         posts = self.posts.setdefault(stream, [])
         seq = len(posts) + 1
+        if stream.kind is StreamKind.CHANNEL and "@" in (message or ""):
+            fields.setdefault("mentions", find_mentions(message, self.name_index()).stored)
         posts.append(
             Published(
                 stream.kind,

@@ -15,4 +15,4 @@ def copy_problems(cluster: ClusterView) -> Iterator[Finding]:
 
 def uses_bucket(cluster: ClusterView, server: str) -> bool:
     """Return whether a server has reported that it keeps attachments in S3."""
-    return any(state.get("files_locations", {}).get(server) for state in cluster.local_servers)
+    return any(state["files_locations"].get(server) for state in cluster.local_servers)

@@ -36,8 +36,7 @@ def update_status(admin: Admin, **changes: Any) -> bool:
     data = admin.options["data"]
     before = read_status(data)
     after = attrs.evolve(before, revision=before.revision + 1, **changes)
-    # The previous release takes a record with an unknown field for damaged.
-    text = json.dumps(attrs.asdict(after, filter=lambda _, value: value is not None))
+    text = json.dumps(attrs.asdict(after))
     is_saved = True
     for server in find_server_directories(data):
         try:

@@ -18,7 +18,6 @@ from bulletin.roles.machine.topology import Topology
 from bulletin.roles.machine.topology_file import load_topology
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime import key_options
-from bulletin.runtime.version import version
 from bulletin.storage.data_pool import intact_voters, last_containers
 from bulletin.transport.endpoints import host_of
 
@@ -80,7 +79,7 @@ class ClusterView:
     :param clocks: the reference's clock report, or None if it does not answer.
     :param directory: the data directory of ``bulletin-board``, if that runs the servers.
     :param topology: the board's machines, or None if none was ever added.
-    :param reference_knows_levels: whether the reference passes on the levels that the servers report.
+    :param reference_knows_levels: whether the reference answers, and has heard a server's level.
     :param commits: the commit index in the last heartbeat of each live server, by name.
     :param pooled: the names of the intact voters in the data pool, if ``directory`` is one.
     """
@@ -107,7 +106,7 @@ class ClusterView:
     @property
     def level(self) -> int:
         """The board's level."""
-        return max(state.get("board_level") or FIRST_LEVEL for state in self.local_servers)
+        return max(state["board_level"] or FIRST_LEVEL for state in self.local_servers)
 
     def machine_name(self, server: ServerRow) -> str:
         """Return the address of a server's machine. Without a topology, servers on one host share a machine."""
@@ -196,7 +195,7 @@ def _server_row(
     name, silent = entry["name"], entry["silent"]
     fields = dict(entry, answers=None if silent is None else silent < HEARTBEAT_TIMEOUT_SECONDS, problem=None)
     fields["unreachable"] = None
-    fields["files_missing"] = local_servers[0].get("files_missing", {}).get(entry["member"])
+    fields["files_missing"] = local_servers[0]["files_missing"].get(entry["member"])
     if not any(server["leads"] for server in local_servers[0]["servers"]):
         fields["leads"] = name == find_leader(rows)[1]
     # During a replacement two servers may share a name, and only one of them is alive.
@@ -219,14 +218,9 @@ def _server_row(
     for state in local_servers:
         if state["name"] == name and (is_unique or fields["answers"] is not False):
             fields["problem"] = None if state["ready"] else state["reason"]
-            if "level" in state or not fields.get("version"):  # at level 18, it states the installed version
-                fields["version"] = state["version"]
             fields["answers"] = fields["answers"] is not False
-            fields["unreachable"] = tuple(state.get("unreachable", ()))
-            # A server of level 18 states none of these. It shares its installation with this command.
-            fields["installed"] = state.get("installed") or version()
-            fields["level"] = state.get("level", FIRST_LEVEL)
-            fields["holds_upgrade"] = state.get("holds_upgrade", False)
+            fields["unreachable"] = tuple(state["unreachable"])
+            fields |= {key: state[key] for key in ("version", "installed", "level", "holds_upgrade")}
     return ServerRow(**fields)
 
 

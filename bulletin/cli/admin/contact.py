@@ -36,7 +36,7 @@ _DESCRIPTIONS: Final = {
 )
 async def contact(admin: Admin, new_rule: str | None, *, yes: bool) -> None:
     stored = await fetch_settings(admin)
-    current = stored.get(settings.CONTACT_RULE, settings.CONTACT_EVERYBODY)  # An older server has none.
+    current = stored[settings.CONTACT_RULE]
     rule = wire_value(settings.CONTACT_RULE, new_rule) or current
     details: dict[str, object] = {}
     if rule != settings.CONTACT_EVERYBODY:

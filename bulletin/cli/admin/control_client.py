@@ -20,7 +20,7 @@ from bulletin.client.directory import closest_user
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
 from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
-from bulletin.core.operations.directory import FindPeople, PeopleFound, Profile
+from bulletin.core.operations.directory import FindPeople, PeopleFound
 from bulletin.core.operations.people import ListPeople
 from bulletin.core.operations.people_replies import People, Person
 from bulletin.core.operations.replies import Result, SettingsShown, read
@@ -177,7 +177,7 @@ async def has_current_tables(admin: Admin, server: Path) -> bool:
 
 
 async def request_probe(admin: Admin, server: Path) -> Mapping[str, Any]:
-    """Return a server's reply to ``POST /probe``: empty if there is none, as from a server of level 18."""
+    """Return a server's reply to ``POST /probe``, which is empty if the server gives none."""
     return await _inspect(admin, server, "POST /probe") or {}
 
 
@@ -261,11 +261,7 @@ async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refus
 
 
 async def find_people(admin: Admin, query: FindPeople) -> PeopleFound:
-    """Return the people whom a query selects. Below level 20 it is everybody, so callers must filter."""
-    try:
-        found = await send_request(admin, query)
-    except UnsupportedError:
-        return PeopleFound(tuple(map(Profile.of, await fetch_people(admin))))
+    found = await send_request(admin, query)
     assert isinstance(found, PeopleFound)
     return found
 

@@ -20,10 +20,7 @@ from bulletin.storage.offline.siblings import find_board_id
 from bulletin.storage.recovery.backup_directory import MARKER_FILE, list_backups, may_be_backup
 
 PLACES_FILE: Final = "backup-places"
-"""Lists the files and directories that ``backup`` and ``restore`` have used, separated by zero bytes.
-
-It is apart from the record for ``doctor``, in which version 1.0 takes an unknown field for damage.
-"""
+"""Lists the files and directories that ``backup`` and ``restore`` have used, separated by zero bytes."""
 
 
 def _place_of(backup: Path) -> Path:

@@ -11,7 +11,6 @@ import attrs
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
     EvidenceError,
-    UnsupportedError,
     send_request,
 )
 from bulletin.cli.export.directory import INDEX, PERSONAL_DATA, Conversation, ExportDirectory, portable_name
@@ -120,7 +119,7 @@ async def export_user(admin: Admin, name: str, to: Path) -> None:
         directory = ExportDirectory(to, str(admin.options["data"].resolve()), name)
         await send_request(admin, AuditExport("", name))
         directory.clear()
-        has_data = await _write_personal_data(admin, directory, name)
+        await _write_personal_data(admin, directory, name)
         written = []
         with Progress(admin.show.console) as progress:
             posts = _exported_posts(admin, name, progress)
@@ -134,9 +133,7 @@ async def export_user(admin: Admin, name: str, to: Path) -> None:
         with directory.replace(PurePosixPath(INDEX)) as index:
             title = admin.show.translate(N_("Posts by {name}"), name=name)
             index.write(
-                render_index(
-                    admin.show, title, written, admin.now().wall, has_personal_data=has_data
-                ).encode()
+                render_index(admin.show, title, written, admin.now().wall, has_personal_data=True).encode()
             )
     except OSError as error:
         file = str(error.filename or to)
@@ -162,18 +159,12 @@ async def _exported_posts(admin: Admin, name: str, progress: Progress) -> AsyncI
         yield post
 
 
-async def _write_personal_data(admin: Admin, directory: ExportDirectory, name: str) -> bool:
-    """Write the user's values of all settings. Return False if the board can't list them yet."""
+async def _write_personal_data(admin: Admin, directory: ExportDirectory, name: str) -> None:
+    """Write the user's values of all settings."""
     by_setting: dict[str, list[dict[str, Any]]] = {}
     query = ListUserData(ReadLevel.LINEARIZABLE, name)
     while True:
-        try:
-            page = await send_request(admin, query)
-        except UnsupportedError:
-            admin.show.notice(
-                N_("This export has only posts. Finish the board's upgrade, then export again.")
-            )
-            return False
+        page = await send_request(admin, query)
         assert isinstance(page, UserData)
         if not page.entries:
             break
@@ -184,7 +175,6 @@ async def _write_personal_data(admin: Admin, directory: ExportDirectory, name: s
         file.write(
             json.dumps(dict(sorted(by_setting.items())), indent=1, ensure_ascii=False).encode() + b"\n"
         )
-    return True
 
 
 async def _write_conversation(

@@ -122,9 +122,9 @@ _LIMITS: Final = _SIZES | _SHARES | _CAPACITY
 async def _keep_teacher_quota(admin: Admin, new_account_quota: int) -> None:
     """Store the teachers' larger quota, which follows the accounts' once only that one is set."""
     current = await fetch_settings(admin)
-    of_teachers = current.get(TEACHER_QUOTA, 0)
+    of_teachers = current[TEACHER_QUOTA]
     # With any other pair of values, the teachers' quota is stored already, or is the accounts'.
-    has_defaults = (current.get(USER_QUOTA), of_teachers) == (USER_QUOTA_BYTES, TEACHER_QUOTA_BYTES)
+    has_defaults = (current[USER_QUOTA], of_teachers) == (USER_QUOTA_BYTES, TEACHER_QUOTA_BYTES)
     if has_defaults and new_account_quota < of_teachers:
         await send_request(admin, SetSetting("", TEACHER_QUOTA, "", "", of_teachers))
         message = N_(
@@ -165,8 +165,7 @@ async def limits(
         if limit is not None:
             await send_request(admin, SetSetting("", setting, "", "", limit))
     current = await fetch_settings(admin)
-    # A server of an earlier version has no shares.
-    known = {name: current[setting] for name, (setting, _) in _LIMITS.items() if setting in current}
+    known = {name: current[setting] for name, (setting, _) in _LIMITS.items()}
     say = admin.show.language.translate
     rows = [
         (say(_LIMITS[name][1]), f"{limit / MIB:g} MiB" if name in _SIZES else str(limit))

@@ -26,8 +26,8 @@ class Step(Enum):
         "commit on all of them, one machine at a time."
     )
     REFERENCE = N_(
-        "The upgrade waits for the reference service, which is outdated or does not answer. Run the new "
-        "version of it; with 'start', that means on every machine."
+        "The upgrade waits for the reference service, which does not answer or has just started. For "
+        "details, run: {doctor}"
     )
     FINISH = N_(
         "All servers run the new version. The upgrade is held, so you can still go back, and new features "

@@ -14,6 +14,6 @@ def obvious_channel(listed: ChannelNames, groups: Container[str]) -> str | None:
         return None
     channels = [name for name in listed.names if name not in listed.archived and name not in groups]
     if len(channels) > 1:
-        last_seqs = dict(zip(listed.names, listed.seqs, strict=False))  # older servers send no numbers
+        last_seqs = dict(zip(listed.names, listed.seqs, strict=False))
         channels = [name for name in channels if last_seqs.get(name) != 0]
     return channels[0] if len(channels) == 1 else None

@@ -16,9 +16,6 @@ from bulletin.core.wire.publications import ChangeNotice
 REFRESH_PAUSE_SECONDS: Final = 10.0
 """The minimum time between two fetches of what others have changed. Every terminal gets every change notice."""
 
-SINGLE_FETCHES_MAX: Final = 10
-"""If more users than this have changed on an older board, the whole list is fetched."""
-
 NEAR_MAX: Final = 300
 
 
@@ -40,8 +37,7 @@ class People:
     async def load(self) -> None:
         """Fetch the display names of the people near the user, and the user's settings."""
         with suppress(Refused, NoAnswer):
-            if await self._board.search_users(near=True, limit=NEAR_MAX) is None:
-                await self._board.people()
+            await self._board.search_users(near=True, limit=NEAR_MAX)
         await self.load_settings()
 
     async def load_settings(self) -> dict[str, Any]:
@@ -66,7 +62,7 @@ class People:
         if self._board.user in notice.people:
             self._board.start(self.refresh(self._board.user))
         changed = set(notice.people) - {self._board.user}
-        self._stale_users |= changed if self._board.has_full_list else changed & self._board.names.looked_up
+        self._stale_users |= changed & self._board.names.looked_up
         if notice.settings:  # the default level is different in an announcement channel
             self._has_stale_settings = True
         if not self._is_refreshing and (self._stale_users or notice.settings):
@@ -87,11 +83,6 @@ class People:
 
     async def _fetch(self, users: set[str]) -> None:
         """Fetch some users again. The client caches the replies."""
-        if self._board.has_full_list and len(users) <= SINGLE_FETCHES_MAX:
-            for user in users:
-                with suppress(Refused, NoAnswer):
-                    await self._board.person(user)
-            return
         with suppress(Refused, NoAnswer):
             for erased in users - (await self._board.people_named(*sorted(users))).keys():
                 self._board.names.forget_user(erased)

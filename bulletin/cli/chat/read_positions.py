@@ -24,7 +24,6 @@ class ReadPositions:
         """The conversations that were marked as unread. They stay so until the user returns to them."""
         self._resumed: set[str] = set()
         """Those to which the user has returned since the last load. An earlier mark doesn't hold them."""
-        self._has_generations = False
 
     def seq(self, name: str) -> int | None:
         return self._known[name].seq if name in self._known else None
@@ -56,10 +55,9 @@ class ReadPositions:
         try:
             state = await self._board.unread_state({name: self._known[name] for name in self._unsaved})
         except Refused as refused:
-            if refused.refusal.code not in (Code.UNKNOWN_OPERATION, Code.NO_SUCH_USER):
+            if refused.refusal.code is not Code.NO_SUCH_USER:
                 raise
-            return ()  # an older board, or one that has lost its history
-        self._has_generations = state.has_generations
+            return ()  # the board has lost its history
         for each in state.conversations or ():
             position, known = Position(each.generation, each.read), self._known.get(each.name)
             if (
@@ -91,9 +89,9 @@ class ReadPositions:
                     await self._save(name, self._known[name])
 
     async def _save(self, name: str, position: Position) -> None:
-        generation = position.generation if self._has_generations else None
+        generation, seq = position
         change = SetSetting(
-            self._board.user, READ_POSITION, "", name, position.seq, only_higher=True, generation=generation
+            self._board.user, READ_POSITION, "", name, seq, only_higher=True, generation=generation
         )
         try:
             await self._board.ask(change, Noted)

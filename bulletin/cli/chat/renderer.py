@@ -27,7 +27,6 @@ from bulletin.client.suggestions import NameCache
 from bulletin.core.board.attention import UNFOLLOWED, Viewer
 from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_HOURS
-from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
 from bulletin.core.formatting.names import delimited
@@ -425,14 +424,7 @@ class Renderer(Printer):
 
     def _mentions(self, post: Published) -> tuple[Container[str], bool]:
         """Return whom a post mentions by name, and whether it mentions everyone."""
-        if post.mentions is not None:
-            return post.mentions, post.may_mention_all
-        if "@" not in (post.message or ""):
-            return (), False
-        # A server of an earlier version doesn't say whom a post mentions.
-        self.known_names.users.add(self.user)
-        mentions = find_mentions(post.message or "", self.known_names.mention_index())
-        return mentions.users, mentions.everyone and post.may_mention_all
+        return ((), False) if post.mentions is None else (post.mentions, post.may_mention_all)
 
     def _truncate(self, text: str, *, full: bool = False) -> tuple[list[str], bool]:
         """Return the lines of a text that a terminal shows, and whether they are the complete text."""

@@ -12,7 +12,6 @@ from bulletin.cli.outage_notice import OutageMonitor, is_transient
 from bulletin.cli.output import crash_message
 from bulletin.client.api import Board
 from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused, as_definite
-from bulletin.client.directory import if_supported
 from bulletin.client.space_names import fetch_space_names
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.text import validation
@@ -59,8 +58,6 @@ class RetryingClient(Board):
         self.is_interactive = outage_monitor is not None
         """Whether the input comes from a terminal rather than a script."""
         self.names = renderer.known_names
-        self.has_full_list = False
-        """Whether the board is too old to look people up, so that the cache must hold everybody."""
         self.has_timed_out = False
         """Whether a script's request got no answer, which ends the script."""
 
@@ -153,7 +150,7 @@ class RetryingClient(Board):
     async def load_display_names(self, users: Iterable[str]) -> None:
         """Look up the users who are about to be shown for the first time. A slow board is not waited for."""
         missing = set(users) - self.names.looked_up
-        if not missing or not self.is_interactive or self.has_full_list or self.is_unreachable:
+        if not missing or not self.is_interactive or self.is_unreachable:
             return
         self.names.looked_up |= missing
         # Not `wait_at_most`, which would swallow the cancellation of a subscription.
@@ -193,22 +190,17 @@ class RetryingClient(Board):
         with suppress(Refused, NoAnswer):
             await self.refresh_channels()
 
-    async def search_users(self, **selector: Any) -> PeopleFound | None:
-        """Add those whom a `FindPeople` selects to the name cache. On an older board, add all and return None."""
-        query = FindPeople(ReadLevel.LINEARIZABLE, self.user, **selector)
-        found = None if self.has_full_list else await if_supported(self.ask(query, PeopleFound))
-        if found is None:
-            self.has_full_list = True
-            self.names.users.add_page(await self.users(after=self.names.users.cursor))
-        return found
+    async def search_users(self, **selector: Any) -> PeopleFound:
+        """Add those whom a `FindPeople` selects to the name cache."""
+        return await self.ask(FindPeople(ReadLevel.LINEARIZABLE, self.user, **selector), PeopleFound)
 
     async def load_matches(self, typed: str, channel: str = "") -> None:
         """Cache the users who complete a typed name, with the board's ranking. Failures are ignored."""
         if self.is_unreachable:
             return
         with suppress(Refused, NoAnswer):
-            if found := await self.search_users(matching=typed, channel=channel, limit=MATCHES_MAX):
-                self.names.ranked = typed, [person.name for person in found.people]
+            found = await self.search_users(matching=typed, channel=channel, limit=MATCHES_MAX)
+            self.names.ranked = typed, [person.name for person in found.people]
 
     async def resolve_name(self, typed: str, known: KnownNames) -> str:
         """Return the existing name that the typed one refers to, or the typed name if there is none.
@@ -235,9 +227,9 @@ class RetryingClient(Board):
         name = await self.resolve_name(typed, users)
         if name in users:
             return name
-        if not self.has_full_list and (found := await self.search_users(names=(name,))) and found.people:
+        if (await self.search_users(names=(name,))).people:
             return name  # the first lookup failed, which says nothing about the name
-        near = users.closest(name) if self.has_full_list else await self._closest_user(name)
+        near = await self._closest_user(name)
         if near is None:
             raise UserError(N_("There is no user {user}."), user=name)
         raise UserError(N_("There is no user {user}. Did you mean {near}?"), user=name, near=near)

@@ -319,11 +319,10 @@ async def say(session: Session, text: str) -> None:
 async def message(session: Session, user: str, text: str) -> None:
     users, typed = session.board.names.users, f"{user} {text}"
     receiver = await session.board.resolve_name(user, users)
-    if not session.board.has_full_list:  # a longer name that begins with both words may not be cached
-        words = " ".join([user, *text.split()[:1]])
-        await session.board.wait_at_most(
-            LOOKUP_WAIT_SECONDS, session.board.start(session.board.load_matches(words))
-        )
+    words = " ".join([user, *text.split()[:1]])  # a longer name that begins with both words may not be cached
+    await session.board.wait_at_most(
+        LOOKUP_WAIT_SECONDS, session.board.start(session.board.load_matches(words))
+    )
     for longer in users.starting_with(f"{user} ", LISTED_NAMES_MAX) if receiver in users else ():
         rest = typed[len(longer) :]
         if typed.casefold().startswith(longer.casefold()) and rest[:1].isspace():
@@ -679,11 +678,7 @@ async def who(session: Session) -> None:
 @command("usuarios", "users", N_("list the users"), listed=False)
 async def users(session: Session) -> None:
     found = await session.board.search_users(manage=True, limit=LISTED_NAMES_MAX)
-    if found is None:
-        await session.people.load()
-        _print_names(session, session.board.names.users, {})
-    else:
-        _print_names(session, KnownNames((each.name, None) for each in found.people), {}, found.total)
+    _print_names(session, KnownNames((each.name, None) for each in found.people), {}, found.total)
 
 
 @command(

@@ -150,12 +150,7 @@ class ExportDirectory:
         self.save_manifest()
 
     def save_manifest(self) -> None:
-        # Earlier versions refuse a manifest with a field that they don't know.
-        conversations = [
-            attrs.asdict(each, filter=lambda field, value: field.name != "members" or bool(value))
-            for each in self.conversations
-        ]
-        manifest = {**self._source, "conversations": conversations}
+        manifest = {**self._source, "conversations": [attrs.asdict(each) for each in self.conversations]}
         with self.replace(PurePosixPath(MANIFEST)) as file:
             file.write(json.dumps(manifest, indent=1).encode() + b"\n")
 

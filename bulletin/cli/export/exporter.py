@@ -17,7 +17,6 @@ from bulletin.cli.parser import Argument, command
 from bulletin.cli.progress import Progress
 from bulletin.cli.spaces.selection import resolve_space
 from bulletin.client.connection import Refused
-from bulletin.client.directory import if_supported
 from bulletin.client.space_names import title_with_space, unavailable_names
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
@@ -86,7 +85,7 @@ async def _say_partial_spaces(host: CommandContext, conversations: Sequence[Conv
     message = N_(
         "This saved only {number} of the {total} channels of {space}. To save all, add: --space {name}"
     )
-    for each in await if_supported(host.board.spaces(exported)) or ():
+    for each in await host.board.spaces(exported):
         number, total = len(exported.intersection(each.channels)), len(each.channels)
         if number < total:
             label = each.title or each.name
@@ -114,14 +113,14 @@ async def _find_named(host: CommandContext, names: Sequence[str]) -> list[Conver
 
     :raises Refused: one of them does not exist, or the user may not read it.
     """
-    board, known = host.board, KnownNames()
+    board = host.board
     channels = await board.channels(mine=True)
-    known.add_page(channels)
+    known = KnownNames(dict.fromkeys(channels))
     for typed in names:
         if board.user and typed not in channels:
-            known.add_page(person.name for person in await board.people_called(typed))
+            known.update({person.name: None for person in await board.people_called(typed)})
     # A deleted space's name is kept as it was typed, so that it is refused instead of corrected.
-    gone = await if_supported(unavailable_names(board, set(names) - known.keys())) or ()
+    gone = await unavailable_names(board, set(names) - known.keys())
     found = []
     for name in dict.fromkeys(typed if typed in gone else known.resolve(typed) or typed for typed in names):
         private = (name in known or name == ERASED_NAME) and name not in channels
@@ -171,7 +170,7 @@ class Exporter:
         :param erased: conversations to remove afterwards, when the user's own messages are saved again.
         """
         show, directory = self._host.show, self._directory
-        about = await if_supported(self._host.board.about())
+        about = await self._host.board.about()
         await self._load_nearby_names()
         groups = await self._host.board.groups()
         try:
@@ -193,7 +192,7 @@ class Exporter:
                 directory.remove(conversation)
         finally:
             directory.save_manifest()
-            title = (about.name if about else "") or show.translate(N_("All conversations"))
+            title = about.name or show.translate(N_("All conversations"))
             with directory.replace(PurePosixPath(INDEX)) as index:
                 index.write(
                     render_index(show, title, directory.conversations, self._host.now().wall).encode()
@@ -206,12 +205,12 @@ class Exporter:
             self._looked_up |= missing
 
     async def _load_nearby_names(self) -> None:
-        """Fetch the display names of the people near the user. An older board can only list everybody."""
+        """Fetch the display names of the people near the user."""
         board = self._host.board
         query = FindPeople(ReadLevel.LINEARIZABLE, board.user, near=True, limit=FOUND_MAX)
-        near = await if_supported(board.ask(query, PeopleFound))
-        self._learn(near.people if near else await if_supported(board.people()) or ())
-        self._knows_everybody = not (near and near.more)
+        near = await board.ask(query, PeopleFound)
+        self._learn(near.people)
+        self._knows_everybody = not near.more
 
     def _learn(self, people: Iterable[Person]) -> None:
         for person in people:

@@ -148,7 +148,7 @@ class ConversationPage:
         return element("small", ", ".join(delimited(self._name(user)) for user in users))
 
     def _text(self, post: Published) -> str:
-        if post.channel and post.reply in self._excerpts and not post.reply_mention:  # older servers omit it
+        if post.channel and post.reply in self._excerpts and not post.reply_mention:  # as in an old export
             author, _ = self._excerpts[post.reply]
             hidden = reply_mention(post.message or "", author, post.mentions or (), self._name)
             post = attrs.evolve(post, reply_mention=hidden)

@@ -5,11 +5,8 @@ other people's posts wait for at most one channel.
 """
 
 from collections.abc import Iterator, Sequence
-from typing import Final
 
-from twisted.internet.task import deferLater
-
-from bulletin.cli.command_runner import HINTS, CommandRunner
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.last_teacher import warn_of_no_teacher
 from bulletin.cli.moderation import setting_for
 from bulletin.cli.progress import with_progress
@@ -17,22 +14,14 @@ from bulletin.cli.spaces.preview import show_spaces
 from bulletin.cli.spaces.selection import is_pattern, select_spaces
 from bulletin.cli.spaces.trash import offer_trash, say_how_to_restore, warn_of_trashed_channels
 from bulletin.client.connection import Refused
-from bulletin.client.deletions import POLL_SECONDS
-from bulletin.client.directory import if_supported
 from bulletin.core.board.settings import KEEP_POSTS, REMOVED
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.operations.space_replies import Space
-from bulletin.i18n import UserError
-
-POSTS_AT_ONCE_MAX: Final = 5000
-"""Below level 22, deleting a channel holds up all other writes. Retention shrinks larger ones first."""
 
 
 def _preview(
     client: CommandRunner, spaces: Sequence[Space], *, marks_active: bool = True, warns: bool = True
 ) -> None:
-    if not all(each.titles for each in spaces):  # The sizes are missing too.
-        raise UserError(HINTS[Code.UNKNOWN_OPERATION])
     active = {each.name for each in spaces if marks_active and not each.archived}
     show_spaces(client, spaces, active=active, warns=warns)
 
@@ -91,7 +80,6 @@ async def set_retention(
 
 
 async def trash(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_run: bool) -> None:
-    await client.board.trashed()  # A board without a trash refuses this, and must do so before the question.
     chosen = await select_spaces(client, spaces, archived=True, skips_unknown=True, exact=yes)
     _preview(client, chosen)
     client.show.say(N_("Nobody can read a space in the trash. After 30 days, it is deleted permanently."))
@@ -106,8 +94,8 @@ async def trash(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_
 
 async def delete(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_run: bool) -> None:
     board, chosen = client.board, await select_spaces(client, spaces, archived=True, skips_unknown=True)
-    trashed = await if_supported(board.trashed())
-    protected = {each.space for each in trashed or () if not each.may_restore}
+    trashed = await board.trashed()
+    protected = {each.space for each in trashed if not each.may_restore}
     # The board would refuse only after it had deleted the space's other channels.
     if any(each.name in protected for each in chosen):
         raise Refused(Refusal(Code.FORBIDDEN, "canal", Reason.TRASHED_BY_ADMINISTRATOR), "")
@@ -115,25 +103,13 @@ async def delete(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry
     client.show.notice(
         N_("This permanently deletes these spaces, with all their channels, posts and attachments.")
     )
-    warn_of_trashed_channels(client, trashed or (), {each.name for each in chosen})
+    warn_of_trashed_channels(client, trashed, {each.name for each in chosen})
     if not yes:
-        await offer_trash(client, "space", "trash", *spaces)
+        offer_trash(client, "space", "trash", *spaces)
     if not await client.approve_plan(yes=yes, dry_run=dry_run):
         return
     for space in _each(client, chosen):
-        if trashed is None and space.posts > POSTS_AT_ONCE_MAX:
-            await _shrink(client, space)
         for channel in reversed(space.channels):  # The first one has the roster, and must go last.
             await board.set(REMOVED, True, channel=channel)
         client.show.record(type="deleted", space=space.name)
     client.show.say(N_("Spaces deleted: {number}"), number=len(chosen))
-
-
-async def _shrink(client: CommandRunner, space: Space) -> None:
-    """Have the servers delete most of a space's posts in batches, and wait for that."""
-    message = N_("{space} is large, so it first gets 'keep-posts 1'. That limit stays if you interrupt now.")
-    client.show.notice(message, space=space.name)
-    for channel in space.channels:
-        await client.board.set(KEEP_POSTS, 1, channel=channel)
-    while any(each.posts > POSTS_AT_ONCE_MAX for each in await client.board.spaces([space.name])):
-        await deferLater(client.reactor, POLL_SECONDS)

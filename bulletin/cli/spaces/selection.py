@@ -7,7 +7,6 @@ from typing import TypeVar
 from bulletin import invocation
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.spaces.preview import label_of, path_of, signs_of
-from bulletin.client.directory import if_supported
 from bulletin.client.space_names import (
     fetch_space_names,
     find_space,
@@ -45,7 +44,7 @@ async def resolve_space(client: CommandRunner, typed: str, *, exact: bool = Fals
     typed = typed if client.options["exact"] else normalize_name(typed)
     if space := await find_space(client.board, typed, exact=exact or client.options["exact"]):
         return space
-    if any(each.name == typed for each in await if_supported(client.board.trashed()) or ()):
+    if any(each.name == typed for each in await client.board.trashed()):
         message = N_("{space} is in the trash. To restore or delete it, see: {command}")
         raise UserError(
             message, space=typed, command=invocation.command(invocation.CLIENT, "trash", "--help")

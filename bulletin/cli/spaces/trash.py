@@ -15,7 +15,6 @@ from bulletin.cli.signs_of_use import format_date
 from bulletin.cli.spaces.preview import label_of, show_spaces
 from bulletin.cli.spaces.selection import select_trashed
 from bulletin.client.connection import Refused
-from bulletin.client.directory import if_supported
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code
 from bulletin.core.operations.trash import TrashedItem
@@ -38,9 +37,9 @@ def say_how_to_restore(client: CommandRunner, parent: str, *names: str) -> None:
     client.show.say(message, command=undo)
 
 
-async def offer_trash(client: CommandRunner, *words: str) -> None:
-    """Before asking about a permanent deletion, offer the trash, if the board has one."""
-    if client.link.caller.token and await if_supported(client.board.trashed()) is not None:
+def offer_trash(client: CommandRunner, *words: str) -> None:
+    """Before asking about a permanent deletion, offer the trash."""
+    if client.link.caller.token:
         message = N_("To be able to undo it for 30 days, run this instead: {command}")
         exact = ["--exact"] if client.options["exact"] else []
         client.show.notice(message, command=client_command(*words, *exact))

@@ -112,7 +112,7 @@ Answer = BoardReply | ProxyRefusal | NoReply
 def classify_response(address: str, response: BaseHTTPResponse, *, may_be_unknown: bool = False) -> Answer:
     """Read and classify a response. This can raise `NETWORK_ERRORS`.
 
-    :param may_be_unknown: whether an older board may lack the operation. Otherwise, the URL's path is wrong.
+    :param may_be_unknown: whether the previous release lacks the operation. Otherwise, the URL's path is wrong.
     """
     status = response.status
     try:

@@ -14,7 +14,7 @@ from bulletin.client.web.session import CONNECTIONS_MAX, WebSession
 from bulletin.core.client.caller import CALLS_MAX, Caller
 from bulletin.core.codec import pack, pack_json
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.operations.people import ShowAbout
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, ReadLevel
 from bulletin.core.wire.envelope import Dialect
@@ -243,5 +243,5 @@ def _exchange(session: WebSession, attempt: _Attempt) -> Answer:
         attempt.may_stall = False
 
     attempt.may_stall = session.may_reuse_connection
-    is_new = operation.first_level > FIRST_LEVEL
+    is_new = operation.first_level > SERVED_LEVEL
     return session.exchange(path, token, media_type, body, may_be_unknown=is_new, on_headers=on_headers)

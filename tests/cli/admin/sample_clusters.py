@@ -4,6 +4,7 @@ import attrs
 
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
 from bulletin.core.clocks import SyncState
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import MIB
 from bulletin.core.wire.reference import (
     ClockRow,
@@ -18,6 +19,21 @@ SERVERS = tuple(
     for name in "abc"
 )
 CLOCKS = ClocksReply(1.7e9, 9, tuple(ClockRow(name, 1, state=SyncState.IN_STEP) for name in "abc"))
+
+LOCAL_STATE = {
+    "version": "0.2",
+    "installed": "0.2",
+    "level": NEWEST_LEVEL,
+    "board_level": NEWEST_LEVEL,
+    "holds_upgrade": False,
+    "other_boards": [],
+    "unreachable": [],
+    "push_failures": {},
+    "files_missing": {},
+    "files_locations": {},
+    "files_failure": None,
+}
+"""Those fields of ``GET /state`` that most tests leave alone."""
 
 
 def cluster(*hosts, down="", brokers=None, **second):
@@ -35,7 +51,10 @@ def cluster(*hosts, down="", brokers=None, **second):
         for host in brokers or hosts
     ]
     return ClusterView(
-        [{"name": "server1", "ready": True, "roles": roles}], "", ClocksReply(0.0, 1, ()), servers
+        [LOCAL_STATE | {"name": "server1", "ready": True, "roles": roles}],
+        "",
+        ClocksReply(0.0, 1, ()),
+        servers,
     )
 
 

@@ -31,7 +31,7 @@ from bulletin.core.wire.reference import (
 from bulletin.i18n import Language, UserError
 from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.runtime.option_types import HostPort
-from tests.cli.admin.sample_clusters import CLOCKS, SERVERS
+from tests.cli.admin.sample_clusters import CLOCKS, LOCAL_STATE, SERVERS
 
 
 def servers_with(name, **changes):
@@ -44,7 +44,7 @@ def state(**roles):
         {"role": role, "address": "tcp://b:1", "connected": connected, "wrong_key": connected is None}
         for role, connected in roles.items()
     ]
-    return {"name": "a", "roles": rows, "servers": list("abc")}
+    return LOCAL_STATE | {"name": "a", "roles": rows, "servers": list("abc")}
 
 
 class FindingTests(SynchronousTestCase):
@@ -301,7 +301,7 @@ class EvidenceTests(SynchronousTestCase):
             "etcd_space": {"e": (79, 100)},
             "known_servers": [*"abc"],
         }
-        view = {"local_servers": [state(broker=True) | {"ready": True, "board_level": 20}]}
+        view = {"local_servers": [state(broker=True) | {"ready": True}]}
         for changes, expected in (
             ({}, ([], 0)),
             ({"known_servers": [*"abcde"]}, (["server_silent"] * 2, 0)),

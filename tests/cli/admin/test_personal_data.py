@@ -451,15 +451,3 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.erase()
         self.assertEqual(answers(NAME), answers("Zenobia"))
         self.refused("usuario_removido", "login", user=NAME, password="uma senha", invite="o convite")
-
-    @on_three_servers
-    def test_export_at_the_previous_level_has_the_posts_and_says_what_it_lacks(self):
-        def hold_level(_body):
-            for server in self.cluster.servers:
-                server.core.replica.board.level = 19
-
-        self.before_request = hold_level
-        self.assertEqual(self.run_command("users", NAME, "export", self.folder / "out"), 0, self.err)
-        self.assertEqual(self.records[0]["posts"], 5)
-        self.assertIn("upgrade", self.err)
-        self.assertNotIn("personal-data", (self.folder / "out" / "index.html").read_text())

@@ -18,7 +18,7 @@ from bulletin.core.wire.reference import (
 )
 from bulletin.i18n import Language
 from bulletin.roles.machine.topology import Machine, Port, Stage, Topology
-from tests.cli.admin.sample_clusters import cluster, machines_at
+from tests.cli.admin.sample_clusters import LOCAL_STATE, cluster, machines_at
 
 
 class ToleranceTests(SynchronousTestCase):
@@ -94,7 +94,7 @@ class ToleranceTests(SynchronousTestCase):
         view = attrs.evolve(
             cluster(*"abc", down="c"),
             topology=Topology("board", "a", machines),
-            local_servers=[{"name": "server1", "ready": True, "roles": roles}],
+            local_servers=[LOCAL_STATE | {"name": "server1", "ready": True, "roles": roles}],
         )
         (finding,) = diagnose(Evidence(view))[0]
         self.assertEqual((finding.code, finding.command), ("machine_silent", ("remove-machine", "c")))

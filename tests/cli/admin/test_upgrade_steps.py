@@ -16,29 +16,29 @@ from bulletin.i18n import Language
 from tests.cli.admin.sample_clusters import CLOCKS, SERVERS
 from tests.support.no_sockets import NO_SOCKETS
 
-OLD = {"version": "0.9", "level": 18}
-NEW = {"version": "0.10", "installed": "0.10", "level": 19}
+OLD = {"version": "0.9", "level": 25}
+NEW = {"version": "0.10", "installed": "0.10", "level": 26}
 UNKNOWN_LEVEL = {"level": None, "installed": None}
 
 
 class NextStepTests(SynchronousTestCase):
     def test_each_state_has_its_step(self):
         for level, states, expected in (
-            (18, (OLD, OLD, OLD), (Step.NONE, None)),
-            (18, (OLD | {"installed": "0.10"}, OLD, OLD), (Step.RESTART, "a")),
-            (18, (NEW, NEW, OLD), (Step.INSTALL, "c")),
-            (18, (NEW, NEW | {"level": 18}, NEW), (Step.INSTALL, "b")),
-            (18, (NEW, NEW | UNKNOWN_LEVEL, OLD | UNKNOWN_LEVEL), (Step.INSTALL, "c")),
-            (18, (NEW, NEW | UNKNOWN_LEVEL, NEW | UNKNOWN_LEVEL), (Step.REFERENCE, None)),
-            (18, (NEW, NEW | {"answers": False}, OLD), (Step.WAIT, "b")),
-            (18, (NEW | {"problem": "It is catching up."}, OLD, OLD), (Step.WAIT, "a")),
-            (18, (NEW, NEW | {"holds_upgrade": True}, NEW), (Step.FINISH, None)),
-            (18, (NEW | {"version": "0.1", "installed": "0.1"}, OLD, OLD), (Step.INSTALL, "b")),
-            (18, (NEW, NEW, NEW | {"version": "0.11", "installed": "0.11"}), (Step.FINISHING, None)),
-            (19, (NEW, NEW | {"answers": False}, NEW), (Step.WAIT, "b")),
-            (18, (NEW, NEW, NEW), (Step.FINISHING, None)),
-            (19, (NEW, NEW | {"holds_upgrade": True}, NEW), (Step.NONE, None)),
-            (19, (NEW, NEW, NEW | {"version": "0.11", "installed": "0.11"}), (Step.INSTALL, "a")),
+            (25, (OLD, OLD, OLD), (Step.NONE, None)),
+            (25, (OLD | {"installed": "0.10"}, OLD, OLD), (Step.RESTART, "a")),
+            (25, (NEW, NEW, OLD), (Step.INSTALL, "c")),
+            (25, (NEW, NEW | {"level": 25}, NEW), (Step.INSTALL, "b")),
+            (25, (NEW, NEW | UNKNOWN_LEVEL, OLD | UNKNOWN_LEVEL), (Step.INSTALL, "c")),
+            (25, (NEW, NEW | UNKNOWN_LEVEL, NEW | UNKNOWN_LEVEL), (Step.REFERENCE, None)),
+            (25, (NEW, NEW | {"answers": False}, OLD), (Step.WAIT, "b")),
+            (25, (NEW | {"problem": "It is catching up."}, OLD, OLD), (Step.WAIT, "a")),
+            (25, (NEW, NEW | {"holds_upgrade": True}, NEW), (Step.FINISH, None)),
+            (25, (NEW | {"version": "0.1", "installed": "0.1"}, OLD, OLD), (Step.INSTALL, "b")),
+            (25, (NEW, NEW, NEW | {"version": "0.11", "installed": "0.11"}), (Step.FINISHING, None)),
+            (26, (NEW, NEW | {"answers": False}, NEW), (Step.WAIT, "b")),
+            (25, (NEW, NEW, NEW), (Step.FINISHING, None)),
+            (26, (NEW, NEW | {"holds_upgrade": True}, NEW), (Step.NONE, None)),
+            (26, (NEW, NEW, NEW | {"version": "0.11", "installed": "0.11"}), (Step.INSTALL, "a")),
         ):
             servers = [attrs.evolve(server, **state) for server, state in zip(SERVERS, states, strict=True)]
             knows = all(server.level for server in servers)
@@ -50,10 +50,10 @@ class NextStepTests(SynchronousTestCase):
 
     def test_mixed_builds_are_reported_before_the_finish_and_do_not_fail_a_repeated_one(self):
         servers = [
-            attrs.evolve(server, version=f"1.0.0+0.g{server.name * 8}", level=20, holds_upgrade=True)
+            attrs.evolve(server, version=f"1.0.0+0.g{server.name * 8}", level=27, holds_upgrade=True)
             for server in SERVERS
         ]
-        for level, words in ((19, ["upgrade"]), (20, ["upgrade", "--finish"])):
+        for level, words in ((26, ["upgrade"]), (27, ["upgrade", "--finish"])):
             cluster = ClusterView([{"board_level": level}], "", CLOCKS, servers, reference_knows_levels=True)
             self.patch(upgrade, "inspect_cluster", mock.AsyncMock(return_value=cluster))
             options, output = Options({}), BytesIO()
@@ -64,9 +64,9 @@ class NextStepTests(SynchronousTestCase):
 
     def test_finish_is_requested_until_the_level_rises_but_only_once_all_servers_are_new(self):
         for last, levels, status, requests in (
-            (NEW, [18, 18, 19], 0, 2),
-            (NEW, [18] * 99, 3, 3),
-            (OLD, [18], 1, 0),
+            (NEW, [25, 25, 26], 0, 2),
+            (NEW, [25] * 99, 3, 3),
+            (OLD, [25], 1, 0),
         ):
             servers = [
                 attrs.evolve(each, **state) for each, state in zip(SERVERS, (NEW, NEW, last), strict=True)
@@ -91,7 +91,7 @@ class NextStepTests(SynchronousTestCase):
             clock.pump([0.5] * 4)
             self.assertEqual(self.successResultOf(admin.done), status)
             self.assertEqual(ask.call_args_list, [mock.call(admin, "POST /finish")] * requests)
-            self.assertEqual(b" 19" in output.getvalue(), status == 0)
+            self.assertEqual(b" 26" in output.getvalue(), status == 0)
 
     def test_only_comparable_builds_are_ranked(self):
         clone, later_clone = "1.0.0+99.gbbbbbbbb", "1.0.0+100.gaaaaaaaa"
@@ -106,8 +106,8 @@ class NextStepTests(SynchronousTestCase):
             (("1.0.0.dev0", "0.1.1.dev2194+g2b77133f0", "0.1.0"), (Step.INSTALL, "b")),
         ):
             servers = [
-                attrs.evolve(server, version=version, level=20)
+                attrs.evolve(server, version=version, level=27)
                 for server, version in zip(SERVERS, versions, strict=True)
             ]
-            step, server = next_step(ClusterView([{"board_level": 20}], "", CLOCKS, servers))
+            step, server = next_step(ClusterView([{"board_level": 27}], "", CLOCKS, servers))
             self.assertEqual((step, server and server.name), expected, versions)

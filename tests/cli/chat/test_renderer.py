@@ -22,7 +22,6 @@ from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
 from tests.support.fake_board import CapturedConsole
 from tests.support.fake_terminal import FakeTerminal
-from tests.support.mention_cases import CASES
 from tests.support.properties import given, settings
 
 NOW = 1_700_000_000.0
@@ -113,29 +112,19 @@ class RendererTests(SynchronousTestCase):
         self.assertEqual(words, text.split())
 
     def test_private_messages_and_mentions_ring_the_bell(self):
-        """The rules for mentions are the same as on the web page."""
-
         def rings_bell(published):
             before = self.screen.bells
             self.renderer.post(published, new=True)
             return self.screen.bells > before
 
-        self.assertTrue(rings_bell(post("@ana maria")))  # no user "ana maria" is known yet
-        for case in CASES:
-            self.renderer.known_names.clear()
-            for user, display_name in case.people.items():
-                self.renderer.known_names.set_display_name(user, display_name)
-            for self.renderer.user in case.people:
-                published, is_named = post(case.text, user="zoe"), self.renderer.user in case.users
-                self.assertEqual(rings_bell(published), is_named, case.text)
-                to_all = attrs.evolve(published, may_mention_all=True)
-                self.assertEqual(rings_bell(to_all), is_named or case.everyone, case.text)
         me = self.renderer.user
         self.assertTrue(rings_bell(attrs.evolve(post("@old name"), mentions=(me,))))
         self.assertTrue(rings_bell(attrs.evolve(post("@all"), mentions=(), may_mention_all=True)))
         self.assertFalse(rings_bell(attrs.evolve(post(f"@{me}"), mentions=("bia",))))
+        self.assertFalse(rings_bell(attrs.evolve(post("@all"), mentions=())))
+        self.assertFalse(rings_bell(attrs.evolve(post("oi"), may_mention_all=True)))
         self.assertTrue(rings_bell(post(kind=StreamKind.INBOX)))
-        self.assertFalse(rings_bell(post("@ana", user=self.renderer.user)))
+        self.assertFalse(rings_bell(attrs.evolve(post(f"@{me}", user=me), mentions=(me,))))
 
     def test_long_text_is_truncated_with_a_hint_unless_shown_in_full(self):
         for text in ("x" * (CHARACTERS_MAX + 1), "\n".join("x" * (LINES_MAX + 1))):

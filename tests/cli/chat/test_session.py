@@ -8,7 +8,7 @@ from bulletin.cli.chat.line_parser import COMMANDS, slash_name
 from bulletin.cli.chat.outbox import Outbox
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.cli.output import CONTINUATION_PREFIX
-from bulletin.client import api, space_names
+from bulletin.client import space_names
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
@@ -545,9 +545,8 @@ class FailureTests(SessionTestCase):
         self.begin()
         self.assertEqual(len(self.notices), 1)
 
-    def test_name_listing_that_never_ends_stops_at_the_maximum_number_of_users_or_channels(self):
+    def test_name_listing_that_never_ends_stops_at_the_maximum_number_of_channels(self):
         self.patch(space_names, "LISTED_CHANNELS_MAX", 5)
-        self.patch(api, "USERS_MAX", 3)
         self.begin()
         cursors = []
 
@@ -559,8 +558,6 @@ class FailureTests(SessionTestCase):
         self.type("/channels", seconds=1)
         self.assertEqual(len(cursors), 5)
         self.assertIn("n5", self.lines[-1])
-        self.type("/inbox zeca", seconds=1)
-        self.assertEqual(len(cursors), 5 + 3)
 
     def test_discard_drops_the_unsent_messages(self):
         self.begin()

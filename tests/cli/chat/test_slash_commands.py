@@ -409,9 +409,9 @@ class ReadPositionTests(AuthenticatedTestCase):
         self.type("/join novo", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])
 
-    def test_session_works_with_an_older_board_without_settings_or_presence(self):
-        unknown = settings.ShowSettings | settings.SetSetting | requests.Present
-        self.board.refuses = lambda request: isinstance(request, unknown) and Refusal(Code.UNKNOWN_OPERATION)
+    def test_session_works_although_settings_and_presence_are_refused(self):
+        optional = settings.ShowSettings | settings.SetSetting | requests.Present
+        self.board.refuses = lambda request: isinstance(request, optional) and Refusal(Code.FORBIDDEN)
         self.begin("bia")
         self.type("/join geral", "oi", seconds=30)
         self.assertEqual((self.texts(), self.errors), (["um", "oi"], []))

@@ -40,6 +40,6 @@ def _check_bucket(evidence: Evidence) -> Iterator[Verdict]:
     states = evidence.cluster.local_servers
     for state in states:
         probed = evidence.probe.get("files_failure") if state is states[0] else None
-        yield from check_bucket(state["name"], probed or state.get("files_failure"))
+        yield from check_bucket(state["name"], probed or state["files_failure"])
     if not evidence.probe and any(uses_bucket(evidence.cluster, state["name"]) for state in states):
         yield Unchecked(N_("the S3 store"), is_transient=False)

@@ -15,9 +15,6 @@ from bulletin.roles.machine.topology import Port, Stage
 from bulletin.roles.supervisor.identity import has_address
 from bulletin.runtime.version_order import are_different_builds
 
-_KNOWN_SERVERS_LEVEL: Final = 20
-"""From this level on, every server records its name in etcd."""
-
 _NO_CONNECTION: Final = {
     "broker": N_(
         "{server} has no connection to the broker at {address}. Start the broker, or check the network between them."
@@ -70,7 +67,7 @@ def _check_unlisted_servers(evidence: Evidence) -> Iterator[Verdict]:
                 *(each.server_names for each in cluster.topology.peers)
             )
         yield from map(_stopped_with_etcd, sorted({*ever_seen} - known))
-    if cluster.uses_etcd and not (ever_seen and cluster.level >= _KNOWN_SERVERS_LEVEL):
+    if cluster.uses_etcd and not ever_seen:
         template = N_(
             "No server runs in {directory}. Start it. If you have retired it, move that directory away."
         )
@@ -124,7 +121,7 @@ def _check_address(cluster: ClusterView) -> Iterator[Finding]:
 
 def _check_other_boards(cluster: ClusterView, stray_endpoints: set[str]) -> Iterator[Finding]:
     """Report the boards that the servers have met, except those on stray machines, which have a finding."""
-    others = [other for state in cluster.local_servers for other in state.get("other_boards", ())]
+    others = [other for state in cluster.local_servers for other in state["other_boards"]]
     reported = {other["board"] for other in others if other["address"] in stray_endpoints}
     for other in others:
         if other["board"] not in reported:
@@ -296,7 +293,7 @@ def _check_local_servers(cluster: ClusterView, stray_endpoints: set[str]) -> Ite
         name = state["name"]
         if name not in known and not state["ready"]:
             yield Finding("server_not_ready", name, N_("{server}: {problem}"), {"problem": state["reason"]})
-        for service, reason in state.get("push_failures", {}).items():
+        for service, reason in state["push_failures"].items():
             template = N_(
                 "{server} could not send a push notification through {service} ({reason}). Check that its "
                 "machine, or the push relay, can reach that service."
