@@ -262,8 +262,8 @@ class Options(ProgramOptions):
         Option(
             "reached-at",
             OptionType(str.strip),
-            "the host or URL at which clients reach the board; by default --address, or else --listen. Unless "
-            "it is a loopback address, the board is closed until setup",
+            "where clients reach the board; by default --address, or else the host of --listen. Anything but a "
+            "loopback host closes the board until its setup",
         ),
         PUSH_ORIGINS,
         NO_PUSH,

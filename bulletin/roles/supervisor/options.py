@@ -232,7 +232,12 @@ class Options(ProgramOptions):
         try:
             self["keys"] = read_key_file(path) if exists(path) else create_key_file(path, is_internal=True)
         except OSError as error:
-            raise UsageError("{path} cannot be written: {why}", path=path, why=error.strerror) from None
+            raise UsageError(
+                "{path} cannot be written: {why}. If the disk is full, start once with --keys none, and free "
+                "some space",
+                path=path,
+                why=error.strerror,
+            ) from None
 
     def _choose_output(self, *, is_new: bool) -> None:
         directory = self["data"]
