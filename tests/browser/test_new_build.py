@@ -53,7 +53,7 @@ class NewBuildTests(BrowserCase):
         ana.wait_for_posts(["na caixa de saída"])
         ana.expect_value("#text").to_equal("na caixa de saída!")  # an unfinished edit
 
-    def test_page_of_the_previous_release_runs_a_newer_part_or_offers_a_reload(self):
+    def test_page_of_the_previous_release_offers_a_reload_for_a_part_that_it_cannot_run(self):
         web = self.page.role
         web.environment = {"PYTHONPATH": str(install_previous_release(self.board.folder / "old"))}
         web.stop()
@@ -64,4 +64,4 @@ class NewBuildTests(BrowserCase):
         ana.menu_entry("#keys-open").click()  # an open dialog postpones the reload
         self.start_as(web, None)
         ana.run("document.getElementById('open-trash').click()")
-        ana.find("#trash[open], #question[open]")
+        ana.expect_text("#question footer button:not(.plain)").to_equal("Recarregar")
