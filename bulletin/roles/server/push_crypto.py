@@ -1,17 +1,17 @@
 """The cryptography of Web Push: message encryption (RFC 8291) and the sender's VAPID token (RFC 8292)."""
 
-import json
 import os
 import struct
 from base64 import b64decode, urlsafe_b64encode
 from typing import Final
 
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from joserfc import jwt
+from joserfc.jwk import ECKey
 
 CURVE: Final = ec.SECP256R1()
 SCALAR_BYTES: Final = 32
@@ -100,9 +100,6 @@ def vapid_authorization(private_key: str, audience: str, contact: str, expires_a
     :param expires_at: in seconds since the epoch.
     """
     key = load_private_key(private_key)
-    parts = ({"typ": "JWT", "alg": "ES256"}, {"aud": audience, "exp": expires_at, "sub": contact})
-    signed = ".".join(to_base64url(json.dumps(part, separators=(",", ":")).encode()) for part in parts)
-    # A JWT has the signature's two numbers side by side, not in DER.
-    numbers = decode_dss_signature(key.sign(signed.encode(), ec.ECDSA(SHA256())))
-    signature = to_base64url(b"".join(number.to_bytes(SCALAR_BYTES) for number in numbers))
-    return f"vapid t={signed}.{signature}, k={to_base64url(public_point(key))}"
+    claims = {"aud": audience, "exp": expires_at, "sub": contact}
+    token = jwt.encode({"alg": "ES256"}, claims, ECKey.import_key(key))
+    return f"vapid t={token}, k={to_base64url(public_point(key))}"

@@ -3,7 +3,6 @@
 import select
 import time
 from collections.abc import Callable
-from email.utils import parsedate_to_datetime
 from functools import lru_cache, partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse
 from threading import Thread
@@ -12,6 +11,8 @@ from typing import Any, Final
 from twisted.logger import Logger
 from twisted.python.failure import Failure
 from twisted.python.threadpool import ThreadPool
+from urllib3 import Retry
+from urllib3.exceptions import InvalidHeader
 
 from bulletin.core.server.push.gateway import NO_ANSWER, PushRequest, PushResponse
 from bulletin.core.server.push.services import Origin
@@ -140,10 +141,7 @@ def _drop_if_closed_by_peer(connection: HTTPConnection) -> None:
 
 def _retry_after(response: HTTPResponse) -> float:
     """Return the seconds that ``Retry-After`` asks for, as a number or as a date; or 0."""
-    text = (response.getheader("Retry-After") or "").strip()
-    if text.isdecimal():
-        return float(text)
     try:
-        return max(0.0, parsedate_to_datetime(text).timestamp() - time.time())
-    except (ValueError, OverflowError):
+        return Retry().parse_retry_after(response.getheader("Retry-After", "0"))
+    except (InvalidHeader, ValueError, OverflowError):  # the last two are for absurd numbers and years
         return 0.0

@@ -125,6 +125,8 @@ class SenderTests(PushCase):
             (formatdate(time.time() + 600, usegmt=True), 600),
             ("soon", 0),
             ("-1", 0),
+            ("9" * 5000, 0),
+            ("Fri, 31 Dec 99999999999 23:59:59 GMT", 0),
         ):
             device.answers.append((429, {"Retry-After": text}))
             self.assertApproximates((await self.send(service, device)).retry_after, seconds, seconds / 10)
