@@ -1,5 +1,6 @@
 """The commands ``login``, ``logout`` and ``devices``, and the password prompts."""
 
+import os
 import re
 import unicodedata
 from collections.abc import Callable, Iterable
@@ -16,11 +17,10 @@ from bulletin.core.board.settings import INVITE_ONLY, TOKEN
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.operations.replies import LoggedIn
 from bulletin.i18n import UserError
-from bulletin.runtime import text_input
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option, OptionType
-from bulletin.runtime.text_input import can_prompt, decode_argument, read_standard_input
+from bulletin.runtime.text_input import NARROW, can_prompt, decode, has_invalid_bytes, read_standard_input
 from bulletin.system import SYSTEM
 
 if TYPE_CHECKING:
@@ -212,7 +212,7 @@ class TerminalPrompter:
             data = await self._read_without_echo(self._client.show.language.translate(template, **values))
             if not data:  # Ctrl-D
                 raise UserError(N_("Nothing was typed."))
-            password = text_input.decode(data).removesuffix("\n")
+            password = _decode_password(data).removesuffix("\n")
             if password or is_optional:
                 return password
 
@@ -228,6 +228,15 @@ class TerminalPrompter:
     def report_refusal(self, refused: Refused) -> None:
         show = self._client.show
         show.console.print_error(describe_refusal(refused.refusal, refused.sentence, show.language))
+
+
+def _decode_password(data: bytes) -> str:
+    try:
+        return decode(data)
+    except UnicodeDecodeError:
+        raise UserError(
+            N_("The password is not valid text. Check your terminal's character encoding.")
+        ) from None
 
 
 _PASSWORD_FLAG: Final = OptionType(bool, flag=True)
@@ -276,11 +285,11 @@ async def login(
     # A script supplies the passwords in the order of the interactive prompts.
     secret = read_variable(client.options.environment, "BULLETIN_PASSWORD")
     # Decode only a password that is not UTF-8. Decoding also changes line breaks, which a password may have.
-    if secret and re.search("[\udc80-\udcff]", secret):
-        secret = decode_argument(secret)
+    if secret and has_invalid_bytes(secret):
+        secret = _decode_password(os.fsencode(secret))
     secrets = [] if secret is None else [secret]
     if (password + new_password > len(secrets) or invite) and not can_prompt():
-        secrets += filter(None, read_standard_input().split("\n"))
+        secrets += filter(None, read_standard_input(NARROW).split("\n"))
     client.board.user = user
     prompter = TerminalPrompter(client, secrets)
     changed_to: list[str] = []

@@ -43,7 +43,7 @@ def read_list_from_stdin() -> str:
     """Return the class list on standard input, however a spreadsheet has saved it."""
     from bulletin.cli.lists.files import read_list_file  # noqa: PLC0415 - most commands need no zipfile
 
-    return read_list_file("-")
+    return read_list_file("-").text
 
 
 async def resolve_people(

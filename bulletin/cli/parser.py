@@ -7,7 +7,6 @@ A command is a coroutine that `bulletin.cli.catalogue` lists, decorated with `co
 import os
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from functools import partial
 from importlib import import_module
 from typing import Any, ClassVar, Final, TypeVar
 
@@ -26,7 +25,7 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.help_text import format_columns, format_options, wrap_paragraph
 from bulletin.runtime.option_types import FLAG, Option, OptionType
 from bulletin.runtime.options import ProgramOptions
-from bulletin.runtime.text_input import decode_argument, text_from_argument
+from bulletin.runtime.text_input import check_argument, text_from_argument
 from bulletin.transport.endpoints import EndpointError, quote_input
 
 EXIT_OK: Final = 0
@@ -184,12 +183,12 @@ class Command:
         values: dict[str, Any] = dict.fromkeys(argument.key for argument in arguments)
         rest = list(words)
         for position, argument in enumerate(arguments, 1):
-            decode = partial(decode_argument, is_path=argument.kind.path)
+            check = str if argument.kind.path else check_argument
             if argument.many:
                 count = len(rest) - len(arguments[position:])
-                values[argument.key], rest = tuple(map(decode, rest[:count])), rest[count:]
+                values[argument.key], rest = tuple(map(check, rest[:count])), rest[count:]
             elif rest:
-                text = decode(rest.pop(0))
+                text = check(rest.pop(0))
                 values[argument.key] = argument.kind.parse(
                     text_from_argument(text) if argument.is_text else text
                 )

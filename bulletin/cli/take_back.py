@@ -10,7 +10,6 @@ from bulletin.core.errors import N_, Code
 from bulletin.core.input_checks.yes_no import NO_ANSWERS, YES_ANSWERS
 from bulletin.core.operations.logins import Grant, GrantList
 from bulletin.i18n import UserError
-from bulletin.runtime import text_input
 from bulletin.runtime.escape import escape_controls
 
 if TYPE_CHECKING:
@@ -110,7 +109,7 @@ async def _ask_what_to_keep(client: "CommandRunner", grants: Sequence[Grant]) ->
     while True:
         client.show.notice(N_("Revoke them? [Y/n, or the ids of those to keep]"))
         line = await client.read_line()
-        answer = text_input.decode(line).strip().lower()
+        answer = line.decode(errors="replace").strip().lower()
         if not line or answer in NO_ANSWERS:
             return None
         try:

@@ -23,7 +23,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
 from bulletin.core.operations.replies import PieceStored
 from bulletin.runtime.media_types import guess_media_type
-from bulletin.runtime.text_input import decode
+from bulletin.runtime.text_input import decode, has_invalid_bytes
 
 UPLOAD_IDS_MAX: Final = 32
 """The maximum number of upload ids to try for one attachment.
@@ -130,7 +130,8 @@ class PostUploader:
         return sha256(f"{self._user} {self._post_id} {seed}".encode()).hexdigest()[:32]
 
     async def _upload(self, number: int, name: str, file: IO[bytes], size: int) -> None:
-        name = decode_file_name(name.encode(errors="surrogateescape"))
+        if has_invalid_bytes(name):
+            name = decode_file_name(name.encode(errors="surrogateescape"))
         # The board refuses an oversized file at its first piece, so don't read all of it first.
         digest = await self._hash(file, size) if size <= self._size_max else ""
         for attempt in range(1, UPLOAD_IDS_MAX + 1):
@@ -177,10 +178,7 @@ class PostUploader:
 
 def decode_file_name(raw: bytes) -> str:
     """Decode a file name, which may be in an older encoding."""
-    try:
-        return decode(raw)
-    except UnicodeDecodeError:
-        return raw.decode("cp1252", "replace")  # An odd letter in its name is no reason to keep a file back.
+    return decode(raw, errors="replace")  # An odd letter in its name is no reason to keep a file back.
 
 
 def _log_warning(template: str, **values: str) -> None:

@@ -157,7 +157,8 @@ def _parse_path(text: str) -> Path:
     return Path(text).expanduser().absolute()
 
 
-def _check_path_encoding(text: str) -> None:
+def check_data_path(text: str) -> None:
+    """Refuse a role's directory in which it couldn't open a database. Other paths may have any bytes."""
     try:
         text.encode()  # APSW opens a database by its path in UTF-8
     except UnicodeEncodeError:
@@ -166,7 +167,6 @@ def _check_path_encoding(text: str) -> None:
 
 
 def _parse_directory(text: str) -> Path:
-    _check_path_encoding(text)
     try:
         path = _parse_path(text)
         if path.is_dir() or not exists(path):
@@ -180,7 +180,6 @@ def _parse_directory(text: str) -> Path:
 
 
 def _parse_file(text: str) -> Path:
-    _check_path_encoding(text)
     with suppress(OSError, ValueError, RuntimeError):
         path = _parse_path(text)
         if path.parent.is_dir() and not is_directory(path):
@@ -201,7 +200,7 @@ DIRECTORY: Final = OptionType(_parse_directory, path=True)
 FILE: Final = OptionType(_parse_file, path=True)
 """Parses a file name into an absolute ``Path``. The file need not exist yet, but its directory must."""
 FILE_NAME: Final = OptionType(str, path=True)
-"""A file name that the command checks itself. The part that exists keeps its bytes, even in Latin-1."""
+"""A file name that the command checks itself."""
 HOST_PORT: Final = OptionType(lambda text: HostPort(*parse_host_port(text, listen=True)))
 FLAG: Final = OptionType(_parse_bool, flag=True)
 """A boolean option. Its environment variable takes words such as ``yes`` and ``no``."""

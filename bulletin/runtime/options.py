@@ -28,8 +28,8 @@ from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence
 from bulletin.runtime.help_text import format_option_groups, format_options, print_and_exit, wrap_paragraph
 from bulletin.runtime.log_file import LogFile
 from bulletin.runtime.option_groups import group_options
-from bulletin.runtime.option_types import HOST_PORT, Option, endpoints
-from bulletin.runtime.text_input import decode_argument
+from bulletin.runtime.option_types import DIRECTORY, HOST_PORT, Option, check_data_path, endpoints
+from bulletin.runtime.text_input import check_argument
 from bulletin.runtime.twistd_options import check_twistd_options
 from bulletin.runtime.version import describe_versions
 from bulletin.system import SYSTEM
@@ -279,10 +279,9 @@ class ProgramOptions(dict[str, Any]):
         if text is None:
             return False if option.kind.flag else None
         try:
-            is_path = option.kind.path
-            text = self.locate(text) if is_path else text
-            if not (is_path and self.is_role):  # A role must create exactly the path that it was given.
-                text = "\0".join(decode_argument(each, is_path=is_path) for each in text.split("\0"))
+            text = self.locate(text) if option.kind.path else check_argument(text)
+            if self.is_role and option.kind is DIRECTORY:
+                check_data_path(text)
             return option.parse(text)
         except UserError as error:
             raise UsageError(

@@ -1,16 +1,13 @@
 """Decodes text that users supply through standard input, files and arguments.
 
-A byte order mark selects UTF-8 or UTF-16, and is removed. Text without one is decoded as UTF-8, falling back
-to the system's older encodings or, in a UTF-8 locale, to Windows-1252. All line breaks become line feeds.
+chardet chooses among the UTF encodings and a list of code pages. A longer list reads more languages, but
+misreads more short texts, so each kind of input has its own. ``python -m benchmarks.code_pages`` measures them.
 """
 
-import codecs
 import io
-import os
 import re
 import sys
-from collections.abc import Iterator
-from itertools import filterfalse
+from collections.abc import Iterator, Sequence
 from typing import Final, TextIO
 
 from bulletin.core.errors import N_
@@ -25,73 +22,96 @@ STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16
 It is about four times the message size limit, because a CRLF in UTF-16 shrinks from four bytes to one.
 """
 
-_UNLIKELY: Final = re.compile(
-    # Letters such as è and ø are left out, because they are č and ř in Windows-1250.
-    "[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑÄËäëîöªº°§€«»´‘’“”–—…]"
-    "|äe"  # "õe" in code page 850
-    "|[À-ÿ]{3}"  # a word in another alphabet
+_UNICODE: Final = ("ascii", "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32")
+
+NARROW: Final = ("cp1252",)
+"""The code pages for passwords, names and other short texts."""
+
+SPREADSHEETS: Final = (*NARROW, "cp850", "mac_roman")
+"""The code pages in which a Western spreadsheet saves CSV: for Windows, DOS and the Mac."""
+
+WORLDWIDE: Final = (
+    *NARROW,
+    *("cp1250", "iso8859-2", "cp1254", "cp1257"),  # Central European, Turkish, Baltic
+    *("cp1251", "koi8-r", "cp866"),  # Cyrillic
+    *("cp1253", "cp1255", "cp1256", "cp874"),  # Greek, Hebrew, Arabic, Thai
+    *("cp932", "euc-jp", "gb18030", "big5", "cp949"),  # Japanese, Chinese, Korean
 )
-"""Matches characters which suggest that text was decoded with the wrong encoding."""
+"""The code pages for posts within JSON, forms and exports, whose ASCII would make DOS and Mac look likely."""
+
+PLAIN_POSTS: Final = (*WORLDWIDE, *SPREADSHEETS)
+"""The code pages for a post with nothing around it."""
+
+SENTENCE_BYTES_MIN: Final = 16
+"""A shorter text shows no language, so it gets only the `NARROW` list."""
+
+_SURROGATE: Final = re.compile("[\ud800-\udfff]")
 
 _TERMINAL_SEQUENCE: Final = re.compile(
     r"\x1b(?:\[[0-?]*+[ -/]*+[@-~]|\][^\a\x1b]*+(?:\a|\x1b\\)|\(B)|[\b\x0e\x0f]"
 )
 """Matches the colours, cursor movements and hyperlinks in a program's output."""
 
-_UTF_16: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
+def detect_encoding(data: bytes, code_pages: Sequence[str] = NARROW, *, declared: str = "") -> str:
+    """Return the likeliest encoding. It is UTF-8 for ASCII, and for binary data, which then fails to decode.
 
-def decode(data: bytes) -> str:
-    """Decode bytes, detecting their encoding, and normalize line breaks.
-
-    :raises UnicodeDecodeError: the bytes are not valid text. Its ``encoding`` is the one that was assumed.
+    :param code_pages: the candidates besides UTF and this system's code pages.
+    :param declared: the code page that the sender names, which replaces all others.
     """
-    if data.startswith(_UTF_16):
-        text = data.decode("utf-16")
-    else:
-        data = data.removeprefix(codecs.BOM_UTF8)
-        try:
-            text = data.decode()
-        except UnicodeDecodeError:
-            encodings = SYSTEM.legacy_encodings()
-            candidates = (data.decode(each, "replace") for each in encodings or ("cp1252",))
-            if likely := next(filterfalse(_UNLIKELY.search, candidates), None):
-                text = likely
-            elif encodings:
-                text = data.decode(encodings[0])
-            else:  # probably another encoding; fail rather than post garbled text
-                raise
-    return normalize_line_breaks(text.replace("\r\n", "\n").replace("\r", "\n"))
+    import chardet  # noqa: PLC0415 - with its models, it takes 0.1 s and 30 MiB
+
+    code_pages = code_pages if len(data) >= SENTENCE_BYTES_MIN else NARROW
+    candidates = [declared] if declared else [*code_pages, *SYSTEM.legacy_encodings()]
+    encoding = chardet.detect(
+        data,
+        include_encodings=[*_UNICODE, *candidates],
+        no_match_encoding=candidates[0],
+        max_bytes=len(data) + 1,
+        prefer_superset=False,
+    )["encoding"]
+    return "utf-8" if encoding is None or encoding == "ascii" else encoding
 
 
-def decode_argument(word: str, *, is_path: bool = False) -> str:
-    """Decode a command-line argument with `decode`, like all other user input.
+def is_utf(encoding: str) -> bool:
+    """Return whether a result of `detect_encoding` is certain, unlike the guess of a code page."""
+    return encoding.lower().startswith("utf")
 
-    Python's own decoding considers only the locale. The part of a path that exists is returned unchanged, so
-    that it still finds the file or folder.
+
+def normalize_text(text: str) -> str:
+    """Remove a byte order mark, and replace all line breaks with line feeds."""
+    return normalize_line_breaks(text.removeprefix("\ufeff").replace("\r\n", "\n").replace("\r", "\n"))
+
+
+def decode(data: bytes, code_pages: Sequence[str] = NARROW, errors: str = "strict") -> str:
+    """Decode bytes in their likeliest encoding, and normalize the text.
+
+    :raises UnicodeDecodeError: the bytes are not text.
     """
-    if is_path and os.path.lexists(os.path.expanduser(word)):  # noqa: PTH111 - Path's raises for "~nobody"
-        return word
-    if is_path and "/" in word:
-        folder, _, name = word.rpartition("/")
-        return f"{decode_argument(folder, is_path=True)}/{decode_argument(name)}"
-    try:
-        return decode(os.fsencode(word))
-    except (UnicodeDecodeError, UnicodeEncodeError) as error:
+    return normalize_text(data.decode(detect_encoding(data, code_pages), errors))
+
+
+def has_invalid_bytes(word: str) -> bool:
+    """Return whether a text, such as an argument or a file's name, has bytes that Python left undecoded."""
+    return bool(_SURROGATE.search(word))
+
+
+def check_argument(word: str) -> str:
+    """Return an argument or a variable that is not a path, normalized since a shell may take it from a file.
+
+    :raises UsageError: it has invalid bytes.
+    """
+    if has_invalid_bytes(word):
         raise UsageError(
             N_("an argument is not valid {encoding} text. Check your terminal's character encoding"),
-            encoding=error.encoding.upper(),
-        ) from None
+            encoding=sys.getfilesystemencoding().upper(),
+        )
+    return normalize_text(word)
 
 
 def strip_terminal_sequences(text: str) -> str:
     """Remove the colours, cursor movements and hyperlinks from a program's output."""
     return _TERMINAL_SEQUENCE.sub("", text)
-
-
-def is_utf_16(file: io.BufferedReader) -> bool:
-    """Return whether an unread file begins with the byte order mark of UTF-16."""
-    return file.peek(2).startswith(_UTF_16)
 
 
 def read_lines(file: io.BufferedReader) -> Iterator[str]:
@@ -100,15 +120,14 @@ def read_lines(file: io.BufferedReader) -> Iterator[str]:
     Undecodable bytes become lone surrogates, as in ``sys.argv``. A line from a pipe that ends in a lone CR is
     delayed until more input arrives, since an LF may follow.
     """
-    is_wide = is_utf_16(file)
-    # Latin-1 preserves the bytes, so each line can be decoded separately: concatenated files may mix
-    # encodings and byte order marks.
-    for line in io.TextIOWrapper(file, "utf-16" if is_wide else "latin-1", "replace"):
-        data = line.removesuffix("\n").encode("utf-8" if is_wide else "latin-1")
-        try:
-            yield decode(data)
-        except UnicodeDecodeError:
-            yield data.decode(errors="surrogateescape")
+    encoding = detect_encoding(file.peek())
+    if encoding.lower().startswith(("utf-16", "utf-32")):
+        for line in io.TextIOWrapper(file, encoding, "replace"):
+            yield normalize_text(line.removesuffix("\n"))
+    else:
+        # A pipe's first line says nothing about the others, so Latin-1 preserves the bytes of each.
+        for line in io.TextIOWrapper(file, "latin-1"):
+            yield decode(line.removesuffix("\n").encode("latin-1"), PLAIN_POSTS, "surrogateescape")
 
 
 def can_prompt() -> bool:
@@ -140,18 +159,15 @@ def text_from_argument(argument: str) -> str:
     return read_standard_input() if argument == "-" else argument
 
 
-def read_standard_input() -> str:
+def read_standard_input(code_pages: Sequence[str] = PLAIN_POSTS) -> str:
     """Read and decode standard input, and strip its colours and its final line break."""
     if sys.stdin is None:
         raise stdin_closed_error()
     data = sys.stdin.buffer.read(STDIN_BYTES_MAX)
     try:
-        text = strip_terminal_sequences(decode(data))
-    except UnicodeDecodeError as error:
-        raise UsageError(
-            N_("standard input is not valid {encoding}. Save the text as UTF-8"),
-            encoding=error.encoding.upper(),
-        ) from None
+        text = strip_terminal_sequences(decode(data, code_pages))
+    except UnicodeDecodeError:
+        raise UsageError(N_("standard input is not text in a known encoding. Save it as UTF-8")) from None
     if len(data) == STDIN_BYTES_MAX or len(text.encode()) > MESSAGE_BYTES_MAX + 1:
         raise UsageError(
             N_("the text on standard input is longer than the limit of {most} KiB. Shorten it"),

@@ -83,7 +83,7 @@ class System(ABC):
 
     @abstractmethod
     def legacy_encodings(self) -> Sequence[str]:
-        """Return the encodings that other programs here may use instead of UTF-8, the likeliest first."""
+        """Return the encodings that other programs here may use instead of UTF-8."""
 
     @abstractmethod
     def is_interactive(self, descriptor: int) -> bool:

@@ -107,7 +107,7 @@ class Windows(System):
 
     def legacy_encodings(self) -> Sequence[str]:
         """Return the ANSI code page, in which old editors save, and the OEM one, in which ``echo`` writes."""
-        return (locale.getencoding(), "oem")
+        return (locale.getencoding(), f"cp{_kernel32().GetOEMCP()}")
 
     def is_interactive(self, descriptor: int) -> bool:
         return _console_mode(descriptor) is not None  # isatty is true for NUL too

@@ -450,9 +450,17 @@ class FileTests(SynchronousTestCase):
         path, text = Path(self.mktemp()), "ana\nbia\nrui"
         self.patch(files, "FILE_BYTES_MAX", len(text))
         path.write_text(text)
-        self.assertEqual(files.read_list_file(str(path)), text)
+        self.assertEqual(files.read_list_file(str(path)).text, text)
         path.write_text(text + "z")
         self.assertRaises(UserError, files.read_list_file, str(path))
+
+    def test_list_from_any_western_spreadsheet_is_read_and_its_encoding_is_known(self):
+        path = Path(self.mktemp())
+        text = "nome;turma\nJoão Conceição;7º A\nInês Gonçalves;7º B\nHélène Weiß;¿7º C?\n"
+        for encoding in "utf-8", "utf-16", "utf-16-le", "cp1252", "cp850", "mac_roman":
+            path.write_bytes(text.encode(encoding))
+            read = files.read_list_file(str(path))
+            self.assertEqual((read.text, text.encode(read.encoding)), (text, path.read_bytes()))
 
     def test_folder_archive_or_other_document_is_no_list(self):
         path = Path(self.mktemp())
@@ -471,7 +479,7 @@ class WorkbookTests(SynchronousTestCase):
 
     def read(self):
         self.book.save(self.path)
-        return files.read_list_file(self.path)
+        return files.read_list_file(self.path).text
 
     def test_cells_read_as_the_sheet_shows_them(self):
         self.sheet["A1"].number_format, self.sheet["B1"].number_format = "00000", r'00"."00\-0'

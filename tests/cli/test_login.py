@@ -1,5 +1,6 @@
 """Tests the commands ``login``, ``logout`` and ``devices``."""
 
+import io
 import json
 import os
 import pty
@@ -42,6 +43,12 @@ class PasswordTests(CoreCommandTestCase):
         self.environment["BULLETIN_PASSWORD"] = os.fsdecode("coração".encode("latin-1"))
         self.run_command("login", "ana", "--password")
         self.assertTrue(self.board.has_password("ana", "coração"))
+
+    def test_password_on_standard_input_is_never_read_in_another_code_page(self):
+        password = "Çàâòðàøíÿÿ ëåêöèÿ ïåðåíîñèòñÿ"  # Russian, if it were Windows-1251
+        self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(password.encode("cp1252"))))
+        self.run_command("login", "ana", "--password")
+        self.assertTrue(self.board.has_password("ana", password))
 
     def test_new_password_option_changes_the_password_and_prints_a_notice(self):
         self.board.account("ana", "velha")

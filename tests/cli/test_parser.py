@@ -1,7 +1,6 @@
 """Tests the parsing of the client's command line, its error messages and its help."""
 
 import io
-import locale
 import os
 import shlex
 import signal
@@ -151,7 +150,7 @@ class ParserTests(SynchronousTestCase):
             self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(data)))
             options = self.parse("--user", "ana", "publish", "geral", "-")
             self.assertEqual(options.parameters["text"], expected)
-        for data in (b"\xff", b"\xff\xfea", b"x" * 65_538, b"x" * 300_000):
+        for data in (b"\xff\xd8\xff\xe0\0\x10JFIF", b"\xff\xfea", b"x" * 65_538, b"x" * 300_000):
             self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(data)))
             self.assertIn("tandard input", self.usage_error("--user", "ana", "send", "bia", "-"))
 
@@ -226,33 +225,28 @@ class ParserTests(SynchronousTestCase):
     def test_single_letter_options_are_rejected(self):
         self.assertIn("'-l'", self.usage_error("-l", "users"))
 
-    def test_arguments_are_stripped_of_byte_order_marks_and_crlf_and_may_use_the_locale_encoding(self):
+    def test_arguments_are_stripped_of_byte_order_marks_and_crlf(self):
         """Text that a shell substitutes from a file may have a byte order mark and CRLF line endings."""
-        self.patch(locale, "getencoding", lambda: "iso8859-1")
-        for word in ("\ufeffolá\r\n2\r", os.fsdecode("olá\n2\n".encode("latin-1"))):
-            options = self.parse("--user", "ana", "publish", "geral", word)
-            self.assertEqual(options.parameters["text"], "olá\n2\n")
+        options = self.parse("--user", "ana", "publish", "geral", "\ufeffolá\r\n2\r")
+        self.assertEqual(options.parameters["text"], "olá\n2\n")
 
-    def test_options_and_their_variables_are_decoded_like_arguments_but_a_path_keeps_its_bytes(self):
+    def test_invalid_bytes_are_refused_in_arguments_options_and_variables(self):
         word = os.fsdecode("ação".encode("latin-1"))
-        (file := Path(self.mktemp() + word)).touch()
-        post = "--user", word, "publish", "--file", str(file)
-        for options in (
-            self.parse(*post, "--description", word, "geral", "x"),
-            self.parse(*post, "geral", "x", BULLETIN_DESCRIPTION=word),
-        ):
-            values = options["user"], options["description"], options["file"]
-            self.assertEqual(values, ("ação", ("ação",), (file,)))
+        self.assertIn("UTF-8", self.usage_error("--user", "ana", "publish", "geral", word))
+        self.assertRegex(self.usage_error("--user", word, "publish", "geral", "x"), "--user.*UTF-8")
+        self.assertRegex(
+            self.usage_error("publish", "geral", "x", BULLETIN_USER=word), "BULLETIN_USER.*UTF-8"
+        )
 
-    def test_path_in_an_older_encoding_keeps_its_bytes_only_if_such_a_file_exists(self):
-        word, start = os.fsdecode("ação".encode("latin-1")), self.mktemp()
-        self.assertEqual(self.parse("export", "--to", start + word)["to"], Path(start + "ação").absolute())
-        Path(start + word).touch()
-        options = self.parse("--user", "ana", "space", "sync", start + word)
-        self.assertEqual(options.parameters["file"], start + word)
-        Path(folder := start + word + "2").mkdir()
-        (options := AdminOptions({})).parseOptions(["rescue", folder])
-        self.assertEqual(options.parameters["others"], (folder,))
+    def test_path_keeps_any_bytes(self):
+        path = self.mktemp() + os.fsdecode("ação".encode("latin-1"))
+        self.assertEqual(self.parse("export", "--to", path)["to"], Path(path).absolute())
+        (options := AdminOptions({})).parseOptions(["rescue", path])
+        self.assertEqual(options.parameters["others"], (path,))
+        Path(path).touch()
+        self.assertEqual(self.parse("--user", "ana", "space", "sync", path).parameters["file"], path)
+        options = self.parse("--user", "ana", "publish", "--file", path, "geral", "x")
+        self.assertEqual(options["file"], (Path(path),))
 
     def test_bare_host_gets_the_default_scheme_and_port(self):
         options = self.parse("--broker", "10.0.0.1", "--proxy", "board.local", "tail", "geral")

@@ -313,6 +313,12 @@ class SyncTests(SpaceCase):
         self.run_as("bia", "space rename 7A Sétimo")
         self.assertNotIn("plan", [each["type"] for each in self.sync(rows, "")])
 
+    def test_preview_names_a_guessed_encoding(self):
+        (file := Path(self.mktemp())).write_text("space;user;role\nFísica;bia;member\n", encoding="cp1252")
+        lines = self.run_as("ana", "space sync --dry-run", str(file))
+        self.assertIn("Física", "".join(lines))
+        self.assertIn("Windows-1252", "".join(self.screen.stderr_lines))
+
     def test_doubtful_group_stops_it_despite_yes(self):
         sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Responsável", header="space,user,role,Perfil")
         sync(status=1)

@@ -4,13 +4,14 @@ import io
 import locale
 import os
 import sys
-from pathlib import Path
 
+from hypothesis import example, strategies
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.runtime import text_input
 from bulletin.runtime.errors import UsageError
+from tests.support.properties import given
 
 WORDS = "olá\n👩‍💻 são\n"
 
@@ -22,11 +23,19 @@ class TextTests(SynchronousTestCase):
     def lines(self, data):
         return list(text_input.read_lines(io.BufferedReader(io.BytesIO(data))))
 
-    def test_a_new_path_stays_in_its_existing_folder(self):
-        folder = os.fsdecode(os.fsencode(self.mktemp()) + "-versões".encode("latin-1"))
-        Path(folder).mkdir()
-        name = os.fsdecode("março".encode("latin-1"))
-        self.assertEqual(text_input.decode_argument(f"{folder}/{name}", is_path=True), f"{folder}/março")
+    @given(strategies.text(strategies.characters(codec="utf-8", exclude_characters="\0\ufeff")))
+    @example("%PDF-1.7 is the version")
+    @example("a\a")
+    @example("+/v8-~{<:~}\x1b$B")
+    @example('<meta charset="windows-1251">olá')
+    def test_utf_8_is_never_misread(self, text):
+        for code_pages in text_input.NARROW, text_input.PLAIN_POSTS:
+            self.assertEqual(text_input.decode(text.encode(), code_pages), text_input.normalize_text(text))
+
+    def test_first_accent_may_come_late(self):
+        for encoding in "utf-8", "cp1252":
+            text = "ana\n" * 100_000 + "João"
+            self.assertEqual(text_input.decode(text.encode(encoding), text_input.SPREADSHEETS), text)
 
     def test_byte_order_mark_selects_the_encoding_and_is_removed(self):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):
@@ -51,23 +60,33 @@ class TextTests(SynchronousTestCase):
         self.assertEqual(text_input.decode("olá".encode()), "olá")
         self.assertEqual(self.lines("olá\nção".encode("latin-1")), ["olá", "ção"])
 
-    def test_non_utf_8_input_is_decoded_as_windows_1252_only_if_the_result_looks_like_real_text(self):
-        """A wrong guess would post garbled text."""
-        self.set_locale_encoding("utf-8")
-        words = "“Não” – amanhã às 10h…"
-        self.assertEqual(text_input.decode(words.encode("cp1252")), words)
-        self.assertEqual(self.lines("olá\nção".encode("latin-1")), ["olá", "ção"])
-        for data in ("não".encode("cp850"), "Привет".encode("cp1251"), "olá".encode("mac_roman"), b"\xff"):
-            self.assertRaises(UnicodeDecodeError, text_input.decode, data)
+    def test_every_code_page_of_windows_is_accepted_as_the_systems(self):
+        numbers = 437, 720, 737, 775, 850, 852, 855, 857, 858, 862, 866, 874, 932, 936, 949, 950, 65001
+        for number in *numbers, *range(1250, 1259):
+            self.set_locale_encoding(f"cp{number}")
+            self.assertEqual(text_input.decode("olá".encode()), "olá")
 
-    def test_foreign_names_in_windows_1252_are_told_from_other_encodings(self):
+    def test_short_post_is_read_as_windows_1252(self):
         self.set_locale_encoding("utf-8")
-        for name in ("Joana D´Arc", "Zoë", "Benoît", "Schröder", "Jäger"):
-            self.assertEqual(text_input.decode(name.encode("cp1252")), name)
-        for data in ("botões".encode("cp850"), "olá".encode("cp850"), "книга".encode("cp1251")):
-            self.assertRaises(UnicodeDecodeError, text_input.decode, data)
-        for name in ("Dvořák", "Němec", "Kovač"):
-            self.assertRaises(UnicodeDecodeError, text_input.decode, name.encode("cp1250"))
+        for post in "Olá", "olá, você", "é isso", "Inês", "Hélène", "Weiß", "¿Qué?", "Joana D´Arc", "Zoë":
+            self.assertEqual(self.lines(f"{post}\r\n".encode("cp1252")), [post])
+
+    def test_sentence_is_read_in_any_common_code_page(self):
+        self.set_locale_encoding("utf-8")
+        for post, *encodings in (
+            ("“Não” – amanhã às 10h…", "cp1252"),
+            ("A reunião de amanhã foi adiada para as três.", "cp1252", "cp850", "mac_roman"),
+            ("Завтрашняя лекция переносится на четверг.", "cp1251", "koi8-r", "cp866"),
+            ("Zítřejší přednáška se přesouvá na čtvrtek.", "cp1250", "iso8859-2"),
+            ("Οι βαθμοί ανακοινώθηκαν σήμερα.", "cp1253"),
+            ("明日の講義は木曜日に延期されました。", "cp932", "euc-jp"),
+        ):
+            for encoding in encodings:
+                self.assertEqual(self.lines(post.encode(encoding)), [post], encoding)
+
+    def test_binary_data_is_refused(self):
+        for data in b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", bytes(range(256)):
+            self.assertRaises(UnicodeDecodeError, text_input.decode, data, text_input.PLAIN_POSTS)
 
     def test_vertical_tab_form_feed_and_next_line_become_line_feeds(self):
         """Text copied from a presentation can contain these characters."""
@@ -104,5 +123,4 @@ class StandardInputTests(SynchronousTestCase):
 
     def test_closed_or_undecodable_input_is_refused(self):
         self.assertRaises(UsageError, self.read, None)
-        error = self.assertRaises(UsageError, self.read, "x".encode("utf-16")[:-1])
-        self.assertIn("UTF-16", error.values["encoding"])
+        self.assertRaises(UsageError, self.read, "x".encode("utf-16")[:-1])

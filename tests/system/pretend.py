@@ -1,6 +1,5 @@
 """Makes a fresh Python process on Linux lack what macOS or Windows lacks. Call it before importing the board."""
 
-import codecs
 import ctypes
 import locale
 import os
@@ -42,11 +41,12 @@ def macos():
 
 def windows():
     """Pretend to be a Brazilian Windows whose standard streams are redirected."""
-    kernel32 = SimpleNamespace(GetConsoleMode=lambda *_: 0, GetUserDefaultUILanguage=lambda: _PORTUGUESE)
+    kernel32 = SimpleNamespace(
+        GetConsoleMode=lambda *_: 0, GetUserDefaultUILanguage=lambda: _PORTUGUESE, GetOEMCP=lambda: 850
+    )
     ctypes.WinDLL = lambda _: kernel32
     signal.SIGBREAK = signal.SIGQUIT
     locale.getencoding = lambda: "cp1252"
-    codecs.register(lambda name: codecs.lookup("cp850") if name == "oem" else None)
     for stream in (sys.stdout, sys.stderr):
         stream.reconfigure(encoding="cp1252")
     _become("win32", (*SERVER_PACKAGES, *UNIX_MODULES), LINUX_NAMES, UNIX_NAMES)

@@ -22,7 +22,7 @@ from bulletin.cli.last_teacher import warn_before_revocation
 from bulletin.cli.lists.files import read_list_file
 from bulletin.cli.lists.leavers import read_leavers
 from bulletin.cli.lists.options import Words
-from bulletin.cli.lists.preview import describe_columns
+from bulletin.cli.lists.preview import describe_columns, notify_of_encodings
 from bulletin.cli.output import name_list
 from bulletin.cli.progress import with_progress
 from bulletin.core.board.settings import BANNED
@@ -137,7 +137,8 @@ async def remove_or_erase_listed(
     A second question asks about the accounts that may still be in use. With ``unless_in_use``, or if nobody
     can be asked, they are skipped instead.
     """
-    show, text = admin.show, read_list_file(file)
+    show, (text, encoding) = admin.show, read_list_file(file)
+    notify_of_encodings(show, {file: encoding})
     accounts = (await fetch_accounts(admin)).accounts
     spellings = {name for each in accounts for name in _spellings(each)}
     labels = {_as_cell(cell) for each in accounts for cell in (each.latest_space, each.person.display_name)}

@@ -24,6 +24,7 @@ from bulletin.cli.admin.importer.target import Target, check_member_limit, fetch
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.archive import Archive
+from bulletin.cli.lists.preview import notify_of_encodings
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument, command
 from bulletin.cli.progress import Progress
 from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL, VALUES_PER_SETTING_MAX
@@ -109,12 +110,14 @@ async def import_(admin: Admin, export: Path, **options: Any) -> int:
 
 async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any]) -> int:
     links: Path | None = options["links"]
-    renames = Renames() if options["names"] is None else Renames(read_names_file(options["names"]))
+    names = options["names"] and read_names_file(options["names"])
+    if names:
+        notify_of_encodings(admin.show, {options["names"].name: names.encoding})
     archive = await admin.run_in_thread(lambda _: Archive(export))
     read, is_private = await _choose_reader(admin, archive, options)
     target = await fetch_target(admin)
     channel = options["channel"] and options["channel"].lstrip("#")
-    namer = Namer(renames, target.people, channel)
+    namer = Namer(Renames(names), target.people, channel)
     plan = Plan(archive, Spool(), namer, target.settings[FILE_SIZE_LIMIT], is_private=is_private)
     await admin.run_in_thread(partial(_fill, plan, read, channel))
     target = await with_progress(admin, target, plan)
@@ -162,6 +165,7 @@ async def _choose_reader(
     name = whatsapp.channel_name(archive, path)
 
     def read(plan: Plan, progress: Callable[[int, int], object]) -> list[Channel]:
+        plan.encodings[path] = chat.encoding
         messages = chat.messages(order, zone, plan.namer, plan.omissions, progress)
         return [Channel(name, messages, default_name=whatsapp.default_name(name))]
 
@@ -169,7 +173,9 @@ async def _choose_reader(
 
 
 def _read_slack(root: str, plan: Plan, progress: Callable[[int, int], object]) -> list[Channel]:
-    return slack.SlackExport(plan.archive, root, plan.omissions, plan.namer, progress).channels()
+    return slack.SlackExport(
+        plan.archive, root, plan.omissions, plan.encodings, plan.namer, progress
+    ).channels()
 
 
 async def _ask_date_order(admin: Admin, *, yes: bool) -> DateOrder:

@@ -84,6 +84,7 @@ class Enrolments:
 
     :param id_heading: the heading of the user's column if that may hold internal ids, or else empty.
     :param columns: by the name of each file of an export. A single file's name is empty.
+    :param encodings: by the name of each file.
     :param titles: by the name of the space.
     :param is_delta: whether the export declares that it has only changes.
     :param footers: the file and line of each row that only counts the others.
@@ -93,6 +94,7 @@ class Enrolments:
     rows: list[Enrolment] = attrs.Factory(list)
     id_heading: str = ""
     columns: dict[str, ColumnUse] = attrs.Factory(dict)
+    encodings: dict[str, str] = attrs.Factory(dict)
     titles: dict[str, str] = attrs.Factory(dict)
     is_delta: bool = False
     footers: list[str] = attrs.Factory(list)

@@ -27,7 +27,11 @@ _DELTA: Final = re.compile(r"file\.enrollments\W+delta", re.IGNORECASE)
 def read_enrolments(file: str, reader: EnrolmentReader, language: Language) -> Enrolments:
     """Read a file, a folder or a ZIP."""
     content = open_list(file)
-    result = reader.read(content) if isinstance(content, str) else _Export(content, reader, language).read()
+    if isinstance(content, Archive):
+        result = _Export(content, reader, language).read()
+    else:
+        result = reader.read(content.text)
+        result.encodings[file] = content.encoding
     if not result.rows:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return result
@@ -76,7 +80,8 @@ class _Export:
     def _reading(self, name: str) -> Iterator[str]:
         """Give a file's text, and name that file in any error."""
         try:
-            yield read_member(self._archive, name)
+            text, self._result.encodings[name] = read_member(self._archive, name)
+            yield text
         except UserError as error:
             why = self._language.translate_error(error)
             raise UserError(N_("Cannot read {file}: {why}"), file=escape_controls(name), why=why) from None

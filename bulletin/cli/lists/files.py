@@ -2,7 +2,7 @@
 
 import sys
 from pathlib import Path
-from typing import IO, Final
+from typing import IO, Final, NamedTuple
 
 from bulletin.cli.archive import ZIP_SIGNATURES, Archive
 from bulletin.core.class_lists.rows import Row
@@ -10,14 +10,21 @@ from bulletin.core.class_lists.table import Table
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.i18n import UserError
-from bulletin.runtime.text_input import decode, stdin_closed_error
+from bulletin.runtime.text_input import SPREADSHEETS, detect_encoding, normalize_text, stdin_closed_error
 
 FILE_BYTES_MAX: Final = 64 * MIB
 _OLD_OR_ENCRYPTED_WORKBOOK: Final = b"\xd0\xcf\x11\xe0"
 _OTHER_FORMAT: Final = N_("This format can't be read. Save the sheet as CSV, or as .xlsx without a password.")
 
 
-def open_list(file: str) -> str | Archive:
+class ListText(NamedTuple):
+    """A list, and the encoding in which it was read."""
+
+    text: str
+    encoding: str = "utf-8"
+
+
+def open_list(file: str) -> ListText | Archive:
     """Return the text of a file or a workbook, or else a folder or a ZIP. ``-`` is standard input."""
     if file == "-" and sys.stdin is None:
         raise stdin_closed_error()
@@ -33,23 +40,23 @@ def open_list(file: str) -> str | Archive:
         raise UserError(N_("Cannot read {file}: {why}"), file=file, why=error.strerror) from None
 
 
-def read_list_file(file: str) -> str:
+def read_list_file(file: str) -> ListText:
     """Return the text of a file or a workbook. ``-`` is standard input."""
     return _as_text(open_list(file))
 
 
-def read_member(archive: Archive, name: str) -> str:
+def read_member(archive: Archive, name: str) -> ListText:
     with archive.open(name) as source:
         return _as_text(_read(source, Path(name)))
 
 
-def _as_text(content: str | Archive) -> str:
+def _as_text(content: ListText | Archive) -> ListText:
     if isinstance(content, Archive):
         raise UserError(N_("This is a folder or an archive. Give only the file that lists the people."))
     return content
 
 
-def _read(source: IO[bytes], path: Path) -> str | Archive:
+def _read(source: IO[bytes], path: Path) -> ListText | Archive:
     data = source.read(FILE_BYTES_MAX + 1)
     if len(data) > FILE_BYTES_MAX:
         message = N_("The file is larger than {most} MiB. Split it, keeping each space in one part.")
@@ -62,21 +69,18 @@ def _read(source: IO[bytes], path: Path) -> str | Archive:
     if "xl/workbook.xml" in archive.sizes:
         from bulletin.cli.lists.workbook import read_workbook  # noqa: PLC0415 - openpyxl is slow to load
 
-        return read_workbook(archive)
+        return ListText(read_workbook(archive))
     if archive.sizes.keys() & {"mimetype", "[Content_Types].xml"}:  # other office documents
         raise UserError(_OTHER_FORMAT)
     return archive
 
 
-def _decode(data: bytes) -> str:
-    unknown = UserError(N_("The list is not text in a known encoding. Save it as CSV in UTF-8."))
+def _decode(data: bytes) -> ListText:
+    encoding = detect_encoding(data, SPREADSHEETS)
     try:
-        text = decode(data).rstrip("\0")
+        return ListText(normalize_text(data.decode(encoding)).rstrip("\0"), encoding)
     except UnicodeDecodeError:
-        raise unknown from None
-    if text.count("\0") > len(text) / 4:  # UTF-16 without a byte order mark, or UTF-32
-        raise unknown
-    return text
+        raise UserError(N_("The list is not text in a known encoding. Save it as CSV in UTF-8.")) from None
 
 
 def check_shape(table: Table, row: Row) -> None:

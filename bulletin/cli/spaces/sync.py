@@ -16,6 +16,7 @@ from bulletin.cli.lists.enrolments import EnrolmentReader, Enrolments
 from bulletin.cli.lists.exports import read_enrolments
 from bulletin.cli.lists.groups import GroupChoice, review_groups
 from bulletin.cli.lists.options import Words, as_argument
+from bulletin.cli.lists.preview import notify_of_encodings
 from bulletin.cli.output import describe_refusal, name_list
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.cli.progress import with_progress
@@ -95,6 +96,7 @@ class Sync:
         choice = GroupChoice(only or {})
         reader = EnrolmentReader(columns or {}, words or Words(), today, choice)
         enrolments = read_enrolments(file, reader, show.language)
+        notify_of_encodings(show, enrolments.encodings)
         idle = set(enrolments.groups) - enrolments.active_groups
         review_groups(show, enrolments.groups, choice, choice.left_out(enrolments.groups), idle)
         choice.check(enrolments.groups)

@@ -13,6 +13,7 @@ what they missed from the history.
     batch                                   answers a page's opening reads in one request
     visitor_connection, people_list         carry all visitors' requests; share reads of the list of people
     origins, cookies                        check ``Host`` and ``Origin`` (CORS); tokens and cookies
+    charsets                                the encoding of a body, a form or a query string
     page_origin                             learns the host name in the board's links
     board_check, readers                    refuse requests for an earlier board; guard the cluster's pages
     sso                                     the code flow of single sign-on

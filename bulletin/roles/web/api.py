@@ -1,18 +1,17 @@
 """Exposes the board's operations over HTTP, under the operation and field names that ZeroMQ clients use."""
 
 import re
-from codecs import BOM_UTF16_LE
-from collections.abc import Callable, Container
+from collections.abc import Callable, Container, Sequence
 from functools import partial
 from typing import Any, Final
-from urllib.parse import parse_qsl, unquote_to_bytes
+from urllib.parse import parse_qsl
 
 import attrs
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
+from bulletin.core.limits import ITEMS_MAX, MESSAGE_BYTES_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.operations import files, replies, request_codec
 from bulletin.core.operations.basics import Login, PasswordLogin
 from bulletin.core.operations.directory import FindPeople
@@ -26,6 +25,7 @@ from bulletin.core.operations.spaces import CreateSpace, ListSpaces, SetRoles
 from bulletin.core.operations.sso import SsoLogin, SsoResult
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Write
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
+from bulletin.roles.web.charsets import request_encoding
 from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
@@ -36,10 +36,16 @@ from bulletin.roles.web.cookies import (
 )
 from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.runtime.text_input import decode
+from bulletin.runtime.text_input import NARROW, WORLDWIDE, has_invalid_bytes, normalize_text
 
 _FORM_START: Final = re.compile(r"[\w.-]+=")
 """Matches the start of a URL-encoded form."""
+
+_EXAMINED_BYTES: Final = MESSAGE_BYTES_MAX
+"""Detection blocks the reactor, and a MiB of control characters would take it half a second."""
+
+_POST_FIELDS: Final = frozenset({"message", "text", "question"})
+"""The attributes that make an operation's text long enough for any code page. None of them comes with a password."""
 
 _WHOLE_NUMBER: Final = re.compile(r"(-?\d{1,16})(?:\.0+)?")
 
@@ -84,28 +90,32 @@ class _WatchedFields(dict[str, Any]):
         return super().get(name, default)
 
 
-def _decode_text(raw: bytes) -> str:
-    """Decode UTF-8, or one of the encodings that Windows programs send.
-
-    :raises Refusal: the bytes are in another encoding.
-    """
-    if b"\0" not in raw:
-        raw = raw.removeprefix(BOM_UTF16_LE)  # ``curl -d @FILE`` strips the NUL bytes from a UTF-16 file
+def _decode_all(parts: Sequence[bytes], content_type: str, code_pages: Sequence[str]) -> list[str]:
+    """Decode texts that share one encoding."""
+    sample = b"\n".join(parts)
+    if len(sample) > _EXAMINED_BYTES:  # A cut character of UTF-8 would suggest a code page.
+        sample = sample[:_EXAMINED_BYTES].rstrip(bytes(range(0x80, 0x100)))
+    # Most requests are ASCII, and detection would add half to their cost.
+    encoding = (
+        "utf-8" if all(map(bytes.isascii, parts)) else request_encoding(sample, content_type, code_pages)
+    )
     try:
-        return decode(raw)
+        return [part.decode(encoding) for part in parts]
     except UnicodeDecodeError:
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_UNICODE) from None
 
 
-def parse_form(text: str) -> list[tuple[str, str]]:
-    """Parse a URL-encoded form or query string into name-value pairs."""
+def parse_form(
+    text: str, content_type: str = "", code_pages: Sequence[str] = NARROW
+) -> list[tuple[str, str]]:
+    """Parse a URL-encoded form or query string into name-value pairs. All its escapes have one encoding."""
     if text.count("&") >= ITEMS_MAX:
         raise Refusal(Code.MALFORMED, reason=Reason.TOO_MANY_ITEMS)
-    pairs = (pair.replace("+", " ").partition("=") for pair in text.split("&") if pair)
-    return [
-        (_decode_text(unquote_to_bytes(name)), _decode_text(unquote_to_bytes(value)))
-        for name, _, value in pairs
-    ]
+    pairs = parse_qsl(text, keep_blank_values=True, encoding="ascii", errors="surrogateescape")
+    escaped = [each for pair in pairs for each in pair if has_invalid_bytes(each)]
+    parts = [each.encode(errors="surrogateescape") for each in escaped]
+    decoded = dict(zip(escaped, _decode_all(parts, content_type, code_pages), strict=True))
+    return [(decoded.get(name, name), normalize_text(decoded.get(value, value))) for name, value in pairs]
 
 
 def query_fields(request: StreamingRequest) -> list[tuple[str, str]]:
@@ -151,9 +161,12 @@ def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
         fields = fields_in_query(request, name)
         if "part" in fields or "parte" in fields:
             return fields | {"dados": request.content.read()}
-    text = _decode_text(request.content.read()).strip()
+    has_post = any(attribute in _POST_FIELDS for attribute, _ in OPERATIONS_BY_NAME[name].fields)
+    code_pages = WORLDWIDE if has_post else NARROW
+    (body,) = _decode_all([request.content.read()], request.content_type, code_pages)
+    text = normalize_text(body).strip()
     if _FORM_START.match(text):
-        return _convert_form(name, parse_form(text))
+        return _convert_form(name, parse_form(text, request.content_type, code_pages))
     fields = unpack_json(
         text.encode() or b"{}", bytes_max=REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
     )

@@ -86,11 +86,15 @@ class DepartureTests(ImportCase, SetUpBoardTestCase):
             (unread, self.shown("plan")[0]["users"], self.erased()), ([b"y\n"], ["vera"], ["vera"])
         )
 
-    def test_file_is_found_whichever_encoding_its_name_has(self):
-        typed = os.fsdecode("saídas".encode("latin-1"))
-        for folder, name in ("latin", typed), ("unicode", "saídas"):
-            path = self.write(f"{folder}/{name}", "vera").with_name(typed)
+    def test_name_of_the_file_may_have_any_bytes(self):
+        path = self.write(os.fsdecode("saídas".encode("latin-1")), "vera")
+        self.assertEqual(self.run_command("users", "--names-from", path, "erase", "--dry-run"), 0)
+
+    def test_preview_names_a_guessed_encoding(self):
+        for encoding in "utf-16", "cp1252":
+            path = self.write("a.csv", "usuário\nvera\n".encode(encoding))
             self.assertEqual(self.run_command("users", "--names-from", path, "erase", "--dry-run"), 0)
+            self.assertEqual("Windows-1252" in self.err, encoding == "cp1252")
 
     def test_lost_roles_are_named_at_the_question_that_decides_them(self):
         warning = "ana is the last administrator"

@@ -332,7 +332,7 @@ class OptionsTests(SynchronousTestCase):
         for given, passed in (
             ('"Our  School" <a@example.org>', "Our School <a@example.org>"),
             ("a@example.org", "<a@example.org>"),
-            (os.fsdecode("São José <a@example.org>".encode("latin-1")), "São José <a@example.org>"),
+            ("São José <a@example.org>", "São José <a@example.org>"),
         ):
             options = self.parse_with_base_port("--mail-from", given)
             self.assertIn(f"--mail-from={passed}", plan_roles(options)[3].argv())

@@ -1,9 +1,11 @@
 """Tests for the web role's own error responses, for request encodings and for CORS."""
 
 import json
+from urllib.parse import urlencode
 
 from bulletin.client.cluster_status import ClusterStatus
 from bulletin.core.languages import ENGLISH, PORTUGUESE
+from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.roles.web.origins import OriginCheck
 from tests.support.fake_browser import HOST, Connection, WebTestCase
 
@@ -122,9 +124,38 @@ class EncodingTests(WebTestCase):
             b"user=ana&channel=reuni%C3%A3o&message=Ol%C3%A1",
             b"user=ana&channel=reuni%E3o&message=Ol%E1",
             "user=ana&channel=reunião&message=Olá\r\n".encode("utf-16"),
+            "user=ana&channel=reunião&message=Ol%E1".encode(),
+            "user=%61na&channel=reunião&message=%FF%FEO%00l%00%E1%00".encode(),
+            "user=ana&channel=reunião&message=%EF%BB%BFOl%C3%A1".encode("cp1252"),
         ):
             self.assertEqual(self.request("/api/publish", body=body).status, 200, body)
             self.assertEqual(self.board.seen[-1].request.message, "Olá")
+
+    def test_post_in_another_code_page_is_read_with_or_without_its_charset(self):
+        self.board.write("geral", "um")
+        for text, charset in (
+            ("Завтрашняя лекция переносится на четверг.", ""),
+            ("Ок", "; charset=windows-1251"),
+        ):
+            post = {"user": "ana", "channel": "geral", "message": text}
+            for body in json.dumps(post, ensure_ascii=False), urlencode(post, encoding="cp1251"):
+                self.request("/api/publish", body=body.encode("cp1251"), Content_Type="text/plain" + charset)
+                self.assertEqual(self.board.seen[-1].request.message, text)
+
+    def test_body_that_is_not_the_declared_utf_8_is_refused(self):
+        for body in b'{"user": "Jos\xe9"}', b"user=Jos%E9":
+            response = self.request("/api/login", body=body, Content_Type="text/plain; charset=UTF-8")
+            self.assertEqual(response.status, 400)
+
+    def test_utf_8_may_begin_anywhere_in_a_long_body(self):
+        for spaces in range(MESSAGE_BYTES_MAX - 15, MESSAGE_BYTES_MAX - 8):
+            body = "{" + " " * spaces + '"message":"é","user":"ana","channel":"reunião"}'
+            self.assertEqual(self.request("/api/publish", body=body.encode()).status, 200, spaces)
+
+    def test_password_is_never_read_in_another_code_page(self):
+        password = "Çàâòðàøíÿÿ ëåêöèÿ ïåðåíîñèòñÿ"  # Russian, if it were Windows-1251
+        self.request("/api/login", body=f"user=ana&password={password}".encode("cp1252"))
+        self.assertEqual(self.board.seen[-1].request.password, password)
 
     def test_form_body_may_hold_numbers_and_passwords_but_not_too_many_fields(self):
         edited = b"user=ana&channel=reuni%C3%A3o&seq=1&message=2"

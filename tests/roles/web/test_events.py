@@ -129,7 +129,7 @@ class EventStreamTests(WebTestCase):
         self.assertEqual(wrong.events[0][1]["user"], 0)
 
     def test_invalid_user_name_returns_400(self):
-        for user in ("x" * 65, " ", "\n", b"\xc3\xa1\xff"):
+        for user in ("x" * 65, " ", "\n", b"\xc3\x81\xff"):
             self.assertEqual(self.listen(user=user).status, 400, user)
 
     def test_new_posts_reach_listeners_by_polling_when_no_pub_sub_proxy_is_connected(self):

@@ -253,8 +253,24 @@ class EncodingTests(SynchronousTestCase):
             )
             self.assertEqual(parse_payload(body.encode(encoding)), {"text": "Диск 1+1 %20"})
 
-    def test_stray_byte_does_not_garble_the_surrounding_utf_8(self):
-        self.assertEqual(parse_payload('{"text": "é 🔥 '.encode() + b'\x80"}'), {"text": "é 🔥 €"})
+    def test_declared_charset_wins_over_the_likelier_one(self):
+        for charset, text in (
+            *((f"iso-8859-{number}", "\xa0\n") for number in (*range(1, 12), *range(13, 17))),
+            *((f"windows-125{number}", "«a»") for number in range(9)),
+            *((label, '"中\\~') for label in ("Shift_JIS", "EUC-JP", "EUC-KR", "GBK", "GB2312", "Big5")),
+            ("windows-1251", "Josй"),
+            ("ISO-8859-1", "Äèñê çàïîëíåí íà ñåðâåðå"),
+        ):
+            body = json.dumps({"text": text}, ensure_ascii=False).encode(charset)
+            self.assertEqual(parse_payload(body, f"text/plain; charset={charset}"), {"text": text}, charset)
+
+    def test_sentence_in_another_code_page_needs_no_charset(self):
+        message = {"text": "На сервере закончилось место на диске."}
+        self.assertEqual(parse_payload(json.dumps(message, ensure_ascii=False).encode("cp1251")), message)
+
+    def test_stray_byte_does_not_garble_what_is_declared_as_utf_8(self):
+        body = '{"text": "é 🔥 '.encode() + b'\x80"}'
+        self.assertEqual(parse_payload(body, "application/json; charset=utf-8"), {"text": "é 🔥 \ufffd"})
 
     def test_body_that_is_not_a_message_is_refused(self):
         for body in (b"", b"{", b"[]", b"payload=[]", b"text=oi", b"--x\r\n", b"\xff\xfe\0", b'{"a":' * 5000):

@@ -6,6 +6,7 @@
     slack, whatsapp             the readers, which yield them
     slack_coverage              finds content of a message that its post lacks
     json_list                   reads a large JSON file in bounded memory
+    text_files                  finds the encoding of an export's file
     whatsapp_phrases            what WhatsApp itself writes into a chat
     whatsapp_authors            separates an entry's author from its text
     whatsapp_people             names authors and mentioned people, and keeps their phone numbers out

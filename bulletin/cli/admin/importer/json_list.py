@@ -10,7 +10,6 @@ from bulletin.cli.archive import Archive, damage_error
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.i18n import UserError
-from bulletin.runtime.text_input import decode, is_utf_16
 
 OBJECT_LENGTH_MAX: Final = 4 * MIB
 
@@ -20,14 +19,14 @@ _LITERAL_LENGTH_MAX: Final = 12
 """The decoder reports a truncated literal or escape at its beginning, up to this far from the end."""
 
 
-def read_objects(archive: Archive, path: str) -> Iterator[dict[str, Any]]:
+def read_objects(archive: Archive, path: str, encoding: str) -> Iterator[dict[str, Any]]:
     """Yield the objects of a file.
 
     :raises UserError: the file is damaged, is no list of objects, or has an object that is too large.
     """
     with archive.open(path) as file:
         try:
-            yield from _Reader(file, path).objects()
+            yield from _Reader(io.TextIOWrapper(file, encoding), path).objects()
         except UserError:  # It is a ValueError too.
             raise
         except (ValueError, RecursionError) as error:
@@ -38,10 +37,8 @@ def read_objects(archive: Archive, path: str) -> Iterator[dict[str, Any]]:
 class _Reader:
     """Moves a window of `OBJECT_LENGTH_MAX` characters over a file."""
 
-    def __init__(self, file: io.BufferedReader, path: str) -> None:
-        self._file: Final = io.TextIOWrapper(
-            file, "utf-16" if is_utf_16(file) else "utf-8-sig", "surrogateescape"
-        )
+    def __init__(self, file: io.TextIOBase, path: str) -> None:
+        self._file: Final = file
         self._path: Final = path
         self._window = ""
         self._position = 0
@@ -99,6 +96,5 @@ class _Reader:
                 raise
             template = N_("{file} has an entry of more than {most} MiB. Remove it, or export again.")
             raise UserError(template, file=self._path, most=OBJECT_LENGTH_MAX // MIB) from None
-        text, self._position = self._window[self._position : end], end
-        # An editor may have saved the file in a legacy encoding.
-        return parsed if text.isascii() else _DECODER.decode(decode(text.encode(errors="surrogateescape")))
+        self._position = end
+        return parsed

@@ -115,7 +115,7 @@ class Renames:
     """The new names that a file of names gives to authors and channels."""
 
     def __init__(self, file: NamesFile | None = None) -> None:
-        self._pairs, self._titles = file or NamesFile([], {})
+        self._pairs, self._titles, _ = file or NamesFile([], {})
         self._by_key: Final[defaultdict[str, list[tuple[str, str]]]] = defaultdict(list)
         for old, new in self._pairs:
             self._by_key[_lookup_key(old)].append((old, new))

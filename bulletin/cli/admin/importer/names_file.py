@@ -14,7 +14,7 @@ from bulletin.core.class_lists.table import TITLE_ROWS_MAX, split_table
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.limits import MIB, NAME_BYTES_MAX
 from bulletin.i18n import UserError
-from bulletin.runtime.text_input import decode
+from bulletin.runtime.text_input import SPREADSHEETS, detect_encoding, normalize_text
 
 _FILE_BYTES_MAX: Final = 4 * MIB
 
@@ -49,6 +49,7 @@ class NamesFile(NamedTuple):
 
     pairs: list[tuple[str, str]]
     titles: dict[str, UserError]
+    encoding: str = "utf-8"
 
 
 def read_names_file(path: Path) -> NamesFile:
@@ -56,7 +57,8 @@ def read_names_file(path: Path) -> NamesFile:
 
     :raises UserError: it is unreadable, or a row after the titles lacks a valid new name.
     """
-    rows = sorted(_rows(_read_text(path)))
+    text, encoding = _read_text(path)
+    rows = sorted(_rows(text))
     header, (columns, is_guess) = _find_header(rows)
     if columns:
         above, rows = [row for row in rows[:header] if not _is_title(row)], rows[header + 1 :]
@@ -74,16 +76,17 @@ def read_names_file(path: Path) -> NamesFile:
         if is_guess and len(row.cells) > 2 and (has_phone_number(new) or "@" in new):
             raise UserError(_CONTACT_AS_NAME, line=row.line, file=path, name=new)
         pairs.append((cells[0], new))
-    return NamesFile(pairs, titles)
+    return NamesFile(pairs, titles, encoding)
 
 
-def _read_text(path: Path) -> str:
+def _read_text(path: Path) -> tuple[str, str]:
     try:
         with path.open("rb") as file:
             data = file.read(_FILE_BYTES_MAX + 1)
         if len(data) > _FILE_BYTES_MAX:
             raise UserError(N_("{file} is too large for a file of names."), file=path)
-        return decode(data)
+        encoding = detect_encoding(data, SPREADSHEETS)
+        return normalize_text(data.decode(encoding)), encoding
     except OSError as error:
         raise UserError(N_("Cannot read {file}: {why}"), file=path, why=error.strerror) from None
     except UnicodeDecodeError:

@@ -96,6 +96,7 @@ class Plan:
         self.file_bytes_max: Final = file_bytes_max
         self.is_private: Final = is_private
         self.omissions: Final[Omissions] = Counter()
+        self.encodings: Final[dict[str, str]] = {}
         self.channels: Final[list[PlannedChannel]] = []
         self.authors: Final[dict[str, Author]] = {}
         self._export_digest: Final = blake2b(digest_size=16)

@@ -7,6 +7,7 @@ from bulletin.cli.admin.importer.model import Omission, Person
 from bulletin.cli.admin.importer.phone_numbers import phone_numbers_in
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.target import Target
+from bulletin.cli.lists.preview import notify_of_encodings
 from bulletin.cli.output import format_time
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
 from bulletin.core.errors import N_
@@ -55,6 +56,7 @@ _NAMES_SHOWN_MAX: Final = 10
 
 
 def show_preview(admin: Admin, plan: Plan, target: Target) -> None:
+    notify_of_encodings(admin.show, plan.encodings)
     _show_channels(admin, plan, target)
     _show_authors(admin, plan, target)
     _show_mentioned(admin, plan)

@@ -15,6 +15,7 @@ from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissi
 from bulletin.cli.admin.importer.names import REDACTED, Namer, as_mention
 from bulletin.cli.admin.importer.phone_numbers import has_phone_number, replace_phone_numbers
 from bulletin.cli.admin.importer.slack_coverage import lacks_words, loses_content
+from bulletin.cli.admin.importer.text_files import file_encoding
 from bulletin.cli.archive import Archive, check_listed, damage_error
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
@@ -153,6 +154,7 @@ class SlackExport:
 
     :param root: the result of `find_root`.
     :param omissions: counts what is left out.
+    :param encodings: is given the encoding of each file that is read.
     :param namer: gives the names on the board, for mentions of people and channels.
     :param progress: is told the bytes read so far, and the total.
     """
@@ -162,11 +164,13 @@ class SlackExport:
         archive: Archive,
         root: str,
         omissions: Omissions,
+        encodings: dict[str, str],
         namer: Namer,
         progress: Callable[[int, int], object],
     ) -> None:
         self._archive: Final = archive
         self._omissions: Final = omissions
+        self._encodings: Final = encodings
         self._namer: Final = namer
         self._progress: Final = progress
         paths = {path.removeprefix(root): path for path in archive.sizes if path.startswith(root)}
@@ -215,18 +219,23 @@ class SlackExport:
         self._omissions[Omission.DESCRIPTIONS] += bool(channel.topic) and channel.purpose not in channel.topic
         return self._convert(channel.topic or channel.purpose)
 
+    def _objects(self, path: str) -> Iterator[Node]:
+        if path not in self._encodings:
+            self._encodings[path] = file_encoding(self._archive, path)
+        return read_objects(self._archive, path, self._encodings[path])
+
     def _index(self, name: str) -> Iterator[Node]:
         if name in self._indexes:
             path = self._indexes[name]
             self._archive.check_size(path, JSON_BYTES_MAX)
-            for count, entry in enumerate(read_objects(self._archive, path), 1):
+            for count, entry in enumerate(self._objects(path), 1):
                 check_listed(count, path)
                 yield entry
 
     def _entries(self, days: list[str]) -> Iterator[tuple[str, int | None, Node]]:
         """Yield each entry with its file and its key. A notice has no key."""
         for path in days:
-            for number, entry in enumerate(read_objects(self._archive, path), 1):
+            for number, entry in enumerate(self._objects(path), 1):
                 self._progress(self._read_bytes, _PASSES * self._total_bytes)
                 if entry.get("type", "message") != "message" or _NOTICE.fullmatch(_text(entry, "subtype")):
                     yield path, None, entry

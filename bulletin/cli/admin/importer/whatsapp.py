@@ -22,6 +22,7 @@ from bulletin.cli.admin.importer import whatsapp_phrases as phrases
 from bulletin.cli.admin.importer.model import Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import Namer
 from bulletin.cli.admin.importer.phone_numbers import replace_phone_numbers
+from bulletin.cli.admin.importer.text_files import file_encoding
 from bulletin.cli.admin.importer.whatsapp_authors import AuthorSplitter
 from bulletin.cli.admin.importer.whatsapp_dates import (
     MARKS,
@@ -38,7 +39,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MIB
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.mrkdwn import with_double_tildes, without_language_labels
-from bulletin.runtime.text_input import is_utf_16, read_lines
+from bulletin.runtime.text_input import WORLDWIDE, decode, normalize_text
 
 CHAT_BYTES_MAX: Final = 10**9
 _ENTRY_BYTES_MAX: Final = 2 * MIB
@@ -98,8 +99,8 @@ def find_chat(archive: Archive) -> str | None:
 
 def _begins_like_a_chat(archive: Archive, path: str) -> bool:
     with archive.open(path) as file:
-        start: io.BufferedReader = io.BufferedReader(io.BytesIO(file.read(16 * KIB)))
-    return any(map(_header, islice(read_lines(start), _FIRST_MESSAGE_LINE_MAX)))
+        start = decode(file.read(16 * KIB), WORLDWIDE, "replace")
+    return any(map(_header, start.split("\n")[:_FIRST_MESSAGE_LINE_MAX]))
 
 
 def _header(line: str) -> tuple[str, Stamp, str] | None:
@@ -149,18 +150,26 @@ class WhatsAppChat:
             if each.startswith(folder) and each != path
             if "/" not in (name := each.removeprefix(folder)) and not name.startswith(".")
         }
+        self.encoding: Final = file_encoding(archive, path)
         with archive.open(path) as file:
-            text = io.TextIOWrapper(file, "utf-16" if is_utf_16(file) else "latin-1", "replace")
+            text = self._as_text(file)
             while block := text.read(_ENTRY_BYTES_MAX):
                 if len(block) == _ENTRY_BYTES_MAX and "\n" not in block:
                     raise self._too_long()
         self._authors: Final = AuthorSplitter(self._iphone_lines())
 
+    def _as_text(self, file: io.BufferedReader) -> io.TextIOWrapper:
+        return io.TextIOWrapper(file, self.encoding, "replace")
+
+    def _lines(self, file: io.BufferedReader) -> Iterator[str]:
+        # Chats that were joined into one file have a byte order mark in the middle.
+        return (normalize_text(line.removesuffix("\n")) for line in self._as_text(file))
+
     def _iphone_lines(self) -> Iterator[tuple[str, bool]]:
         """Yield what `AuthorSplitter` learns from. For speed, only the first date is parsed."""
         phone = None
         with self._archive.open(self._path) as file:
-            for line in read_lines(file):
+            for line in self._lines(file):
                 if phone is None and (header := _header(line)):
                     phone = header[0]
                 if phone == "android":
@@ -269,7 +278,7 @@ class WhatsAppChat:
     def _entries(self, progress: Callable[[int, int], object]) -> Iterator[_Entry]:
         entry, layout, length = None, None, 0
         with self._archive.open(self._path) as file:
-            for number, line in enumerate(read_lines(file), 1):
+            for number, line in enumerate(self._lines(file), 1):
                 header = _header(line)
                 if header is not None and layout in (None, (header[0], header[1].layout)):
                     layout, length = (header[0], header[1].layout), 0

@@ -1,14 +1,14 @@
 """Decodes a webhook's body: JSON, or a form with JSON in its ``payload`` field, in any common encoding."""
 
-import json
 import re
-from contextlib import suppress
 from typing import Any, Final
 from urllib.parse import unquote_to_bytes
 
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
+from bulletin.roles.web.charsets import request_encoding
+from bulletin.runtime.text_input import WORLDWIDE
 
 NESTING_MAX: Final = 32
 """The maximum JSON nesting depth. A rich text list in a table in an attachment has 15 levels."""
@@ -21,20 +21,6 @@ ITEMS_MAX: Final = 40_000
 
 _FORM_FIELD: Final = re.compile(rb"(?:^|&)payload=([^&]*)")
 _PART_NAME: Final = re.compile(rb';[ \t]*name=(?:"payload"|payload(?![^;\s]))', re.IGNORECASE)
-
-_CHARSET: Final = re.compile(
-    r'charset="?(iso-8859-(?!1\b)\d+|windows-125\d|koi8-[ru]|shift_jis|euc-jp|euc-kr|gb\w+|big5)',
-    re.IGNORECASE,
-)
-"""Matches a supported non-UTF-8 charset in the ``Content-Type`` header of a webhook request.
-
-ISO-8859-1 is not matched: on the web that label means Windows-1252, which is the fallback anyway.
-"""
-
-_WINDOWS_1252: Final = {
-    0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(0x80, 0x100)
-}
-"""Maps the surrogates that ``surrogateescape`` produces for invalid UTF-8 to Windows-1252 characters."""
 
 
 def parse_payload(body: bytes, content_type: str = "") -> dict[str, Any]:
@@ -51,7 +37,7 @@ def parse_payload(body: bytes, content_type: str = "") -> dict[str, Any]:
         if field is None:
             raise Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE)
         text = _decode(unquote_to_bytes(field[1].replace(b"+", b" ")), content_type)
-    # One byte of Windows-1252 takes up to three bytes in UTF-8.
+    # One byte of a code page takes up to three bytes in UTF-8.
     message = unpack_json(
         text.encode(), bytes_max=3 * REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
     )
@@ -71,13 +57,5 @@ def _payload_part(body: bytes, content_type: str) -> tuple[bytes, str]:
 
 
 def _decode(data: bytes, content_type: str) -> str:
-    encoding = json.detect_encoding(data)
-    if not encoding.startswith("utf-8"):
-        return data.decode(encoding, "replace")
-    with suppress(UnicodeDecodeError):
-        return data.decode(encoding)
-    if declared := _CHARSET.search(content_type):
-        with suppress(UnicodeDecodeError, LookupError):  # a wrong declaration is no reason to lose an alert
-            return data.decode(declared[1])
-    # Fall back byte by byte, so that one stray byte in a log does not garble the UTF-8 around it.
-    return data.decode(encoding, "surrogateescape").translate(_WINDOWS_1252)
+    # A stray byte in a log is no reason to lose an alert.
+    return data.decode(request_encoding(data, content_type, WORLDWIDE), "replace")

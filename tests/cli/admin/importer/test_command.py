@@ -502,4 +502,5 @@ class RefusalTests(ImportCase):
             path = self.write("a.json", json.dumps(objects, ensure_ascii=False).encode(encoding))
             for length in range(32, 70):
                 self.patch(json_list, "OBJECT_LENGTH_MAX", length)
-                self.assertEqual(list(json_list.read_objects(archive.Archive(path), "a.json")), objects)
+                read = json_list.read_objects(archive.Archive(path), "a.json", encoding)
+                self.assertEqual(list(read), objects)

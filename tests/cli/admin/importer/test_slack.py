@@ -16,6 +16,16 @@ def rich_text(*elements):
 
 @on_three_servers
 class SlackTests(ImportCase):
+    def test_files_in_a_code_page_are_read_and_named_in_the_preview(self):
+        text = "A reunião é amanhã"
+        day = json.dumps([said(0, text)], ensure_ascii=False).encode("cp1252")
+        names = self.write("names.txt", "Conceição = sao".encode("cp1252"))
+        self.imports(self.zip(workspace() | {"turma/2023-11-14.json": day}), "--names", names)
+        self.assertEqual([post["message"] for post in self.posts()], [text])
+        for file in "names.txt", "turma/2023-11-14.json":
+            self.assertRegex(self.err, f"Windows-1252.*{file}")
+        self.assertNotIn("channels.json", self.err)
+
     def test_text_is_converted_once_with_names_for_ids(self):
         mention = rich_text({"type": "user", "user_id": "U2"}, {"type": "text", "text": " oi"})
         alert = {"subtype": "bot_message", "username": "CI", "attachments": [{"text": "falhou <@U1>"}]}

@@ -91,6 +91,21 @@ class ChatTests(ImportCase):
         self.imports(self.write("turma.txt", chat))
         self.assertEqual([post["message"] for post in self.posts()], [*kept, "```\na\nb```"])
 
+    def test_code_page_is_found_after_any_amount_of_ascii_and_named_in_the_preview(self):
+        ascii_start = f"25/12/2023 19:01 - Dora: {'bom dia ' * 6000}\n" * 2
+        for encoding, name, start, text in (
+            ("cp1252", "Windows-1252", ascii_start, "Hélène vem à reunião?"),
+            ("cp1251", "Windows-1251", "", "Завтрашняя лекция переносится на четверг."),
+            ("utf-8", "", ascii_start, "Hélène vem à reunião?"),
+        ):
+            chat = f"{start}25/12/2023 19:02 - Dora: {text}\n".encode(encoding)
+            self.imports(
+                self.write(f"{encoding}.txt", chat), "--names", self.write("n", f"Dora = d-{encoding}")
+            )
+            self.assertEqual(self.lines(encoding)[-1], f"d-{encoding}: {text}")
+            self.assertIn(name, self.err)
+            self.assertEqual(f"{encoding}.txt" in self.err, bool(name))
+
     def test_iphone_in_any_encoding(self):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):
             files = {"_chat.txt": IPHONE.replace("\n", "\r\n").encode(encoding), "00000003-plano.pdf": b"pdf"}
