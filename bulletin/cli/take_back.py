@@ -4,11 +4,10 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from bulletin.cli.output import CommandContext, format_time
-from bulletin.client.connection import Refused
 from bulletin.core.board.access.grants import GrantKind
-from bulletin.core.errors import N_, Code
+from bulletin.core.errors import N_
 from bulletin.core.input_checks.yes_no import NO_ANSWERS, YES_ANSWERS
-from bulletin.core.operations.logins import Grant, GrantList
+from bulletin.core.operations.logins import Grant
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 
@@ -41,13 +40,7 @@ _RESET_ADVICE: Final = N_(
 
 async def list_grants(host: CommandContext) -> Sequence[Grant]:
     """Print the user's grants and linked identity as notices, and return the grants."""
-    show = host.show
-    try:
-        listing = await host.board.grants()
-    except Refused as refused:
-        if refused.refusal.code is not Code.UNKNOWN_OPERATION:
-            raise
-        listing = GrantList(())  # An older board can still change a password.
+    show, listing = host.show, await host.board.grants()
     if listing.provider:
         template = _UNLINK_ADVICE if listing.may_unlink else _RESET_ADVICE
         show.notice(template, provider=escape_controls(listing.provider), time=format_time(listing.linked_at))

@@ -488,23 +488,16 @@ class Board(ReportOperations, TrashOperations, BotOperations):
             self.link, self.user, id_ + file_secret, settings.get(FILE_SIZE_LIMIT, inf), progress
         )
         attached, page = await uploader.upload_all(sources), settings.get(PAGE_URL) or ""
-
-        def post_with(files: tuple[Attachment, ...]) -> Awaitable[Posted]:
-            files = tuple(
-                attrs.evolve(file, description=text) for file, text in zip(files, descriptions, strict=True)
-            )
-            message = _with_attachment_lines(request.message, files, page)
-            return self._ask_to_post(attrs.evolve(request, message=message, files=files), id_)
-
+        files = tuple(
+            attrs.evolve(file, description=text) for file, text in zip(attached, descriptions, strict=True)
+        )
+        message = _with_attachment_lines(request.message, files, page)
         try:
-            return await post_with(attached)
+            return await self._ask_to_post(attrs.evolve(request, message=message, files=files), id_)
         except Refused as refused:
             if is_final(refused):
                 await cancel_uploads(self.link, self.user, (file.id for file in attached))
-            if refused.refusal.code is not Code.ID_REUSED:
-                raise
-        # If an older client made this very post, this returns its result. Otherwise it is refused again.
-        return await post_with(uploader.with_legacy_ids())
+            raise
 
     async def download(
         self,

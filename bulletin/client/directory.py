@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from bulletin.client.arguments import wrong_type
 from bulletin.client.community import CommunityOperations
@@ -25,19 +25,7 @@ from bulletin.core.operations.directory import (
 from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.table import ReadLevel
 
-T = TypeVar("T")
-
 _LEVEL: Final = ReadLevel.LINEARIZABLE
-
-
-async def if_supported(request: Awaitable[T]) -> T | None:
-    """Return the result of a request, or None if the board is too old for its operation."""
-    try:
-        return await request
-    except Refused as refused:
-        if refused.refusal.code is not Code.UNKNOWN_OPERATION:
-            raise
-        return None
 
 
 async def closest_user(name: str, find: Callable[[FindPeople], Awaitable[PeopleFound]]) -> str | None:

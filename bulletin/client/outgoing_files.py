@@ -10,7 +10,6 @@ from io import BytesIO, IOBase, StringIO
 from pathlib import Path
 from typing import IO, Any, Final
 
-import attrs
 from twisted.internet.defer import CancelledError
 
 from bulletin.client.arguments import clean_text, wrong_type
@@ -119,12 +118,6 @@ class PostUploader:
         if self._quota_warning is not None:
             _warn_of_quota(self._link.on_warning or _log_warning, self._quota_warning)
         return tuple(self._started.values())
-
-    def with_legacy_ids(self) -> tuple[Attachment, ...]:
-        """Return the attachments under the ids that clients before 1.0 gave them."""
-        return tuple(
-            attrs.evolve(file, id=self._file_id(str(number))) for number, file in self._started.items()
-        )
 
     def _file_id(self, seed: str) -> str:
         return sha256(f"{self._user} {self._post_id} {seed}".encode()).hexdigest()[:32]

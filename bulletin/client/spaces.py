@@ -5,7 +5,7 @@ from typing import Any, Final
 
 from bulletin.client.arguments import wrong_type
 from bulletin.client.connection import Refused
-from bulletin.client.directory import DirectoryOperations, if_supported
+from bulletin.client.directory import DirectoryOperations
 from bulletin.client.links import NewLink
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.settings import (
@@ -121,8 +121,11 @@ class SpaceOperations(DirectoryOperations):
         for start in range(0, len(users) or 1, requests.ROLES_PER_REQUEST_MAX):
             batch = users[start : start + requests.ROLES_PER_REQUEST_MAX]
             request = PreviewRemoval(_LEVEL, self.user, channel, batch)
-            if preview := await if_supported(self.ask(request, RemovalPreview)):  # Else it revokes none.
-                found += preview.webhooks
+            try:
+                found += (await self.ask(request, RemovalPreview)).webhooks
+            except Refused as refused:
+                if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # Level 25 revokes none.
+                    raise
         return found
 
     async def reset_space(self, space: str) -> None:

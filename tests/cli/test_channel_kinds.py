@@ -45,7 +45,3 @@ class ChannelKindTests(CommandTestCase):
         self.assertEqual(roles(), {"bia": "dono", "rui": "moderador"})
         self.run_command("channel", "grupo", "member", "bia")
         self.assertEqual(roles(), {"bia": "membro", "rui": "moderador"})
-
-    def test_list_from_outside_keeps_the_previous_releases_result_at_a_held_level(self):
-        self.patch(self.board.leader.replica.board, "level", 24)
-        self.assertEqual(self.roles_after_a_list_from_outside()(), {"bia": "membro", "rui": "membro"})

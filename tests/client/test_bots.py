@@ -2,19 +2,14 @@
 
 import asyncio
 import signal
-from hashlib import sha256
 from io import BytesIO
 
 from twisted.internet.defer import CancelledError, Deferred
 
 from bulletin.client import Board, NoAnswer, Refused, bots, dispatcher
-from bulletin.client.attachments import async_reader, attachment_line, upload
-from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL
+from bulletin.core.board.settings import FILE_SIZE_LIMIT
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.operations.basics import Publish
-from bulletin.core.operations.files import Attachment
-from bulletin.core.operations.replies import PieceStored, Posted
 from tests.client.bot_case import BotCase, BotLink
 
 
@@ -237,12 +232,9 @@ class PostTests(BotCase):
         self.assertEqual(self.stored(self.now(self.bot.publish("geral", b"a\r\nb\r\n"))).text, "a\nb")
         self.assertIn("c", self.stored(self.now(self.bot.publish("geral", "\ufeffa\r\nb\rc"))).text)
 
-    def test_post_with_files_of_an_older_client_is_idempotent(self):
-        bot, file = self.bot, Attachment(sha256(b"robo job 0").hexdigest()[:32], "a.png", "image/png")
-        read, page = async_reader(BytesIO(b"1")), self.now(bot.settings())[PAGE_URL]
-        self.now(upload(lambda each: bot.ask(each, PieceStored), "robo", file.id, read, 1, lambda _: None))
-        request = Publish("robo", "geral", attachment_line(page, file.id, file.name), files=(file,))
-        first = self.now(bot.ask(request, Posted, id="job"))
+    def test_post_with_files_is_idempotent_but_its_id_takes_no_other_text(self):
+        bot = self.bot
+        first = self.now(bot.publish("geral", files=[("a.png", b"1")], id="job"))
         self.assertEqual(self.now(bot.publish("geral", files=[("a.png", b"1")], id="job")), first)
         self.failureResultOf(bot.publish("geral", "outro", files=[("a.png", b"1")], id="job"), Refused)
 

@@ -2,13 +2,11 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
-    UnsupportedError,
     fetch_accounts,
     fetch_administrators,
     fetch_people_pages,
@@ -72,11 +70,10 @@ async def warn_of_lost_roles(admin: Admin, leaving: Collection[str]) -> None:
         admin.show.notice(warning, name=administrators[-1], command=admin.command("users", "NAME", "admin"))
     lost, kept = set[str](), set[str]()
     teachers = []
-    with suppress(UnsupportedError):  # below level 21
-        for each in (await fetch_accounts(admin)).accounts:
-            (lost if (each.person.owner or each.name) in leaving else kept).update(each.owned_spaces)
-            if (each.person.may_invite or each.person.is_administrator) and each.name in leaving:
-                teachers.append(each.name)
+    for each in (await fetch_accounts(admin)).accounts:
+        (lost if (each.person.owner or each.name) in leaving else kept).update(each.owned_spaces)
+        if (each.person.may_invite or each.person.is_administrator) and each.name in leaving:
+            teachers.append(each.name)
     if spaces := sorted(lost - kept):
         warning = N_("These spaces lose their last owner: {spaces}. Appoint others with 'space owner'.")
         admin.show.notice(warning, spaces=name_list(spaces, len(spaces)))
@@ -90,8 +87,7 @@ async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, 
         (each.is_administrator and not administrator) or (each.may_invite and not teacher)
         for each in page.people
     ):
-        with suppress(UnsupportedError):  # below level 20
-            await warn_before_revocation(admin.show, partial(send_request, admin), [name])
+        await warn_before_revocation(admin.show, partial(send_request, admin), [name])
 
 
 async def erase_user(admin: Admin, name: str, *, yes: bool, discards_evidence: bool) -> None:

@@ -124,7 +124,7 @@ async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any
     show_preview(admin, plan, target)
     if show_conflicts(admin, plan, target):
         return EXIT_REFUSED
-    await check_member_limit(admin, plan)
+    check_member_limit(plan)
     target.check_limits(plan, admin.command("limits"))
     if links is not None and len(target.locked_authors(plan)) > VALUES_PER_SETTING_MAX:
         template = N_(

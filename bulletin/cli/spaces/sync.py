@@ -33,7 +33,6 @@ from bulletin.cli.spaces.sync_plan import (
 from bulletin.cli.spaces.sync_preview import show_preview, show_totals
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
-from bulletin.client.directory import if_supported
 from bulletin.client.space_names import folded, unavailable_names
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -162,9 +161,7 @@ class Sync:
         limits = await board.ask(ListSpaces(ReadLevel.LINEARIZABLE, board.user, ()), SpaceList)
         new = NewSpaces(await board.channels(), accounts, spaces.values(), limits.channel_room or 0)
         unavailable = await unavailable_names(board, {row.space for row in enrolments.rows} - spaces.keys())
-        trashed = {
-            folded(name) for each in await if_supported(board.trashed()) or () for name in each.channels
-        }
+        trashed = {folded(name) for each in await board.trashed() for name in each.channels}
         accepted, refusals = [], []
         for plan in with_progress(
             self.client.show, N_("Comparing"), group_by_space(enrolments.rows, accounts, spaces, unavailable)

@@ -11,7 +11,7 @@ what they missed from the history.
     eager_writes                            sends responses and events with fewer system calls
     routes, api, errors                     map paths to handlers; forward operations; answer errors
     batch                                   answers a page's opening reads in one request
-    visitor_connection, people_list         carry all visitors' requests; share reads of the list of people
+    visitor_connection                      carries all visitors' requests
     origins, cookies                        check ``Host`` and ``Origin`` (CORS); tokens and cookies
     charsets                                the encoding of a body, a form or a query string
     page_origin                             learns the host name in the board's links

@@ -6,13 +6,14 @@ response that mixes private texts with an attacker's own would reveal them, even
 
 import gzip
 import re
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from typing import Final
 
 import attrs
 from twisted.web.server import Request
 
 from bulletin.roles.web.errors import HttpResponse, header
+from bulletin.roles.web.http_channel import StreamingRequest
 
 _GZIP_ACCEPTED: Final = re.compile(r"(?:^|,) *gzip *(?:; *q=(?![0.]+ *(?:,|$))|,|$)", re.IGNORECASE)
 """Matches an ``Accept-Encoding`` header that lists gzip, unless its weight is 0."""
@@ -37,3 +38,9 @@ def compressed(
     return attrs.evolve(
         response, body=compress(response.body), headers=headers | {"Content-Encoding": "gzip"}
     )
+
+
+async def with_compression(
+    handler: Callable[[StreamingRequest], Awaitable[HttpResponse]], request: StreamingRequest
+) -> HttpResponse:
+    return compressed(request, await handler(request))

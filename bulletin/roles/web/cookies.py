@@ -110,15 +110,12 @@ def _expire_oldest_logins(request: Request) -> None:
 def _read_cookie(request: Request, name: str) -> str | None:
     prefix = f"{name}="
     cookies = (part.strip() for part in (header(request, "cookie") or "").split(";"))
-    # Browsers send the cookie with the longest path first. Earlier versions set all cookies with the path
-    # "/".
+    # Browsers send the cookie with the longest path first. A board at a shorter path has the same names.
     return next((part.removeprefix(prefix) for part in cookies if part.startswith(prefix)), None)
 
 
 def delete_token_cookie(request: Request, user: str) -> None:
-    name = _token_cookie_name(request, user)
-    _set_cookie(request, name, "", httpOnly=True)
-    _set_cookie(request, name, "", path="/", httpOnly=True)  # as set by earlier versions
+    _set_cookie(request, _token_cookie_name(request, user), "", httpOnly=True)
 
 
 def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:

@@ -212,10 +212,7 @@ class EventHub:
         seqs: dict[str, int | None] = {}
         if isinstance(listed, ChannelNames):
             seqs = dict(zip(listed.names, listed.seqs, strict=False))
-        # Older servers send no sequence numbers. During an upgrade, listeners wait for a server that does.
-        self.board_reachable = requires_login or (
-            isinstance(listed, ChannelNames) and len(seqs) == len(listed.names)
-        )
+        self.board_reachable = requires_login or isinstance(listed, ChannelNames)
         if self.board_reachable:
             if requires_login and not self.requires_login:
                 self.close()  # listeners reconnect and authenticate

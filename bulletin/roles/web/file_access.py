@@ -42,7 +42,7 @@ class FileAccess:
     async def open(self, file_id: str) -> FileRead:
         """Check the permission, and return the file's description."""
         file = await self._check_permission()
-        self.key = FileKey(file_id, file.board, file.name, file.size)
+        self.key = FileKey(file_id, file.board, file.size)
         return file
 
     async def renew_permission(self) -> None:

@@ -17,18 +17,14 @@ from bulletin.roles.web.errors import http_status
 UNUSED_SECONDS_MAX: Final = 3600.0
 
 _ENTRY_OVERHEAD_BYTES: Final = 2 * KIB
-"""Includes the key, with a file name of up to 1 KiB."""
+"""Includes the key."""
 
 
 class FileKey(NamedTuple):
-    """Identifies a file's contents. A restored board may give the same id to another file.
-
-    Servers up to 1.1.0 leave ``board`` empty. Then only the name and the size tell such files apart.
-    """
+    """Identifies a file's contents. A restored board may give the same id to another file."""
 
     id: str
     board: str
-    name: str
     size: int
 
 

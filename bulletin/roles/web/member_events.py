@@ -179,7 +179,7 @@ class MemberEvents:
             return
         name, key = post["topic"], "channel" if "channel" in post else "user"
         await self._send(event, with_english_names(post))
-        # Scripts that were written for earlier versions expect this event for a restricted post.
+        # The API promises this event for a restricted post, even to a listener that gets the post itself.
         if key == "user" or self._is_invite_only or name in self._private:
             await self._send("fetch", {key: name, "seq": post["seq"]})
 

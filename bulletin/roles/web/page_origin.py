@@ -55,8 +55,7 @@ class PageOrigin:
             self._paused_until = self._seconds() + REFRESH_SECONDS
             return
         self._has_answered = True
-        # Without a valid URL, keep the last one: during an upgrade, the older servers send none.
-        self._origin = _origin_of(about.page_url) or self._origin
+        self._origin = _origin_of(about.page_url)
 
 
 def _origin_of(url: str) -> Origin | None:

@@ -18,6 +18,7 @@ from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.operations.files import Upload
+from bulletin.core.operations.people import ListPeople
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.operations.warnings import ListWarnings
 from bulletin.core.operations.webhooks import PublishByWebhook
@@ -26,6 +27,7 @@ from bulletin.roles.web.batch import serve_batch
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.certificate_expiry import CertificateExpiry
+from bulletin.roles.web.compression import with_compression
 from bulletin.roles.web.cookies import set_read_positions_cookie
 from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.errors import (
@@ -43,7 +45,6 @@ from bulletin.roles.web.openapi import serve_openapi
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.page_builds import ReloadAdvice
 from bulletin.roles.web.page_origin import PageOrigin
-from bulletin.roles.web.people_list import PeopleList
 from bulletin.roles.web.push import handle_push
 from bulletin.roles.web.qr_codes import DrawingBudget, draw_qr_code
 from bulletin.roles.web.readers import Readers
@@ -171,11 +172,12 @@ class RootResource(Resource):
             handler = partial(call_on_expected_board, link, streams.feed, name)
             if row is Upload.operation:
                 handler = partial(with_server_timing, handler, lambda: now().monotonic)
+            if row is ListPeople.operation:
+                handler = partial(with_compression, handler)
             if row is ListWarnings.operation and certificate is not None:
                 handler = partial(certificate.add_warning, handler)
             self._routes[f"/api/{name}"] = Route(methods, handler, text_field=text_field)
         self._routes["/api/updates"] = Route(READ_METHODS + WRITE_METHODS, streams.serve_updates)
-        self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)
         self._prefix_routes = {
             "/api/file/": Route(READ_METHODS, downloads.serve, kind="download"),
             "/api/files/": Route(

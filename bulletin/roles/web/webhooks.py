@@ -95,8 +95,7 @@ async def _convert(link: BoardConnection, check: CheckWebhook, body: bytes, cont
     except NoAnswer:
         raise Refusal(Code.TIMED_OUT) from None
     except Refused as error:
-        if error.refusal.code is not Code.UNKNOWN_OPERATION:  # a board of level 18 checks only the post
-            raise error.refusal from None
+        raise error.refusal from None
     return str(await deferToThread(convert))
 
 

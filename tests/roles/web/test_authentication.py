@@ -120,13 +120,13 @@ class TokenTests(AuthenticationTestCase):
         ana = self.log_in("ana")
         self.assertNotIn("Path=", ana)
         name, _, token = ana.partition(";")[0].partition("=")
-        other = f"{name}=bib_other"  # set by an earlier version, with the path "/"
+        other = f"{name}=bib_other"  # of a board at a shorter path
         self.assertEqual(
             self.request("/api/login", body={"user": "ana"}, Cookie=f"{name}={token}; {other}").status, 200
         )
         refused = self.request("/api/login", body={"user": "ana"}, Cookie=other)
         self.assertEqual(refused.status, 401)
-        self.assertEqual(["Path=/" in cookie for cookie in cookies(refused)], [False, True])
+        self.assertEqual(["Path=/" in cookie for cookie in cookies(refused)], [False])
 
     def test_cookie_is_secure_if_the_origin_is_https(self):
         """Behind a proxy that terminates TLS, only the origin shows that the connection is encrypted."""

@@ -4,8 +4,6 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.client.reader import IDLE_POLL_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.operations.basics import ListChannels
-from bulletin.core.operations.replies import ChannelNames
 from bulletin.core.wire.publications import ChangeNotice, write, write_post
 from bulletin.roles.web.streams import UNREAD_BYTES_MAX
 from tests.support.fake_browser import WebTestCase
@@ -169,19 +167,6 @@ class EventStreamTests(WebTestCase):
         self.assertEqual(len(listener.events[0][1]["channels"]), 3003)
         self.sockets.publish(*self.board.write("canal 2999", "um"))
         self.assertEqual(texts(listener), ["um"])
-
-    def test_listeners_get_no_events_while_the_servers_run_a_version_that_omits_sequence_numbers(self):
-        """Older servers list channels without sequence numbers."""
-        channels = self.board.apply
-        self.board.apply = lambda request, id_: (
-            ChannelNames(("geral",), False) if isinstance(request, ListChannels) else channels(request, id_)
-        )
-        listener = self.listen()
-        self.pass_time(2)
-        self.assertEqual((listener.events, self.web.health().ready), ([], False))
-        self.board.apply = channels
-        self.pass_time(3)
-        self.assertEqual([name for name, _ in listener.events], ["heads"])
 
     def test_web_role_unsubscribes_when_idle_but_still_gives_the_next_listener_current_post_numbers(self):
         self.listen(user="bia").transport.loseConnection()

@@ -16,7 +16,7 @@ from tests.roles.web.feed_case import FeedTestCase
 from tests.support.fake_browser import FakeTransport
 
 JPEG = b"\xff\xd8\xff" + BYTES
-FILE = FileKey(PHOTO, "board", "a", 1)
+FILE = FileKey(PHOTO, "board", 1)
 
 
 class FileCacheTests(SynchronousTestCase):

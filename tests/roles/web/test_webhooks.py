@@ -41,13 +41,14 @@ class WebhookTests(WebTestCase):
             )
         self.assertEqual([post["user"] for post in self.board.posts()], ["alertas", "alertas"])
 
-    def test_large_body_is_converted_only_if_its_webhook_exists_or_the_board_cannot_tell(self):
+    def test_large_body_is_converted_only_if_its_webhook_exists(self):
         body = b'{"text": "oi"}'.ljust(20_000)
-        for code, status in ((Code.NOT_AUTHORIZED, 403), (Code.UNKNOWN_OPERATION, 200)):
-            self.board.refuses = lambda request, code=code: (
-                isinstance(request, CheckWebhook) and Refusal(code)
-            )
-            self.assertEqual(self.post_webhook(body)[0], status)
+        self.board.refuses = lambda request: (
+            isinstance(request, CheckWebhook) and Refusal(Code.NOT_AUTHORIZED)
+        )
+        self.assertEqual(self.post_webhook(body)[0], 403)
+        self.board.refuses = lambda _request: None
+        self.assertEqual(self.post_webhook(body)[0], 200)
         self.assertEqual(self.board.texts(), ["oi"])
 
     def test_converting_a_large_webhook_body_to_posts_does_not_block_other_requests(self):

@@ -6,11 +6,11 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_local_states, fetch_people, fetch_settings, send_request
+from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
 from bulletin.cli.admin.importer.names import lookalike_forms
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
-from bulletin.core.board.settings import TEACHER_QUOTA, USER_QUOTA, VALUES_PER_SETTING_MAX
+from bulletin.core.board.settings import TEACHER_QUOTA, USER_QUOTA
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.errors import N_
@@ -24,7 +24,6 @@ from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.i18n import UserError
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
-_LARGE_CHANNELS_LEVEL: Final = 20
 _NO_PROGRESS: Final = ImportProgress({}, {}, (), ())
 
 
@@ -125,8 +124,7 @@ class Target:
     def _quota_of(self, user: str) -> int:
         person = self.people.get(user)
         is_teacher = person is not None and (person.may_invite or person.is_administrator)
-        has_own_quota = is_teacher and TEACHER_QUOTA in self.settings  # An older server has none.
-        return int(self.settings[TEACHER_QUOTA if has_own_quota else USER_QUOTA])
+        return int(self.settings[TEACHER_QUOTA if is_teacher else USER_QUOTA])
 
     def check_limits(self, plan: Plan, limits_command: str) -> None:
         """Refuse a plan that the board would refuse halfway."""
@@ -139,21 +137,14 @@ class Target:
                 raise UserError(template, name=author.name, size=size, quota=quota, command=limits_command)
 
 
-async def check_member_limit(admin: Admin, plan: Plan) -> None:
-    """Refuse a private channel with more authors than it can have members at the board's level."""
+def check_member_limit(plan: Plan) -> None:
+    """Refuse a private channel with more authors than it can have members."""
     for channel in plan.channels:
-        if plan.is_private and len(channel.authors) > VALUES_PER_SETTING_MAX:
-            level = await fetch_level(admin)
-            most = CHANNEL_MEMBERS_MAX if level >= _LARGE_CHANNELS_LEVEL else VALUES_PER_SETTING_MAX
-            if len(channel.authors) > most:
-                template = N_(
-                    "{channel} has more authors than the {most} members that a private channel can have."
-                )
-                raise UserError(template, channel=channel.name, most=most)
-
-
-async def fetch_level(admin: Admin) -> int:
-    return max(int(state.get("board_level") or 0) for state in await fetch_local_states(admin))
+        if plan.is_private and len(channel.authors) > CHANNEL_MEMBERS_MAX:
+            template = N_(
+                "{channel} has more authors than the {most} members that a private channel can have."
+            )
+            raise UserError(template, channel=channel.name, most=CHANNEL_MEMBERS_MAX)
 
 
 async def fetch_target(admin: Admin) -> Target:

@@ -8,13 +8,13 @@ from typing import Final
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import BATCH_BYTES_MAX, BATCH_REQUESTS_MAX, Timed, send_batch
 from bulletin.cli.admin.importer.plan import Plan, PlannedChannel
-from bulletin.cli.admin.importer.target import Target, fetch_level
+from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import describe_refusal
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.settings import BANNED, DISPLAY_NAME, MEMBER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.operations.files import DESCRIPTION_LEVEL, UNKNOWN_TYPE, Attachment, Upload
+from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
 from bulletin.core.operations.imports import ImportChannel, ImportPost, ImportUser
 from bulletin.core.operations.replies import Result
 from bulletin.core.operations.settings import SetSetting
@@ -119,8 +119,6 @@ class Writer:
                 await self.require(
                     [Upload(author, id_, size, number, b64encode(file.read(PIECE_BYTES)).decode())]
                 )
-        if description and await fetch_level(self._admin) < DESCRIPTION_LEVEL:
-            description = ""  # Below that level, the board refuses a post whose file has a description.
         return Attachment(id_, name, guess_media_type(name) or UNKNOWN_TYPE, description=description)
 
     async def require(

@@ -344,17 +344,8 @@ class NameTests(ImportCase):
     def test_invalid_file_of_names_is_refused_with_its_line(self):
         self.assert_refused("Line 2", self.chat("Dora"), "--names", self.write("names.txt", "# quem\nDora\n"))
 
-    def test_private_channel_has_the_member_limit_of_the_boards_level(self):
-        state = {"board_level": 19}
-
-        async def states(_admin):
-            return [state]
-
-        self.patch(target, "fetch_local_states", states)
-        self.patch(target, "VALUES_PER_SETTING_MAX", 2)
+    def test_private_channel_has_a_member_limit(self):
         self.patch(target, "CHANNEL_MEMBERS_MAX", 3)
-        self.assert_refused("2 members", self.chat("Dora", "Edu", "Rui"), "--private")
-        state["board_level"] = 20
         self.assert_refused("3 members", self.chat("Dora", "Edu", "Rui", "Tito"), "--private")
         self.imports(self.chat("Dora", "Edu", "Rui"), "--private")
 

@@ -3,7 +3,6 @@
 import json
 import unicodedata
 
-from bulletin.cli.admin.importer import target
 from bulletin.core.limits import FILE_NAME_BYTES_MAX
 from tests.cli.admin.importer.case import USERS, ImportCase, said, ts, workspace
 from tests.core.server.case import AWKWARD_CHANNEL
@@ -105,22 +104,19 @@ class SlackTests(ImportCase):
         )
         self.assertEqual(self.omitted(), {})
 
-    def test_alt_text_describes_a_picture_if_the_boards_level_allows_it(self):
-        async def states(_admin):
-            return [{"board_level": level}]
-
-        self.patch(target, "fetch_local_states", states)
+    def test_alt_text_describes_a_picture(self):
         texts = "Um gráfico\x00\nde notas", "a.png", "é" * 2000, "Ausente"
         pictures = [{"id": f"F{n}", "name": "a.png", "alt_txt": text} for n, text in enumerate(texts)]
         export = self.zip(
             workspace(said(0, "", files=pictures)) | {f"__uploads/F{n}/a.png": b"png" for n in range(3)}
         )
         longest = "é" * ((FILE_NAME_BYTES_MAX - len("a.png")) // 2)
-        for level, expected in ((24, ["Um gráfico de notas", None, longest]), (23, [None] * 3)):
-            self.imports(export, "--channel", f"c{level}")
-            [post] = self.posts(f"c{level}")
-            self.assertEqual([file.get("descricao") for file in post["arquivos"]], expected)
-            self.assertIn("a.png: Ausente", post["message"])
+        self.imports(export, "--channel", "fotos")
+        [post] = self.posts("fotos")
+        self.assertEqual(
+            [file.get("descricao") for file in post["arquivos"]], ["Um gráfico de notas", None, longest]
+        )
+        self.assertIn("a.png: Ausente", post["message"])
 
     def test_tables_are_kept_wherever_they_are(self):
         table = {"type": "table", "rows": [[{"type": "raw_text", "text": text} for text in ("Item A", "12")]]}
