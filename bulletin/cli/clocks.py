@@ -4,7 +4,6 @@ import shutil
 import sys
 from collections.abc import Iterable
 from datetime import tzinfo
-from pathlib import Path
 from typing import Final
 
 import attrs
@@ -23,9 +22,8 @@ from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
 from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.key_options import KEYS, read_key_file
+from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import FLAG, Option, endpoint
-from bulletin.runtime.reservations import is_port_reserved
 from bulletin.transport.curve import CurveKeys
 from bulletin.transport.endpoints import REFERENCE_PORT_OFFSET, endpoint_at_offset, is_loopback
 
@@ -69,20 +67,12 @@ def _default_reference(client: CommandRunner) -> str:
 
 
 def _local_keys(reference: str) -> CurveKeys | None:
-    """Return the keys in the default data directory, if ``bulletin start`` runs this reference.
-
-    Roles that are started by hand have no keys, even next to that directory.
-    """
-    if (
-        sys.platform != "linux"
-        or not is_loopback(reference)
-        or not is_port_reserved(int(reference.rpartition(":")[2]))
-    ):
+    """Return the keys of the board that ``bulletin start`` runs at this endpoint, from a folder here."""
+    if sys.platform != "linux" or not is_loopback(reference):
         return None
-    from bulletin.roles.supervisor import layout  # noqa: PLC0415 - needs Linux
+    from bulletin.roles.supervisor.local_keys import find_local_keys  # noqa: PLC0415 - needs Linux
 
-    files = (Path(layout.DEFAULT_DATA, name) for name in (layout.KEYS_FILE, layout.INTERNAL_KEYS_FILE))
-    return next((read_key_file(file) for file in files if file.exists()), None)
+    return find_local_keys(int(reference.rpartition(":")[2]))
 
 
 @command(
@@ -98,7 +88,9 @@ def _local_keys(reference: str) -> CurveKeys | None:
             N_("the address of the reference service; by default that of --broker, with 5 added to the port"),
             port=5560,
         ),
-        attrs.evolve(KEYS, doc=N_("the board's key file; by default that of the board in bulletin-data")),
+        attrs.evolve(
+            KEYS, doc=N_("the board's key file; by default that of the board that runs in this directory")
+        ),
         Option("once", FLAG, N_("print the table once, even in a terminal")),
         Option("watch", FLAG, N_("refresh every second, even without a terminal")),
     ),
@@ -142,8 +134,8 @@ async def clocks(
     if connection.has_wrong_key:
         show.notice(
             N_(
-                "The reference service needs the board's keys. Run this command where you started the board, or "
-                "add --keys with the file 'keys' or 'internal-keys' in its data directory."
+                "The reference service needs the board's keys. Run this command next to its data directory, or "
+                "add --keys with the file 'keys' or 'internal-keys' in there."
             )
         )
     else:

@@ -20,6 +20,7 @@ from bulletin.roles.machine.topology import Port, Topology
 from bulletin.roles.machine.topology_file import watch_topology
 from bulletin.runtime.allocator import reuse_large_buffers
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.exposure import REACHED_AT
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
 from bulletin.runtime.option_types import Option, integer
 from bulletin.runtime.options import HTTP, listening
@@ -105,6 +106,7 @@ class Options(ServingOptions):
             "64",
         ),
         MACHINES,
+        REACHED_AT,
         KEYS,
         ENCRYPTED_ONLY,
         HTTP,
@@ -265,5 +267,6 @@ class Broker(Role):
 
 def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-broker``."""
+    options.announce_exposure()
     reuse_large_buffers()
     return make_process_service(Broker(options), options)

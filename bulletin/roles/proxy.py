@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counters, gauge
+from bulletin.runtime.exposure import REACHED_AT
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
 from bulletin.runtime.options import HTTP, listening
 from bulletin.runtime.process import Process, make_process_service
@@ -29,6 +30,7 @@ class Options(ServingOptions):
     table = (
         listening("publishers", "servers", 5557),
         listening("subscribers", "clients", 5558),
+        REACHED_AT,
         KEYS,
         ENCRYPTED_ONLY,
         HTTP,
@@ -74,4 +76,5 @@ class Proxy(Role):
 
 def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-proxy``."""
+    options.announce_exposure()
     return make_process_service(Proxy(options), options)

@@ -8,6 +8,7 @@
     shutdown, systemd                     the exit status; notifications for systemd
     options, option_types, key_options    the option parser; value types; the encryption options
     web_options                           the options for the public address, the setup and Web Push
+    exposure                              telling the servers that other machines reach the board
     option_groups                         the headings of a long list of options
     help_text, errors                     the layout of ``--help``; usage errors
     text_input, escape                    decoding users' text; escaping control characters

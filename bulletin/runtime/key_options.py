@@ -7,6 +7,7 @@ from typing import ClassVar, Final
 
 from bulletin import invocation
 from bulletin.core.errors import N_
+from bulletin.runtime import exposure
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FILE, FLAG, Option, OptionType
 from bulletin.runtime.options import ProgramOptions
@@ -138,6 +139,11 @@ class ServingOptions(ProgramOptions):
     """The name of the option that holds the endpoints for clients."""
     internal_endpoints_option: ClassVar[str]
     """The name of the option that holds the endpoints for servers."""
+
+    def announce_exposure(self) -> None:
+        """If clients connect from other machines, tell this machine's servers."""
+        if exposure.is_exposed(self, (*self[self.client_endpoints_option], *self["encrypted"])):
+            exposure.announce_exposure(self[self.internal_endpoints_option])
 
     def check(self) -> None:
         check_internal_port(self, self.internal_endpoints_option)

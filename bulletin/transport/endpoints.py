@@ -20,6 +20,9 @@ ENDPOINTS_MAX: Final = 64
 IPC_PATH_BYTES_MAX: Final = 107
 """The path of a Unix domain socket is at most this long, excluding the terminating null byte."""
 
+SERVERS_PORT_OFFSET: Final = 1
+"""The broker's port for servers (5556) defaults to its client port (5555) plus this offset."""
+
 PROXY_PORT_OFFSET: Final = 3
 """The proxy's subscriber port (5558) defaults to the broker's client port (5555) plus this offset."""
 

@@ -132,9 +132,6 @@ class SystemdUnitTests(SynchronousTestCase):
         self.sh(f"systemctl enable bulletin.target {services}")
         self.sh("systemctl start bulletin-server@one")  # returns, though the server waits for the others
         self.sh("systemctl start bulletin.target")
-        policy = "/opt/bulletin/venv/bin/bulletin --data /var/lib/bulletin/servers/one --json policy"
-        self.sh(with_retries(f"{policy} | grep -q invite"))
-        self.sh(f"{policy} open")
         self.sh(f"{CLIENT} create geral && {CLIENT} publish geral um")
         self.assertIn('"um"', self.sh(READ_HISTORY))
         self.sh("/opt/bulletin/venv/bin/python -m tests.deployment.render_probe http://127.0.0.1:5559")

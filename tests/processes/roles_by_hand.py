@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from contextlib import chdir
 from pathlib import Path
 from urllib.request import urlopen
 
@@ -44,9 +45,27 @@ def whole_board():
     until(lambda: "server4" in shell("bulletin servers", status=None), "the fourth server")
     assert "stranger" not in shell("bulletin servers", status=None)
     assert "server1" in shell("bulletin clocks --once")
-    assert "--keys" in shell("cd / && bulletin --timeout 1 clocks --once", status=3)
+    until(lambda: "--keys" in shell("cd / && bulletin --timeout 2 clocks --once", status=3), "the advice")
     with urlopen("http://127.0.0.1:5559/api/cluster") as response:
         assert b"server1" in response.read()
+
+
+def exposed_roles():
+    """Any role that serves other machines closes the board, although its server is on loopback."""
+    os.environ["BULLETIN_TIMEOUT"] = "60"
+    for exposed in ("broker --clients '*'", "proxy --subscribers '*'", "web --listen '*:5559'"):
+        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder, chdir(folder):
+            role = exposed.split()[0]
+            for each in {"reference", "broker", "proxy"} - {role}:
+                shell(f"twistd bulletin-{each}")
+            shell("twistd bulletin-server --expect 1")
+            if role != "broker":
+                shell("bulletin users")  # The board is open so far.
+            shell(f"twistd bulletin-{exposed}")
+            until(lambda: "invite" in shell("bulletin policy", status=None), f"the closing by the {role}")
+            shell("bulletin users", status=1)
+            shell(STOP)
+            until(lambda: not names("twistd*.pid"), "the roles' end")
 
 
 def readme():
@@ -102,5 +121,10 @@ if __name__ == "__main__":
         Path(".venv/bin/activate").touch()
         os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
         os.environ.update(BULLETIN_USER="ana", XDG_STATE_HOME=folder, XDG_CONFIG_HOME=folder)
-        {"readme": readme, "missing_roles": missing_roles, "whole_board": whole_board}[sys.argv[1]]()
+        {
+            "readme": readme,
+            "missing_roles": missing_roles,
+            "whole_board": whole_board,
+            "exposed_roles": exposed_roles,
+        }[sys.argv[1]]()
         print("passed")

@@ -18,3 +18,6 @@ class RolesByHandTests(SynchronousTestCase):
 
     def test_only_a_server_with_the_keys_joins_a_whole_board(self):
         self.check("whole_board")
+
+    def test_role_that_serves_other_machines_closes_the_board(self):
+        self.check("exposed_roles")

@@ -1,10 +1,12 @@
 """Stores the board's settings that come from a server's options: its address, and its closing until setup."""
 
+from collections.abc import Callable
 from secrets import token_hex
 
 from bulletin.core.board.settings import GUESSED, INVITE_ONLY, PAGE_URL, PAGE_URL_SOURCE, POLICY
 from bulletin.core.operations.request_codec import write
 from bulletin.core.operations.settings import SetSetting
+from bulletin.core.server.config import CLOSING_LEVEL
 from bulletin.core.server.server import ServerCore
 
 
@@ -13,9 +15,13 @@ class ConfiguredSettings:
 
     :param address: the base of links to attachments and webhooks. Once this server has seen it stored, it is no
         longer enforced, so that the ``page`` command holds until the next restart.
+    :param is_exposure_announced: whether a role that started after this server has exposed the board.
     """
 
-    def __init__(self, address: str | None) -> None:
+    def __init__(
+        self, address: str | None, is_exposure_announced: Callable[[], bool] = lambda: False
+    ) -> None:
+        self._is_exposure_announced = is_exposure_announced
         self._address = address
         self._is_writing = False
 
@@ -31,8 +37,11 @@ class ConfiguredSettings:
         # The address goes first: the server is ready once it has a policy, and links need the address then.
         if self._address is not None:
             self._write(server, PAGE_URL, self._address)
-        elif server.config.needs_policy(replica.board.level) and settings.get(POLICY) is None:
+        elif settings.get(POLICY) is None and self._must_close(server, replica.board.level):
             self._write(server, POLICY, INVITE_ONLY)
+
+    def _must_close(self, server: ServerCore, level: int) -> bool:
+        return server.config.needs_policy(level) or (level >= CLOSING_LEVEL and self._is_exposure_announced())
 
     def _write(self, server: ServerCore, setting: str, value: str) -> None:
         self._is_writing = True

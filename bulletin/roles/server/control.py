@@ -114,10 +114,10 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "push_failures": pusher.dispatcher.failures(server.now()) if pusher else {},
         "keys": None if server.keys is None else str(server.keys.file),
         "lacks_keys": server.options["lacks-keys"],
-        "lacks_policy": server.options["exposed"]
-        and replica is not None
+        "lacks_policy": replica is not None
         and replica.board.level < CLOSING_LEVEL
-        and replica.board.settings.get(POLICY) is None,
+        and replica.board.settings.get(POLICY) is None
+        and (server.options["exposed"] or server.options.is_exposure_announced()),
     }
 
 

@@ -15,7 +15,9 @@ from bulletin.core.server.config import JOIN_ONLY, JOIN_ONLY_WORD
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES
 from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
+from bulletin.runtime import exposure
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.exposure import REACHED_AT
 from bulletin.runtime.key_options import KEYS, check_internal_port
 from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
@@ -44,7 +46,6 @@ from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.system.paths import exists
 from bulletin.transport.endpoints import (
     TCP,
-    is_loopback_host,
     is_on_network,
     is_wildcard,
     parse_endpoint,
@@ -259,12 +260,7 @@ class Options(ProgramOptions):
         ),
         attrs.evolve(ADDRESS, doc=f"{ADDRESS.doc}; links to attachments and webhooks begin with it"),
         CLOSED_UNTIL_SETUP,
-        Option(
-            "reached-at",
-            OptionType(str.strip),
-            "where clients reach the board; by default --address, or else the host of --listen. Anything but a "
-            "loopback host closes the board until its setup",
-        ),
+        REACHED_AT,
         PUSH_ORIGINS,
         NO_PUSH,
         *MAIL_OPTIONS,
@@ -315,15 +311,16 @@ class Options(ProgramOptions):
         if self["advertise"] in {None, "auto"}:
             self["advertise"] = detect_advertised_endpoint(self["listen"][0])
 
+    def is_exposure_announced(self) -> bool:
+        """Return whether a role on this machine serves this board's clients on other machines."""
+        return exposure.is_exposure_announced((*self["broker"], *self["proxy"]))
+
     def _judge_exposure(self) -> None:
         """Derive whether other machines can use the board (``exposed``), and join it (``lacks-keys``)."""
-        on_network, reached_at = any(map(is_on_network, self["listen"])), self["reached-at"]
-        self["exposed"] = (
-            not is_loopback_host(reached_at) if reached_at else on_network or bool(self["address"])
-        )
-        # The pool of Compose listens on a network that only the board's containers are on.
-        is_contained = reached_at and self["data-pool"]
-        self["lacks-keys"] = on_network and self["keys"] is None and not is_contained
+        self["exposed"] = exposure.is_exposed(self, self["listen"]) or self.is_exposure_announced()
+        # With --reached-at, as in Compose, the server listens on a network of the board's own.
+        on_network = any(map(is_on_network, self["listen"])) and not self["reached-at"]
+        self["lacks-keys"] = on_network and self["keys"] is None
 
     def release(self) -> None:
         """Release the pool's directory and the port."""

@@ -114,7 +114,7 @@ class ServerRole(Role):
         self._passwords = PasswordHasher(self._call_from_thread)
         self._summary = ""
         self._drained: Deferred[None] | None = None
-        self._configured_settings = ConfiguredSettings(options["address"])
+        self._configured_settings = ConfiguredSettings(options["address"], options.is_exposure_announced)
         self._push: WebPushGateway | None = None
         self._mail: SmtpGateway | None = None
         self._self_check: SelfCheck | None = None

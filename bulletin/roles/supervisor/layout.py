@@ -130,10 +130,11 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     encrypts_clients = for_clients(options["keys"]) is not None
     # The laboratory is a lesson, which students join without an invitation.
     is_exposed = (options["open"] or options.get("address")) and not options.get("laboratory")
+    reach = {"reached-at": "*" if is_exposed else HOST}
     common = keys if machine is None else keys | {"machines": str(data / TOPOLOGY_FILE)}
     is_alone = machine is None and not options.get("files") and options["log"] is None
     alone = {"one-machine": ""} if is_alone else {}
-    serving = {"encrypted-only": ""} if options["encrypted-only"] else {}
+    serving = reach | ({"encrypted-only": ""} if options["encrypted-only"] else {})
     reference = {"reference": at(HOST, Port.REFERENCE)}
     numbers = machine.servers if machine else range(1, options["servers"] + 1)
     has_board = machine is not None or find_board_id(data / server_name(number) for number in numbers)
@@ -141,7 +142,6 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     def server(number: int) -> RoleSpec:
         name, port = server_name(number), Port.FIRST_SERVER + number - (machine.number if machine else 1)
         own = {"name": name, "listen": at(internal_host, port), "data": str(data / name)}
-        own["reached-at"] = "*" if is_exposed else HOST
         others = {"broker": at(HOST, Port.SERVERS), "proxy": at(HOST, Port.PUBLISHERS), **reference}
         cluster = {"expect": str(JOIN_ONLY if has_board else options["servers"])}
         if machine is not None:
@@ -152,7 +152,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
             if number in (options[skew] or {})
         }
         passed = passed_on(*_SERVER_OPTIONS, "trace", "hold-upgrade", "refuse-commands")
-        return RoleSpec(name, own | others | cluster | log | common | alone | passed | skews)
+        return RoleSpec(name, own | reach | others | cluster | log | common | alone | passed | skews)
 
     broker = {"clients": at(public_host, Port.CLIENTS), "servers": at(internal_host, Port.SERVERS)}
     proxy = {
@@ -176,7 +176,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
         ),
         *map(server, numbers),
         # Roles are forks, so the secret appears in no command line.
-        RoleSpec("web", web | reference | keys | alone | passed_on(*_WEB_OPTIONS, "sso-secret")),
+        RoleSpec("web", web | reach | reference | keys | alone | passed_on(*_WEB_OPTIONS, "sso-secret")),
         *([] if machine is None else [RoleSpec("machine", agent | common)]),
     ]
 

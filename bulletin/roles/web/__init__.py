@@ -72,5 +72,6 @@ def makeService(options: Options) -> "Process":
         http=options["http"],
     )
     web.link.has_one_machine = bool(options["one-machine"])
+    options.announce_exposure()
     reuse_large_buffers()
     return make_process_service(web, options)

@@ -4,13 +4,22 @@ import re
 from typing import Any, ClassVar, Final
 
 from bulletin.core.server.push.services import split_url
+from bulletin.runtime import exposure
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.exposure import REACHED_AT
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import FILE, FLAG, HOST_PORT, Option, OptionType, endpoint, integer
 from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
 from bulletin.runtime.web_options import ADDRESS, ONE_MACHINE
 from bulletin.transport.curve import for_clients
-from bulletin.transport.endpoints import default_proxy_endpoints, quote_input
+from bulletin.transport.endpoints import (
+    SERVERS_PORT_OFFSET,
+    TCP,
+    default_proxy_endpoints,
+    endpoint_at_offset,
+    is_loopback,
+    quote_input,
+)
 
 _ORIGIN: Final = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?")
 
@@ -99,12 +108,21 @@ class Options(ProgramOptions):
         ONE_MACHINE,
         Option("certificate", FILE, "a file with the certificate for HTTPS, in PEM format"),
         Option("key", FILE, "a file with the certificate's private key"),
+        REACHED_AT,
         KEYS,
         HTTP,
     )
 
     tls: Any = None
     """The TLS context factory, or None to serve plain HTTP."""
+
+    def announce_exposure(self) -> None:
+        """If browsers connect from other machines, tell this machine's servers."""
+        if exposure.is_exposed(self, [f"{TCP}{self['listen']}"]):
+            brokers = filter(is_loopback, self["broker"])
+            exposure.announce_exposure(
+                endpoint_at_offset(each, SERVERS_PORT_OFFSET, "--broker") for each in brokers
+            )
 
     def check(self) -> None:
         if self["proxy"] is None:

@@ -79,7 +79,6 @@ class AdminCase(SynchronousTestCase):
         return SimpleNamespace(
             options={
                 "name": server.name,
-                "exposed": server.core.config.is_exposed,
                 "lacks-keys": self.lacks_keys,
             },
             core=server.core,

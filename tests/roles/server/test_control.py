@@ -19,6 +19,7 @@ from bulletin.core.board.settings import TOPIC
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.etcd.requests import RequestFailed
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.operations.replies import Noted, write
@@ -56,7 +57,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
     core = SimpleNamespace(
         pusher=None,
         replica=SimpleNamespace(
-            membership=Membership(members), cluster=b"c" * 16, board=SimpleNamespace(level=19)
+            membership=Membership(members), cluster=b"c" * 16, board=SimpleNamespace(level=NEWEST_LEVEL)
         ),
         addresses=SimpleNamespace(endpoint={peer.id: "tcp://10.0.0.1:5561"}.get, unreachable_names=tuple),
     )
@@ -82,7 +83,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
         done(write(heading, Noted(), 0, 0.0) if refusal is None else refuse(heading, refusal, 0, 0.0))
 
     return SimpleNamespace(
-        options={"name": name, "exposed": False, "lacks-keys": False},
+        options={"name": name, "lacks-keys": False},
         holds_upgrade=False,
         reactor=reactor,
         health=lambda: Health(True, "Ready."),

@@ -26,7 +26,8 @@ class LayoutTests(SynchronousTestCase):
         self.assertEqual(
             " ".join(roles["web"].argv()),
             "bulletin-web --listen=127.0.0.1:5559 "
-            "--broker=tcp://127.0.0.1:5555 --proxy=tcp://127.0.0.1:5558 --reference=tcp://127.0.0.1:5560 --keys=none --one-machine",
+            "--broker=tcp://127.0.0.1:5555 --proxy=tcp://127.0.0.1:5558 --reached-at=127.0.0.1 "
+            "--reference=tcp://127.0.0.1:5560 --keys=none --one-machine",
         )
         *listening, web = [endpoint for role in roles.values() for _, endpoint in role.endpoints()]
         self.assertEqual(listening, [f"tcp://127.0.0.1:{port}" for port in required_ports(3, 5555)])
@@ -37,13 +38,13 @@ class LayoutTests(SynchronousTestCase):
         roles = {
             role.name: role.options for role in plan_roles(options, Machine("b", 4, "10.0.0.2", 5555, (5,)))
         }
-        keys = {"keys": "/data/keys"}
+        keys, reach = {"keys": "/data/keys"}, {"reached-at": "127.0.0.1"}
         machines = keys | {"machines": f"/data/{TOPOLOGY_FILE}"}
         self.assertEqual(
             roles,
             {
-                "broker": {"clients": "tcp://127.0.0.1:5555", "servers": "tcp://*:5556"} | machines,
-                "proxy": {"publishers": "tcp://*:5557", "subscribers": "tcp://127.0.0.1:5558"} | keys,
+                "broker": {"clients": "tcp://127.0.0.1:5555", "servers": "tcp://*:5556"} | machines | reach,
+                "proxy": {"publishers": "tcp://*:5557", "subscribers": "tcp://127.0.0.1:5558"} | keys | reach,
                 "reference": {"listen": "tcp://*:5560", "data": "/data/reference"} | machines,
                 "server5": {
                     "name": "server5",
@@ -110,8 +111,9 @@ class LayoutTests(SynchronousTestCase):
     def test_servers_learn_that_others_reach_the_board_unless_it_is_a_laboratory(self):
         for options in ({"open": True}, {"address": "https://board.example.org"}):
             for laboratory, host in ((False, "*"), (True, "127.0.0.1")):
-                server = roles_of(**options, laboratory=laboratory)["server1"]
-                self.assertEqual(server.options["reached-at"], host)
+                roles = roles_of(**options, laboratory=laboratory)
+                for name in ("server1", "broker", "proxy", "web"):
+                    self.assertEqual(roles[name].options["reached-at"], host)
 
     def test_clock_skew_applies_only_to_the_given_servers(self):
         roles = roles_of(clock_offset={2: -0.25}, clock_drift={2: 200.0})
