@@ -119,7 +119,7 @@ async def channel(
 ) -> None:
     change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
     if users == ["-"] and not values:
-        users = [read_list_from_stdin() + "\n"]
+        users = [read_list_from_stdin(client.show) + "\n"]
     author = await moderation.author_to_delete(client, change, users) if delete_recent else ""
     if change in {"trash", "delete"}:
         await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)

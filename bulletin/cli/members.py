@@ -8,7 +8,7 @@ import attrs
 
 from bulletin.cli.last_teacher import warn_before_leaving_staff
 from bulletin.cli.lists.groups import GroupChoice, review_groups
-from bulletin.cli.lists.preview import notify_of_columns
+from bulletin.cli.lists.preview import notify_of_columns, notify_of_encodings
 from bulletin.cli.output import CommandContext, Printer, name_list, shown_name
 from bulletin.cli.parser import Argument, command
 from bulletin.client.api import Board
@@ -39,11 +39,13 @@ KEEP_WEBHOOKS: Final = Option(
 )
 
 
-def read_list_from_stdin() -> str:
+def read_list_from_stdin(show: Printer) -> str:
     """Return the class list on standard input, however a spreadsheet has saved it."""
     from bulletin.cli.lists.files import read_list_file  # noqa: PLC0415 - most commands need no zipfile
 
-    return read_list_file("-").text
+    text, encoding = read_list_file("-")
+    notify_of_encodings(show, {"-": encoding})
+    return text
 
 
 async def resolve_people(

@@ -44,6 +44,13 @@ class FindingPeopleTests(ConversationTestCase):
         self.run_as("ana", "channel geral member -")
         self.assertEqual(self.members(), ["ana", "caio"])
 
+    def test_guessed_encoding_of_a_list_on_standard_input_is_named(self):
+        data = "Username;Observação\ncaio;Hélène Weiß\n".encode("cp1252")
+        self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(data)))
+        self.run_as("ana", "channel geral member -")
+        self.assertIn("Windows-1252", "".join(self.screen.stderr_lines))
+        self.assertEqual(self.members(), ["ana", "caio"])
+
     def test_search_and_suggestion(self):
         self.assertEqual(self.values("user", "ana", "people lukasz"), ["caio"])
         self.run_as("ana", "channel geral member kaio", status=1)

@@ -9,6 +9,7 @@ from bulletin.i18n import UserError
 from bulletin.roles.machine.topology_file import give_to_owner
 from bulletin.roles.supervisor.layout import DEFAULT_DATA, KEYS_FILE
 from bulletin.runtime import key_options as board_keys
+from bulletin.runtime.option_types import FILE_NAME
 from bulletin.system.paths import exists
 
 
@@ -19,7 +20,7 @@ from bulletin.system.paths import exists
         "exists, only prints the key. FILE defaults to the key file in --data, which bulletin-board "
         "uses."
     ),
-    Argument(N_("FILE"), "file", optional=True),
+    Argument(N_("FILE"), "file", FILE_NAME, optional=True),
 )
 async def keys(admin: Admin, file: str | None) -> None:
     show, data = admin.show, admin.options["data"]

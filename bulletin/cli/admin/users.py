@@ -37,6 +37,7 @@ from bulletin.core.operations.webhooks import ListWebhooks, RevokeWebhook
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import DIRECTORY, FILE_NAME, FLAG, Option, choice
+from bulletin.runtime.text_input import check_argument
 from bulletin.transport.endpoints import quote_input
 
 DEVICE_NAME: Final = "bulletin-admin"
@@ -122,7 +123,7 @@ _ACTIONS: Final = (
     N_("Without NAME, lists the users who have a password, or are muted or removed."),
     Argument(N_("NAME"), "name", optional=True),
     Argument(N_("COMMAND"), "action", choice(*(each.name for each in _ACTIONS)), optional=True),
-    Argument(N_("VALUE"), "argument", optional=True),
+    Argument(N_("VALUE"), "argument", FILE_NAME, optional=True),
     actions=_ACTIONS,
     options=(
         YES,
@@ -196,6 +197,8 @@ async def _manage_user(
     discard_evidence: bool,
     **options: bool,
 ) -> None:
+    if argument and action != "export":  # Only a directory may have any bytes.
+        argument = check_argument(argument)
     value = _parse_value(action, argument)
     if delete_recent and not (action in {"mute", "remove"} and value):
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))

@@ -90,8 +90,8 @@ async def create(client: CommandRunner, name: str) -> None:
     client.show.notice(message, command=command(client, "link", name))
 
 
-def _with_stdin(words: Sequence[str]) -> Sequence[str]:
-    return [read_list_from_stdin() + "\n"] if words == ("-",) else words
+def _with_stdin(client: CommandRunner, words: Sequence[str]) -> Sequence[str]:
+    return [read_list_from_stdin(client.show) + "\n"] if words == ("-",) else words
 
 
 async def _people(
@@ -124,7 +124,7 @@ async def set_roles(
     keep_webhooks: bool = False,
     **choice: Any,
 ) -> None:
-    board, show, words = client.board, client.show, _with_stdin(words)
+    board, show, words = client.board, client.show, _with_stdin(client, words)
     people = await _people(client, words, removes=role is None, **choice)
     users = await users_to_change(client, space, role, words, people)
     if role in (None, MEMBER):
@@ -245,7 +245,7 @@ async def rename(client: CommandRunner, space: str, title: str) -> None:
 async def allow_invites(
     client: CommandRunner, words: Sequence[str], *, allowed: bool, dry_run: bool, **choice: Any
 ) -> None:
-    people = await _people(client, _with_stdin(words), removes=not allowed, **choice)
+    people = await _people(client, _with_stdin(client, words), removes=not allowed, **choice)
     if not allowed and (await client.board.settings(mine=True))[ADMINISTRATOR]:
         leaving = [each.name for each in people if each.may_invite and not each.is_administrator]
         await warn_before_revocation(client.show, lambda query: client.board.ask(query, SpaceList), leaving)

@@ -47,7 +47,7 @@ _STATUS_BY_CODE: Final = {
 
 _UNPARSABLE_BODY: Final = N_(
     'The body is neither a JSON object, such as {"user": "ana"}, nor a form, such as user=ana. '
-    "If the command line removes the quotes, put the JSON into a file: curl -d @FILE"
+    "If the command line removes the quotes, put the JSON into a file: curl --data-binary @FILE"
 )
 _BODY_ERROR_MESSAGES: Final = {
     Reason.NOT_DECODABLE: _UNPARSABLE_BODY,
