@@ -6,7 +6,7 @@ from random import Random
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import BANNED, RULES
-from bulletin.core.levels import NEWEST_LEVEL, SUPPORTED_LEVELS
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from tests.generated.board import OPERATOR, PASSWORD, AwkwardBoard, Refused, Request
 from tests.generated.generator import Focus, Generator
@@ -28,9 +28,7 @@ def play_script(board):
         try:
             scene(board)
         except Refused as refused:
-            # At still older levels, a scene may lack what an earlier scene would have created.
-            levels_behind = NEWEST_LEVEL - board.state.level
-            if levels_behind == 0 or (levels_behind == 1 and not refused.awaits_upgrade):
+            if board.state.level == NEWEST_LEVEL or not refused.awaits_upgrade:
                 raise
         board.check()
 
@@ -45,13 +43,13 @@ def scripted_board():
 
 
 def run_seed(seed):
-    """Run a seed, and return its board. Every third seed begins at an older level.
+    """Run a seed, and return its board. Every third seed begins at the previous level.
 
     :raises AssertionError: a check has failed.
     """
     rng = Random(seed)
     generator = Generator(scripted_board().succeeded, rng)
-    level = NEWEST_LEVEL if seed % 3 else rng.choice(SUPPORTED_LEVELS[:-1])
+    level = NEWEST_LEVEL if seed % 3 else SERVED_LEVEL
     with AwkwardBoard(seed, level, rng.choice([64, DEDUP_WINDOW_OPERATIONS])).explaining_failure() as board:
         play_script(board)
         for _ in range(ROUNDS):

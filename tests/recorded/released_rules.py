@@ -1,7 +1,7 @@
 """Records logs of the generated test at each level, with what every command did under each revision.
 
-``python -m tests.recorded.released_rules`` renews ``released_rules.xz``. Run it only for a release, never to make
-the test pass.
+``python -m tests.recorded.released_rules`` appends the newest level's run to ``released_rules.xz``. Run it only
+for a release, never to make the test pass. The runs of earlier levels stay, because no board is served at them.
 """
 
 import lzma
@@ -16,7 +16,7 @@ from bulletin.core.board import commands
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.rows import EditRow, SettingRow
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from bulletin.core.limits import CHANNELS_MAX, USERS_MAX
 
 RECORDING = Path(__file__).with_suffix(".xz")
@@ -57,21 +57,20 @@ def _effects(outcome):
 
 
 def record_log(level, rounds):
-    """Run the generated test at a level, and return the positions and commands that it has applied."""
+    """Run the generated test, and return the positions and commands that it has applied, with a level's revision."""
     from tests.generated import campaign  # noqa: PLC0415 - the replay needs none of its slow imports
 
     campaign.scripted_board()  # It is cached from here on, so its commands stay out of this log.
     with patch.object(StateMachine, "apply", autospec=True, side_effect=StateMachine.apply) as apply:
-        campaign.run_at_level(level, rounds)
-    return sorted({(call.args[1], call.args[3]) for call in apply.call_args_list})
+        campaign.run_at_level(max(level, SERVED_LEVEL), rounds)
+    revision = REVISION_OF_LEVEL[level]
+    return sorted({(call.args[1], _with_revision(call.args[3], revision)) for call in apply.call_args_list})
 
 
 def main():
-    runs = []
-    for level, revision in REVISION_OF_LEVEL.items():
-        log = record_log(level, 40 if level == NEWEST_LEVEL else 10)
-        revisions = range(revision + 1) if level == FIRST_LEVEL else [revision]
-        runs.append((level, log, {each: list(replay(level, log, each)) for each in revisions}))
+    log, revision = record_log(NEWEST_LEVEL, 40), REVISION_OF_LEVEL[NEWEST_LEVEL]
+    runs = [run for run in load() if run[0] < NEWEST_LEVEL]
+    runs.append((NEWEST_LEVEL, log, {revision: list(replay(NEWEST_LEVEL, log, revision))}))
     RECORDING.write_bytes(lzma.compress(msgpack.packb(runs)))
 
 

@@ -310,7 +310,9 @@ class Replica:
                 context.later(0.0, partial(context.dispatch, self._resume_applying))
                 break
         if self.board.level != level:
-            context.notices.add(f"The upgrade is finished: the board is at level {self.board.level} now.")
+            is_finished = self.board.level == context.config.newest_level
+            event = "The upgrade is finished" if is_finished else "The data has been converted"
+            context.notices.add(f"{event}: the board is at level {self.board.level} now.")
         if self._unwritten_since is None:
             self._unwritten_since = now.monotonic
         context.lamport.restore(self.board.applied_state().clock)

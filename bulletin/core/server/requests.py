@@ -29,7 +29,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.confusables import load_prototypes
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from bulletin.core.operations.replies import Result, write
 from bulletin.core.operations.request_codec import first_level_of, read
 from bulletin.core.operations.table import SECRETS, Query, Write, check_new_names
@@ -125,7 +125,7 @@ class Requests:
         operation, incoming, board = request.operation, request.incoming, self.board
         if isinstance(operation, Refusal):
             return operation
-        if board is None:
+        if board is None or board.level < SERVED_LEVEL:
             return request.refusal(Code.NO_SERVERS)
         if board.level < NEWEST_LEVEL and board.level < first_level_of(operation):
             return Refusal(Code.UNKNOWN_OPERATION, reason=Reason.UPGRADE_PENDING)

@@ -20,6 +20,7 @@ from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.durations import format_duration
 from bulletin.core.errors import Refusal
 from bulletin.core.group_commit import CallLater
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.log.interface import (
     LogMismatch,
 )
@@ -256,7 +257,6 @@ class ServerCore:
             DateRecorder(self.requests, self.time, self.notices).tick,
             Retention(self.requests, self.time, config.retention_scan_seconds).tick,
             self._deletions.tick,
-            self._upgrades.tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),
             *(() if mail is None else (self.mailer.tick_resets, self.mailer.tick)),
             *(() if mail is None else (self.mailer.tick_failure,)),
@@ -611,7 +611,10 @@ class ServerCore:
                 "leaderless", status.no_leader_reason(replica, now), now, urgent=True
             )
         replica.peers.should_step_down = (
-            self.disk.is_full or status.draining_since is not None or not self.brokers.connected_count(now)
+            self.disk.is_full
+            or status.draining_since is not None
+            or not self.brokers.connected_count(now)
+            or self._upgrades.is_conversion_blocked(replica, now)
         )
         if replica.peers.should_step_down:
             replica.try_leadership_transfer(now)
@@ -623,8 +626,11 @@ class ServerCore:
         self.brokers.identify(replica.cluster, self.bootstrap.verdict(now))
         self.brokers.advertise(accepts_requests, log.term if log.is_leader else 0)
         self.publisher.tick(now, leads=log.is_leader)
-        for job in self._jobs:
-            self._run_job(job)
+        if replica.is_caught_up and self.clock_sync.is_settled:
+            self._run_job(self._upgrades.tick)
+        if replica.board.level >= SERVED_LEVEL:
+            for job in self._jobs:
+                self._run_job(job)
         replica.trim_if_due(now)
 
     def _run_job(self, job: Job) -> None:

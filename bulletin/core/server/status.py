@@ -5,6 +5,7 @@ from typing import Final
 from bulletin.core.board.settings import POLICY
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Reason
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.log.membership import BOOTSTRAP_INDEX
 from bulletin.core.server.cluster.bootstrap import REFUSED, Bootstrap
 from bulletin.core.server.cluster.clock_sync import ClockSync
@@ -19,6 +20,15 @@ JOIN_TIMEOUT_SECONDS: Final = 3.0
 """A running leader contacts a new server within this time."""
 
 CATCHING_UP: Final = N_("The server is catching up with the others.")
+
+CONVERTING: Final = N_(
+    "The board's data is from an older version, and must be converted. If that takes more than a minute, stop "
+    "and upgrade every machine that still runs an older version."
+)
+
+CONVERSION_NEEDS_QUORUM: Final = (
+    "The board's data is from an older version, so it answers nobody until a quorum has converted it."
+)
 
 DISK_TOO_SLOW: Final = N_(
     "The server's disk is too slow to keep up with new posts. Check whether it is failing, or"
@@ -73,6 +83,7 @@ class ServerStatus:
             (bool(replica.peers.forked) and log.leader is None, describe_fork(replica)),
             (log.snapshot_source is not None, self.etcd_problem or replica.snapshot_receiver.progress()),
             (log.needs_snapshot or not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
+            (board.level < SERVED_LEVEL, CONVERTING),
             (
                 not self._clock_sync.is_settled,
                 N_("The server is waiting for the reference service to synchronize its clock."),
@@ -107,7 +118,7 @@ class ServerStatus:
         log = replica.log
         if replica.peers.forked and not log.has_lost_entries:
             return describe_fork(replica)
-        if reason is CATCHING_UP and log.leader is None:
+        if reason in (CATCHING_UP, CONVERTING) and log.leader is None:
             return self.no_leader_reason(replica, now)
         if reason is not None:
             return reason
@@ -125,6 +136,10 @@ class ServerStatus:
 
     def no_leader_reason(self, replica: Replica, now: Instant) -> str:
         """Return the most likely reason why there is no leader, with advice for the operator."""
+        reason = self._diagnose_no_leader(replica, now)
+        return f"{reason} {CONVERSION_NEEDS_QUORUM}" if replica.board.level < SERVED_LEVEL else reason
+
+    def _diagnose_no_leader(self, replica: Replica, now: Instant) -> str:
         bootstrap, member = self._bootstrap, self._context.member
         if self.etcd_problem is not None:
             return self.etcd_problem

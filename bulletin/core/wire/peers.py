@@ -223,7 +223,7 @@ _LIST_CHECKS: Final[dict[str, Callable[[list[Any]], bool]]] = {
 class Frame:
     """All messages that one server sends to another in one iteration of the event loop.
 
-    :param should_step_down: whether the sender is unfit to lead: its disk is full, it is shutting down, or it
+    :param should_step_down: whether the sender is unfit to lead: for example, its disk is full, it is shutting down, or it
         is connected to no broker.
     :param entry: the log index at which servers compare hashes of their state to detect divergence, or 0 if
         there is nothing to compare.

@@ -9,6 +9,7 @@ from urllib.parse import parse_qsl, unquote, urlencode
 
 import attrs
 
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
 from bulletin.core.repairs.command_names import is_kind_name, kind_names
 from bulletin.core.server.config import JOIN_ONLY, JOIN_ONLY_WORD
@@ -43,6 +44,8 @@ from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, acquire_slot, has_board
 from bulletin.storage.disk.server_directory import DATABASE_FILE
+from bulletin.storage.disk.upgrade_hold import HOLD_FILE
+from bulletin.storage.offline.siblings import find_format
 from bulletin.system.paths import exists
 from bulletin.transport.endpoints import (
     TCP,
@@ -126,6 +129,19 @@ def check_certificates(address: EtcdAddress | None) -> None:
         from bulletin.roles.server.etcd_tls import client_context  # noqa: PLC0415 - few boards need it
 
         client_context(address.files)
+
+
+def check_hold(directory: Path) -> None:
+    """Raise `UsageError` if ``--hold-upgrade`` can't keep a server's data usable by the version that wrote it."""
+    # A server that joined with a hold begins at the board's initial level, and may still be catching up.
+    if not exists(directory / HOLD_FILE) and (format_ := find_format([directory])) and format_ < SERVED_LEVEL:
+        raise UsageError(
+            "--hold-upgrade cannot keep a way back, because the data in {data} has format {format}, and must be "
+            "converted. Nothing has been changed. Make a backup with the old version, stop every machine, and "
+            "start without --hold-upgrade",
+            data=directory,
+            format=format_,
+        )
 
 
 def detect_advertised_endpoint(listen: str) -> str:
@@ -308,6 +324,8 @@ class Options(ProgramOptions):
             self._acquire_slot(self["data-pool"])
         else:
             self._acquire_defaults()
+        if self["hold-upgrade"]:
+            check_hold(self["data"])
         if self["advertise"] in {None, "auto"}:
             self["advertise"] = detect_advertised_endpoint(self["listen"][0])
 

@@ -23,7 +23,13 @@ from bulletin.roles.machine.topology_file import (
     update_topology,
 )
 from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
-from bulletin.roles.server.options import LOG, REFUSE_COMMANDS, Options as ServerOptions, check_certificates
+from bulletin.roles.server.options import (
+    LOG,
+    REFUSE_COMMANDS,
+    Options as ServerOptions,
+    check_certificates,
+    check_hold,
+)
 from bulletin.roles.supervisor import identity, join, layout, logs
 from bulletin.roles.supervisor.layout import (
     DEFAULT_DATA,
@@ -54,6 +60,7 @@ from bulletin.runtime.twistd_options import as_service_user
 from bulletin.runtime.web_options import CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.disk.directory_lock import DirectoryLock, lock_file
+from bulletin.storage.offline.offline_reader import find_server_directories
 from bulletin.storage.offline.siblings import find_voter_count
 from bulletin.storage.recovery.replacement import is_replacement_unfinished
 from bulletin.storage.recovery.restore import is_restore_unfinished
@@ -187,6 +194,7 @@ class Options(ProgramOptions):
         directory = self["data"]
         self._lock_directory()
         self._check_recovery()
+        self._check_hold()
         require_loopback()
         if self._must_join():
             self._join()
@@ -296,6 +304,12 @@ class Options(ProgramOptions):
         # Once a board has started, such a draft is that of a server which was killed while creating its tables.
         if not exists(directory / layout.LAYOUT_FILE) and is_restore_unfinished(directory / server_name(1)):
             raise UsageError("a restore into {data} was interrupted. Run it again", data=directory)
+
+    def _check_hold(self) -> None:
+        """Refuse here what the servers would refuse, before any role has written to the directory."""
+        for server in find_server_directories(self["data"]) if self["hold-upgrade"] else ():
+            if server.parent == self["data"]:
+                check_hold(server)
 
     def _must_join(self) -> bool:
         """Return whether to join a board now. A machine that has joined ignores the secret that it used."""

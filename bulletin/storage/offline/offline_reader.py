@@ -186,6 +186,16 @@ def read_voter_count(directory: Path) -> int:
         return len(Membership.from_stored(document, read_applied_state(connection).membership).voters)
 
 
+def read_format(directory: Path) -> int:
+    """Return the storage format of a server's board.
+
+    :raises UserError: the server has no data yet. Its database has the first level's format then.
+    """
+    with closing(_open_tables(directory)) as connection:
+        _require_document(directory, connection)
+        return int(connection.pragma("user_version"))
+
+
 def read_recovery(directory: Path) -> tuple[float, list[str]]:
     """Return when a server's board was last recovered, or 0, and the prefixes that its predecessors used."""
     with (

@@ -8,7 +8,7 @@ from typing import TypeVar
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
-from bulletin.storage.offline.offline_reader import read_board_id, read_origin, read_voter_count
+from bulletin.storage.offline.offline_reader import read_board_id, read_format, read_origin, read_voter_count
 
 T = TypeVar("T")
 
@@ -26,6 +26,11 @@ def find_origin(servers: Iterable[Path]) -> bytes | None:
 def find_voter_count(servers: Iterable[Path]) -> int | None:
     """Like `find_board_id`, but return the number of the board's voters."""
     return _read_first(servers, read_voter_count)
+
+
+def find_format(servers: Iterable[Path]) -> int | None:
+    """Like `find_board_id`, but return the storage format."""
+    return _read_first(servers, read_format)
 
 
 def _read_first(servers: Iterable[Path], read: Callable[[Path], T]) -> T | None:

@@ -17,12 +17,9 @@ OLD, NEW = NEWEST_LEVEL - 1, NEWEST_LEVEL
 
 class LevelTests(BoardTestCase):
     def setUp(self):
-        self.form(OLD)
-
-    def form(self, level):
         self.board = MemoryCluster(3)
         for server in self.board.servers:
-            server.settings = {"newest_level": level}
+            server.settings = {"newest_level": OLD}
         self.board.form()
         self.board.ask("channel", channel="geral")
 
@@ -59,48 +56,6 @@ class LevelTests(BoardTestCase):
         self.assert_level(NEW)
         self.restart(*self.board.servers, holds_upgrade=True)
         self.assert_level(NEW)
-
-    def test_read_receipts_cover_only_the_posts_after_the_upgrade(self):
-        self.form(19)
-        ask = self.board.ask
-        owner = {"channel": "avisos", "token": ask("login", user="ana", password="segredo")["token"]}
-        ask("channel", **owner, private=True, announcements=True)
-        ask("publish", **owner, message="antes")
-        self.restart(*self.board.servers)
-        self.assert_level(NEW)
-        ask("publish", **owner, message="depois")
-        self.assertEqual([ask("seen_by", **owner, seq=seq).get("seen") for seq in (1, 2)], [None, 0])
-
-    def test_bots_are_demoted_with_their_owner_only_after_the_upgrade(self):
-        self.form(20)
-        ask = self.board.ask
-        ana, bia = (ask("login", user=user, password="segredo")["token"] for user in ("ana", "bia"))
-        ask("add_bot", token=bia, name="robo", key="bib_" + "b" * 32)
-        ask("create_space", token=ana, space="7A")
-        for level, owners in (20, ["ana", "robo"]), (NEW, ["ana"]):
-            self.assert_level(level)
-            ask("set_roles", token=ana, space="7A", owners=["bia", "robo"])
-            ask("set_roles", token=ana, space="7A", owners=["robo"], members=["bia"])
-            self.restart(*self.board.servers)
-            self.assertEqual(ask("space_members", token=ana, space="7A")["owners"], owners)
-
-    def test_questions_get_their_new_states_only_after_the_upgrade(self):
-        self.form(21)
-        ask = self.board.ask
-        ana = {"channel": "duvidas", "token": ask("login", user="ana", password="segredo")["token"]}
-        ask("channel", **ana, threads=True)
-        ask("publish", user="bia", channel="duvidas", message="Como?")
-        ask("publish", **ana, message="Assim", reply=1)
-        for level, is_new in (21, False), (NEW, True):
-            self.assert_level(level)
-            self.assertEqual("home" in ask("unread", **ana, final=True), is_new)
-            for operation in "home", "keep_waiting":
-                self.assertEqual("erro" not in ask(operation, **ana, seq=1), is_new)
-            ask("accept", **ana, seq=2)
-            self.assertEqual("accepted_by" in ask("history", **ana)["messages"][0], is_new)
-            ask("resolve", **ana, seq=1, remove=True)
-            self.assertEqual(bool(ask("unanswered", **ana)["messages"]), is_new)
-            self.restart(*self.board.servers)
 
     def test_one_server_holds_the_upgrade_until_the_operator_finishes_it(self):
         first, *others = self.board.servers
