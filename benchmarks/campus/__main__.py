@@ -42,8 +42,7 @@ from benchmarks.campus.filler import fill
 from benchmarks.campus.maintenance import check_maintenance
 from benchmarks.campus.population import COURSE_SIZE, MANIFEST, Population
 from benchmarks.campus.turns import measure_turns
-from bulletin.core.board.settings import RULES, SPACE
-from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 
 PARTS = ("fill", "browser", "costs", "crowd", "sync")
 EXTRA_PARTS = ("maintenance", "failover", "turns")
@@ -68,7 +67,7 @@ def parse_options():
     add(
         "--level",
         type=int,
-        choices=range(RULES[SPACE].first_level, NEWEST_LEVEL + 1),
+        choices=range(SERVED_LEVEL, NEWEST_LEVEL + 1),
         default=NEWEST_LEVEL,
         help="of a new board; a lower one lets an earlier release open it (default: %(default)s)",
     )

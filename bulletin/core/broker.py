@@ -39,7 +39,7 @@ Its server may have forwarded it to a dead leader, or may have a hung disk.
 """
 
 UNREPORTED_RETRY_SECONDS: Final = 3.5
-"""A request whose arrival no server has reported is retried after this long. Level 18 has no such reports."""
+"""A request whose arrival no server has reported is retried after this long."""
 
 OVERLOAD_SECONDS: Final = 2.0
 """After a retried read has found its next server busy too, reads stay with their first server for this long."""

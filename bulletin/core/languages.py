@@ -10,11 +10,3 @@ PORTUGUESE: Final = "pt"
 def primary_subtag(tag: str) -> str:
     """Return the language of a tag or a locale: ``pt`` for ``pt-BR`` or ``PT_br.UTF-8``."""
     return re.split("[-_.@]", tag.strip().lower())[0]
-
-
-def storable_mail_language(code: str, level: int) -> str:
-    """Return the language to store with a mail address.
-
-    Below level 25, the board may have servers that fail on any language but English and Portuguese.
-    """
-    return code if level >= 25 or code in ("", PORTUGUESE) else ENGLISH

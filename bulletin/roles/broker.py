@@ -197,7 +197,6 @@ class Broker(Role):
             yield counter("broker_refused_total", refused, count, code=code)
         undelivered = "Replies dropped because the client had disconnected or was not reading."
         yield counter("broker_undelivered_total", undelivered, self._undelivered)
-        yield counter("broker_crowded_total", "Always 0. Earlier versions limited the number of servers.", 0)
 
     def _topology_changed(self, topology: Topology) -> None:
         fence = self._dispatcher.fence

@@ -11,7 +11,7 @@ from bulletin.core.reference.clock_sync import Round
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.store.errors import StoreError
 from bulletin.monitoring.health import Health
-from bulletin.monitoring.metrics import Sample, counter, counters, gauge
+from bulletin.monitoring.metrics import Sample, counters, gauge
 from bulletin.roles.machine.options import MACHINES
 from bulletin.roles.machine.topology_file import watch_topology
 from bulletin.roles.reference_relay import ReferenceRelay
@@ -147,9 +147,6 @@ class Reference(Role):
         yield gauge("reference_alive", "Servers that sent a heartbeat in the last 3 seconds.", status.alive)
         yield gauge("reference_cluster_known", known, float(status.cluster is not None))
         yield from counters("reference", status, _COUNTER_HELP)
-        yield counter(
-            "reference_dropped_total", "Always 0. Earlier versions dropped replies on a slow disk.", 0
-        )
         yield from counters("reference_clock", clocks, _CLOCK_COUNTER_HELP)
         for standing, number in clocks.standings.items():
             yield gauge("reference_clock_servers", result, number, standing=standing.name.lower())

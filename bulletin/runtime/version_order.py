@@ -2,13 +2,10 @@
 
 import re
 from collections.abc import Iterable
-from typing import Final, Self
+from typing import Self
 
 import attrs
 from packaging.version import Version
-
-_OLDEST_COMPARABLE_VERSION: Final = Version("0.1.1")
-"""Below this, the number depended on how the source was obtained, so it does not order builds."""
 
 
 def version_order(text: str) -> Version:
@@ -37,7 +34,7 @@ class BuildVersion:
     @classmethod
     def parse(cls, text: str) -> Self:
         parsed = version_order(text)
-        release = Version(parsed.public if parsed >= _OLDEST_COMPARABLE_VERSION else "0.1")
+        release = Version(parsed.public)
         suffix = re.match(r"(?:(\d+)\.)?g([0-9a-f]{7})", parsed.local or "")
         return cls(release, int(suffix[1] or 0), suffix[2]) if suffix else cls(release, 0, "")
 

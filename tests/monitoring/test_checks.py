@@ -5,8 +5,6 @@ from string import Formatter
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access.reviewers import OVERDUE_DAYS
-from bulletin.core.board.settings import CHANNEL_LIMIT, RULES
-from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.operations.mail import MailState, MailStatus
 from bulletin.core.server.admission.disk_space import ROOM_FOR_POSTS_BYTES
@@ -119,21 +117,19 @@ class CheckTests(SynchronousTestCase):
         self.assertRegex(finding.values["reason"], r"^authentication failed\. \w.*--log$")
 
     def test_limits(self):
-        held = RULES[CHANNEL_LIMIT].first_level - 1
-        self.assert_finds(check_limits({}, NEWEST_LEVEL))
-        self.assert_finds(check_limits({"limits": {"shared_quota": (5, 0), "newer": (9, 9)}}, NEWEST_LEVEL))
-        for name, level, threshold, values, command in (
-            ("users", NEWEST_LEVEL, 90, {}, ()),
-            ("channels", held + 1, 70, {}, ("limits", "--board-channels", "200")),
-            ("channels", held, 90, {"option": "--board-channels"}, ()),
-            ("account_channels", held, 70, {}, ("limits", "--account-channels", "200")),
+        self.assert_finds(check_limits({}))
+        self.assert_finds(check_limits({"limits": {"shared_quota": (5, 0), "newer": (9, 9)}}))
+        for name, threshold, command in (
+            ("users", 90, ()),
+            ("channels", 70, ("limits", "--board-channels", "200")),
+            ("account_channels", 70, ("limits", "--account-channels", "200")),
         ):
-            self.assert_finds(check_limits({"limits": {name: (threshold - 1, 100)}}, level))
+            self.assert_finds(check_limits({"limits": {name: (threshold - 1, 100)}}))
             self.assert_finds(
-                check_limits({"limits": {name: (threshold, 100)}}, level),
-                ("limit", name, {"used": threshold, "limit": 100, **values}, *command),
+                check_limits({"limits": {name: (threshold, 100)}}),
+                ("limit", name, {"used": threshold, "limit": 100}, *command),
             )
-        (exceeded,) = check_limits({"limits": {"files": (150, 100)}}, NEWEST_LEVEL)
+        (exceeded,) = check_limits({"limits": {"files": (150, 100)}})
         self.assertEqual(exceeded.command, ("limits", "--board-files", "300"))
 
     def test_mail(self):

@@ -9,35 +9,24 @@ from pathlib import Path
 import apsw
 
 from bulletin.core.board.commands import token_id
-from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.operations.replies import TOKEN_PREFIX
 from tests.equipment.torture.waiting import until
 from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
 from tests.support.optional import commit, require
 
-RELEASE_OF_LEVEL = {
-    18: "b3dc2e5d",
-    19: "2b77133f",
-    20: "9b068ec7",
-    21: "258365a5",
-    22: "d6c2f866",
-    23: "2f96ab17",
-    24: "e9bd721e",
-    25: "b325e20d",
-}
-PREVIOUS_LEVEL = NEWEST_LEVEL - 1
+PREVIOUS_COMMIT = "b325e20d"
 PREVIOUS_VERSION = "1.5.0"
 PASSWORD = "a long password"
 
 
-def install_previous_release(folder, level=PREVIOUS_LEVEL):
-    """Install a level's release with pip, and return the directory to put into ``PYTHONPATH``."""
-    require(commit(RELEASE_OF_LEVEL[level]))
+def install_previous_release(folder):
+    """Install the previous release with pip, and return the directory to put into ``PYTHONPATH``."""
+    require(commit(PREVIOUS_COMMIT))
     source, target = folder / "source", folder / "installed"
     source.mkdir(parents=True)
     paths = "bulletin", "twisted", "setup.cfg", "pyproject.toml", "README.md"
     archive = subprocess.check_output(
-        ["git", "archive", RELEASE_OF_LEVEL[level], *paths], cwd=Path(__file__).parents[2]
+        ["git", "archive", PREVIOUS_COMMIT, *paths], cwd=Path(__file__).parents[2]
     )
     subprocess.run(["tar", "-xC", source], input=archive, check=True)
     subprocess.run(
@@ -61,14 +50,14 @@ def read_tables(server_directory):
 
 
 class Workload(SampleUsers):
-    """Users who make every kind of write that the release of ``level`` has, any number of times.
+    """Users who make every kind of write that the previous release has, any number of times.
 
     :param administer: runs an administration command.
     """
 
-    def __init__(self, board, administer, folder, level=PREVIOUS_LEVEL):
+    def __init__(self, board, administer, folder):
         super().__init__(board)
-        self.administer, self.folder, self.level, self.rounds = administer, folder, level, 0
+        self.administer, self.folder, self.rounds = administer, folder, 0
         self._accounts = ["ana"]
         for user in ("ana", "bia", ADMINISTRATOR):
             self.log_in(user)
@@ -95,10 +84,9 @@ class Workload(SampleUsers):
         self._converse(guest, channel=channel)
         self._attach(channel)
         self._manage(guest, channel)
-        if self.level >= 19:
-            self._write_level_19(channel)
+        self._erase_bot_owner(channel)
 
-    def _write_level_19(self, channel):
+    def _erase_bot_owner(self, channel):
         bot, leaver = f"robo-{self.rounds}", f"egresso-{self.rounds}"
         self.notes["tokens"][bot] = key = f"{TOKEN_PREFIX}b{self.rounds:031}"
         self.log_in(leaver)

@@ -26,7 +26,7 @@ from selenium.webdriver.support.select import Select
 
 import bulletin
 from bulletin.client import run
-from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from tests.browser.driver import Person
 from tests.equipment.torture.cluster import parse_metrics
 from tests.processes.machines import (
@@ -40,9 +40,7 @@ from tests.processes.machines import (
 )
 from tests.processes.mixed_versions import (
     PASSWORD,
-    PREVIOUS_LEVEL,
     PREVIOUS_VERSION,
-    RELEASE_OF_LEVEL,
     Workload,
     install_previous_release,
     read_tables,
@@ -147,11 +145,10 @@ class Operator:
     """Runs the scenario on three machines.
 
     :param previous: the directory in which the previous release is installed.
-    :param level: that release's level.
     """
 
-    def __init__(self, site, previous, level):
-        self.site, self.level = site, level
+    def __init__(self, site, previous):
+        self.site = site
         self.old, self.new = previous, Path(bulletin.__file__).parents[1]
         self.pauses, self.pages, self.draft = {}, None, None
         self.machines = one, two, three = [*map(site.new_machine, ("one", "two", "three"))]
@@ -162,7 +159,7 @@ class Operator:
         site.join(three, one)
         wait_for(lambda: "any 1 machine" in one.command("servers", status=None), "three voters")
         broker = SimpleNamespace(broker_endpoint=f"tcp://{one.address}:5555")
-        self.workload = Workload(broker, one.command, site.directory, level)
+        self.workload = Workload(broker, one.command, site.directory)
 
     def install(self, machine, program):
         """Replace a machine's installation in place, as pip does, so that running servers notice it."""
@@ -206,7 +203,7 @@ class Operator:
         assert metric(leader, "server_snapshot_bytes_sent_total")
 
     @contextmanager
-    def phase(self, name, level=None):
+    def phase(self, name, level=SERVED_LEVEL):
         """Run a step, then write, and compare the tables before a snapshot can hide a difference."""
         first = len(self.site.acknowledged_at)
         yield
@@ -217,9 +214,9 @@ class Operator:
             tables = [read_tables(server_directory(machine)) for machine in self.machines]
             return tables[0] if tables[0] == tables[1] == tables[2] else None
 
-        assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == (level or self.level), name
+        assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == level, name
         # Each machine has its own broker, so posts get through even if old and new roles can't talk.
-        expected = {"versions", "no_policy"} if level is None else set()
+        expected = {"versions", "no_policy"} if level == SERVED_LEVEL else set()
         wait_for(lambda: doctor_codes(self.machines[1]) <= expected, f"a healthy board after: {name}")
         if self.pages:
             self.pages.exchange_posts(name)
@@ -265,12 +262,11 @@ class Operator:
         self.workload.check_nothing_is_lost()
 
 
-def scenario(site, previous, level, with_pages):
-    operator = Operator(site, previous, level)
+def scenario(site, previous, with_pages):
+    operator = Operator(site, previous)
     with ExitStack() as stack, ThreadPoolExecutor() as threads:
         if with_pages:
             operator.pages = OpenPages(operator.machines, stack)
-        if with_pages and level >= 21:  # the first with anonymous questions
             operator.draft = AnonymousDraft(operator.machines[1], operator.workload, stack)
         work = threads.submit(operator.operate)
         work.add_done_callback(lambda _: site.is_over.set())
@@ -289,20 +285,17 @@ def scenario(site, previous, level, with_pages):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("--limit", type=float, default=2.0, help="the longest acceptable pause, in seconds")
-    parser.add_argument(
-        "--level", type=int, choices=RELEASE_OF_LEVEL, default=PREVIOUS_LEVEL, help="the level to start from"
-    )
     parser.add_argument("--pages", action="store_true", help="keep three pages open; needs Chromium")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
         if arguments.inside is None:  # pip needs the network, which the namespaces lack
-            previous = install_previous_release(Path(directory), arguments.level)
+            previous = install_previous_release(Path(directory))
             sys.exit(subprocess.call(in_own_namespaces(__spec__.name, f"--inside={previous}", *sys.argv[1:])))
         isolate_clients(directory)
         site = Site(Path(directory), arguments.limit, post_interval=0.2)
         with site.logs_on_failure():
-            scenario(site, arguments.inside, arguments.level, arguments.pages)
+            scenario(site, arguments.inside, arguments.pages)
 
 
 if __name__ == "__main__":

@@ -49,7 +49,7 @@ from tests.recorded.sample_data import (
     session_environment,
 )
 from tests.recorded.school_data import add_school_data
-from tests.recorded.stored_settings import REQUIRED_SETTINGS
+from tests.recorded.stored_settings import required_settings
 from tests.support.smtp_server import SmtpServer
 
 EXCLUDED_FILES = ("control", "lock", "ballast", "logs")
@@ -95,7 +95,7 @@ class Recorder:
             if people.supports("list_trash"):
                 add_safety_data(people, ADMINISTRATOR)
                 self.use_mail(board, people, smtp)
-                people.notes["settings"] = REQUIRED_SETTINGS
+                people.notes["settings"] = required_settings()
             if people.supports("warnings"):
                 add_handover_data(people, ADMINISTRATOR)
                 self.interrupt_mail(board, people, smtp)

@@ -1,13 +1,19 @@
 """Reads settings from a server's database, since no request shows some of them, such as the trusted date."""
 
-from bulletin.core.board.settings import DELETING, LEFTOVERS, RULES
+import json
+from pathlib import Path
+
+from bulletin.core.board.settings import RULES
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.storage.offline.offline_reader import open_offline_data
 from bulletin.storage.sql.log_replay import load_state_machine
 
-REQUIRED_SETTINGS = sorted(
-    {name for name, rule in RULES.items() if rule.first_level >= 22} - {DELETING, LEFTOVERS}
-)
-"""A new recording must have a value of each. The two exceptions exist only between a deletion's batches."""
+
+def required_settings():
+    """Return the settings that a new recording must have: those of the previous recording, and the new ones."""
+    previous = json.loads((Path(__file__).parent / f"format-{SERVED_LEVEL}" / "board.json").read_text())
+    new = (name for name, rule in RULES.items() if rule.first_level > SERVED_LEVEL)
+    return sorted({*previous["settings"], *new})
 
 
 def read_settings(directory, names):

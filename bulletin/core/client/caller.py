@@ -12,7 +12,7 @@ import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.operations import replies, request_codec
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Query, Write
 
@@ -352,14 +352,12 @@ class Caller:
 
 
 def _is_unknown_to_old_server(request: Write | Query, outcome: replies.Result | Refusal) -> bool:
-    """Return whether an earlier level's server refused a new operation or setting, or an omitted user."""
-    if isinstance(outcome, Refusal) and (outcome.field, outcome.reason) == ("user", Reason.EMPTY):
-        return getattr(request, "user", None) == ""  # it passed this version's validation, so it has a token
+    """Return whether a server of the previous release refused a new operation or setting."""
     return (
         isinstance(outcome, Refusal)
         and (
             outcome.code is Code.UNKNOWN_OPERATION
             or (outcome.field == "ajuste" and outcome.reason is Reason.UNKNOWN_VALUE)
         )
-        and request_codec.first_level_of(request) > FIRST_LEVEL
+        and request_codec.first_level_of(request) > SERVED_LEVEL
     )

@@ -6,7 +6,7 @@ import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.log.membership import BootstrapDocument, Member, Membership
 from bulletin.core.reference.clock_sync import ClockRounds, Participant, Route
@@ -487,7 +487,7 @@ class Coordinator:
             for request in candidates[:expect]
         )
         reports = [self._servers[request.user].health for request in candidates]
-        level = min(NEWEST_LEVEL, *((health and health.level) or FIRST_LEVEL for health in reports))
+        level = min([NEWEST_LEVEL, *(health.level for health in reports if health and health.level)])
         document = BootstrapDocument(self._rng.randbytes(16), tuple(members), level=level)
         self._adopt(document)
         self._log_messages.append(

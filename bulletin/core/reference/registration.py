@@ -8,7 +8,6 @@ import attrs
 from bulletin.core.clocks import Instant
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Refusal
-from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.wire.reference import (
     HEARTBEAT_TIMEOUT_SECONDS,
@@ -46,9 +45,8 @@ class Registration:
 
     @property
     def health(self) -> ServerHealth | None:
-        """The server's last report, with a default for a missing level."""
-        health = None if self.last_heartbeat is None else self.last_heartbeat.condition
-        return health if health is None or health.level else attrs.evolve(health, level=FIRST_LEVEL)
+        """The server's last report."""
+        return None if self.last_heartbeat is None else self.last_heartbeat.condition
 
     def is_alive(self, now: Instant) -> bool:
         """Return whether the server has been heard from recently."""

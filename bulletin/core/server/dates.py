@@ -13,7 +13,7 @@ from bulletin.core.board.handlers.dates import (
     remaining_grace,
 )
 from bulletin.core.board.handlers.setting_changes import draft_change
-from bulletin.core.board.settings import KEEP_DAYS, KEPT_REPORT, RULES, TRASHED, TRUSTED_DATE, AnySetting
+from bulletin.core.board.settings import KEEP_DAYS, KEPT_REPORT, TRASHED, TRUSTED_DATE, AnySetting
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.replica import Replica
@@ -62,7 +62,7 @@ class DateRecorder:
 
     def tick(self, replica: Replica, now: Instant) -> Request | None:
         """Return a request that records the date, if that is due."""
-        if not replica.log.is_leader or replica.board.level < RULES[TRUSTED_DATE].first_level:
+        if not replica.log.is_leader:
             return None
         bound = self._time.error_bound(now)
         # The bound is large while a clock slews back from a wrong date.

@@ -6,7 +6,6 @@ The leader decides what to remove. Its commands go through the log, so all serve
 from typing import Final
 
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers.dates import DAY
 from bulletin.core.board.handlers.retention import retention_limits
 from bulletin.core.board.handlers.setting_changes import draft_change
@@ -106,9 +105,8 @@ class Retention:
 
     async def _next_removal(self, request: Request, board: StateMachine, channel: str) -> Draft | None:
         """Return the command that removes a channel's next batch of expired posts, if it has any."""
-        is_conditional = REVISION_OF_LEVEL[board.level] >= Gate.CONDITIONAL_EXPIRY
         # Read before the await, during which the limits can change.
-        limits = retention_limits(board.settings, channel) if is_conditional else None
+        limits = retention_limits(board.settings, channel)
         last = await self._last_expired_seq(request, board, channel)
         return draft_change(PURGED, channel, "", last, limits=limits) if last else None
 

@@ -17,7 +17,7 @@ from bulletin.core.operations.table import Credential, Query, ReadLevel, Write
 from bulletin.core.repairs.command_names import is_of_kind
 from bulletin.core.server.admission.cleanup import full_disk_refusal, reserve_share
 from bulletin.core.server.admission.rate_limit import RateLimit
-from bulletin.core.server.admission.traffic import HANDOVER_LEVEL, Traffic, sender_of
+from bulletin.core.server.admission.traffic import Traffic, sender_of
 from bulletin.core.server.auth.key_derivation import DerivationQueue
 from bulletin.core.server.auth.passwords import DeriveKey
 from bulletin.core.server.blobs.claim import UseBlobs
@@ -82,7 +82,7 @@ class RequestRouter:
         self._traffic.register(requests.features)
 
     def _in_progress(self, now: Instant) -> list[bytes] | None:
-        if self.replica is None or self.replica.board.level < broker_wire.IN_PROGRESS_LEVEL:
+        if self.replica is None:
             return None
         blocked = self.replica.reads.blocked()
         return [
@@ -155,7 +155,7 @@ class RequestRouter:
         leader = replica.log.leader
         if leader == self._context.member:
             self._has_write_counts = True
-        elif self._has_write_counts and leader is not None and replica.board.level >= HANDOVER_LEVEL:
+        elif self._has_write_counts and leader is not None:
             self._has_write_counts = False
             replica.peers.send(leader, TrafficHandover(self._traffic.hand_over()))
 

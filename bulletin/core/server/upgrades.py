@@ -68,9 +68,12 @@ class Upgrades:
 
     def is_conversion_blocked(self, replica: Replica, now: Instant) -> bool:
         """Return whether a running server would fail on the conversion. It should lead, since it can still serve."""
-        return replica.board.level < SERVED_LEVEL and not all(
+        return self._needs_conversion(replica) and not all(
             _supports(server, SERVED_LEVEL) for server in self._running(now)
         )
+
+    def _needs_conversion(self, replica: Replica) -> bool:
+        return replica.board.level < SERVED_LEVEL <= self._settings.newest_level
 
     def _is_finish_due(self, replica: Replica, now: Instant) -> bool:
         level = self._settings.newest_level
@@ -86,7 +89,7 @@ class Upgrades:
     def _is_conversion_due(self, replica: Replica, now: Instant) -> bool:
         has_waited = now.monotonic - self._started_at >= CONVERSION_DELAY_SECONDS
         return (
-            replica.board.level < SERVED_LEVEL <= self._settings.newest_level
+            self._needs_conversion(replica)
             and (has_waited or self._are_all_running(replica, now))
             and not self.is_conversion_blocked(replica, now)
         )

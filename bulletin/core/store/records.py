@@ -310,7 +310,7 @@ def replace_post_text(
         if may_mention_all is not None:
             fields["may_mention_all"] = may_mention_all
         if "corrected_time" not in POST_FIELDS[: len(values)]:
-            del fields["corrected_time"]  # A server of level 18 would take the longer row for damage.
+            del fields["corrected_time"]  # Every release must store the same row.
         return encode_row("posts", key, tuple(fields.values()))
 
     return _read("posts", key, body, replace_text)

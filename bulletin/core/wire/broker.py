@@ -34,8 +34,6 @@ HEARTBEAT_TIMEOUT_SECONDS: Final = 1.0
 A server that was stalled this long therefore drops its pending requests and announces a new session number.
 """
 
-IN_PROGRESS_LEVEL: Final = 19
-
 ID_BYTES: Final = 16
 BROKER_ID_BYTES: Final = 8
 """Length of the random prefix of request ids, which a broker chooses at startup."""
@@ -170,7 +168,7 @@ class Replies:
 class InProgress:
     """The requests that a server is working on, which need no retry. It replaces the previous list.
 
-    It follows each heartbeat from level 19 on. As a field, it would make an old broker drop the heartbeat.
+    It follows each heartbeat.
 
     :param received: the clock of the last batch from this broker. Later requests are still on their way.
     """

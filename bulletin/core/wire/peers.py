@@ -84,7 +84,7 @@ class LeaderReply:
 
 @value
 class TrafficHandover:
-    """A former leader's counts of the busiest accounts' writes, for the new leader. Sent from level 19 on."""
+    """A former leader's counts of the busiest accounts' writes, for the new leader."""
 
     body: bytes
 

@@ -139,8 +139,7 @@ class ServerHealth:
     :param used: the size of its data directory, in bytes.
     :param unreachable: the names of the peers to which it has no connection.
     :param installed: the version that it would run after a restart.
-    :param level: the highest level that it supports (:mod:`bulletin.core.levels`). Level 18 sends none of the
-        last three fields, and its reference drops them.
+    :param level: the highest level that it supports (:mod:`bulletin.core.levels`).
     :param holds_upgrade: whether it runs with ``--hold-upgrade``.
     :param backup_problem: the code of a finding about its machine's backups, or empty.
     :param password_failure: the error that keeps it from hashing passwords, or empty.

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from bulletin.core.board.settings import CHANNEL_LIMIT, RULES
 from bulletin.core.errors import N_
 from bulletin.monitoring.checks.verdicts import Finding
 
@@ -18,11 +17,6 @@ _CAPACITY: Final = {
     "invitation_accounts": "--invitation-accounts",
 }
 """The option of ``limits`` that raises each."""
-
-_UPGRADE_FIRST: Final = N_(
-    "The board has used {used} of the {limit} that 'limits {option}' allows. Finish the upgrade, and then "
-    "raise that limit."
-)
 
 _LIMITS: Final = {
     "users": N_("The board has {used} of at most {limit} users. Restrict who may join, or plan a new board."),
@@ -62,19 +56,16 @@ _LIMITS: Final = {
 }
 
 
-def check_limits(probe: Mapping[str, Any], level: int) -> Iterator[Finding]:
-    """Judge a server's reply to ``POST /probe``, given the board's level."""
+def check_limits(probe: Mapping[str, Any]) -> Iterator[Finding]:
+    """Judge a server's reply to ``POST /probe``."""
     for name, (used, limit) in probe.get("limits", {}).items():
         if limit and name in _LIMITS:  # a quota of 0 forbids uploads on purpose
-            yield from _check_limit(level, name, used, limit)
+            yield from _check_limit(name, used, limit)
 
 
-def _check_limit(level: int, name: str, used: int, limit: int) -> Iterator[Finding]:
+def _check_limit(name: str, used: int, limit: int) -> Iterator[Finding]:
     values, option = {"used": used, "limit": limit}, _CAPACITY.get(name, "")
-    is_held = option.startswith("--board-") and level < RULES[CHANNEL_LIMIT].first_level
-    if option and not is_held and used >= CAPACITY_WARNING_FRACTION * limit:
+    if option and used >= CAPACITY_WARNING_FRACTION * limit:
         yield Finding("limit", name, _LIMITS[name], values, ("limits", option, str(2 * max(used, limit))))
-    elif is_held and used >= LIMIT_WARNING_FRACTION * limit:
-        yield Finding("limit", name, _UPGRADE_FIRST, {**values, "option": option})
     elif used >= LIMIT_WARNING_FRACTION * limit:
         yield Finding("limit", name, _LIMITS[name], values)

@@ -21,7 +21,7 @@ import attrs
 
 from bulletin.core.board.text.validation import Text
 from bulletin.core.errors import N_, Refusal
-from bulletin.core.levels import NEWEST_LEVEL, SUPPORTED_LEVELS
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from bulletin.core.limits import KIB, NAME_BYTES_MAX
 from bulletin.core.wire.fields import (
     Field,
@@ -117,8 +117,8 @@ class JoinRequest:
 
 
 def version_with_levels() -> str:
-    """Describe this program for a join. Level 18 can't decode a levels field, but refuses this clearly."""
-    return f"{version()}{_LEVELS}{', '.join(map(str, SUPPORTED_LEVELS))})"
+    """Describe this program for a join, with the levels at which it serves a board."""
+    return f"{version()}{_LEVELS}{', '.join(map(str, range(SERVED_LEVEL, NEWEST_LEVEL + 1)))})"
 
 
 @attrs.frozen

@@ -51,11 +51,6 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
         ("server_published_total", server.publisher.published, "Posts published by this server."),
         ("server_proposals", len(server.router.in_progress), "Requests in progress."),
         ("server_proposals_held", len(server.router.held), "Requests that wait for a leader."),
-        (
-            "server_proposals_bytes",
-            0,
-            "Always 0. Earlier versions limited the bytes of requests in progress.",
-        ),
         ("server_queries", 0 if replica is None else len(replica.reads), "Read requests in progress."),
         (
             "server_empty",
@@ -102,7 +97,6 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
             clock.remaining_correction(now),
             "Correction still to be applied to the server's clock, in seconds.",
         ),
-        ("clock_rate_ppm", 0.0, "Always 0. Earlier versions measured the drift of the machine's clock."),
         ("clock_steps_total", clock.steps, "Times that the server's clock was stepped."),
         (
             "clock_stepped_seconds",
@@ -181,7 +175,6 @@ def _log_samples(server: ServerCore, replica: Replica) -> Iterator[Sample]:
             not log.has_lost_entries,
             "0 if the server has lost log entries that it had acknowledged.",
         ),
-        ("log_greeted", 1, "Always 1. In earlier versions, 0 until the other servers had accepted this one."),
         (
             "log_quarantined",
             log.has_lost_entries,

@@ -112,7 +112,7 @@ class SelfCheck:
         if free is not None and used is not None:
             self._record("disk", check_disk(self._name, free, used, uses_bucket=self._bucket is not None))
         replica = core.replica
-        self._record("limits", check_limits(probed, replica.board.level) if probed and replica else None)
+        self._record("limits", check_limits(probed) if probed else None)
         self._record("mail", check_mail(core.mailer.status()) if replica else None)
         if self._bucket is not None:
             failure = probed.get("files_failure") or state["files_failure"]

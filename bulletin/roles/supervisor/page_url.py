@@ -4,8 +4,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from bulletin.core.board.settings import CHOSEN, GUESSED, GUESSED_PAGE_URL, PAGE_URL, PAGE_URL_SOURCE
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.board.settings import CHOSEN, GUESSED_PAGE_URL
 from bulletin.core.operations.settings import SetSetting
 from bulletin.roles.machine.topology import Topology
 from bulletin.roles.supervisor import banner
@@ -27,7 +26,7 @@ def _host_of(url: str) -> str:
 
 
 def _looks_guessed(url: str) -> bool:
-    """Return whether a supervisor could have stored this URL. Before level 23, nothing else tells."""
+    """Return whether a supervisor could have stored this URL. One from before level 23 has no source."""
     host = _host_of(url)
     is_address = ":" in host or host.replace(".", "").isdecimal()
     return urlsplit(url).scheme != "https" and (is_address or host == "localhost")
@@ -43,24 +42,15 @@ class PageUrlGuesser:
         self, options: Mapping[str, Any], request: Callable[[SetSetting], Awaitable[object]]
     ) -> None:
         self._options, self._request = options, request
-        self._known_url: str | None = None
-        """The URL that was stored at startup, or that this supervisor has stored since."""
 
     async def update(self, stored: str, source: str | None, topology: Topology | None) -> str:
         """Store a new guess if needed, given `PAGE_URL` and `PAGE_URL_SOURCE`. Return the resulting URL."""
-        if self._known_url is None:
-            self._known_url = stored
         if source == CHOSEN or self._options.get("address"):  # the servers store --address themselves
             return stored
-        if stored and source is None and not (stored == self._known_url and _looks_guessed(stored)):
+        if stored and source is None and not _looks_guessed(stored):
             return stored
-        if (guess := self._guess(stored, topology)) == stored:
-            return stored
-        if not await self._set(GUESSED_PAGE_URL, guess):
-            await self._set(PAGE_URL, guess)
-            # If the upgrade has finished meanwhile, that request has counted as a choice.
-            await self._set(PAGE_URL_SOURCE, GUESSED)
-        self._known_url = guess
+        if (guess := self._guess(stored, topology)) != stored:
+            await self._request(SetSetting("", GUESSED_PAGE_URL, "", "", guess))
         return guess
 
     def _guess(self, stored: str, topology: Topology | None) -> str:
@@ -80,14 +70,3 @@ class PageUrlGuesser:
 
     def _url_at(self, address: str) -> str:
         return f"http://{address}:{self._options['web-port']}"
-
-    async def _set(self, setting: str, value: str) -> bool:
-        """Change a setting. Return False if the board doesn't have it yet, because of an unfinished upgrade."""
-        try:
-            await self._request(SetSetting("", setting, "", "", value))
-        except Refusal as refusal:
-            # A leader of the previous release doesn't know the setting's name.
-            if refusal.code not in (Code.UNKNOWN_OPERATION, Code.INVALID_FIELD) or setting == PAGE_URL:
-                raise
-            return False
-        return True

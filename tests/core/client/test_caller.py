@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.client.caller import CALLS_MAX, RESEND_TIMEOUT_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import basics as requests, replies, request_codec, table
 from bulletin.core.operations.basics import CreateChannel, Login, Publish
@@ -61,7 +61,7 @@ class Harness:
 class MixedVersionTests(SynchronousTestCase):
     def test_old_servers_refusal_of_a_new_operation_names_the_upgrade(self):
         harness = Harness()
-        for level in (FIRST_LEVEL, NEWEST_LEVEL):
+        for level in (SERVED_LEVEL, NEWEST_LEVEL):
             self.patch(Login, "operation", attrs.evolve(Login.operation, first_level=level))
             harness.call()
             harness.answer(Refusal(Code.UNKNOWN_OPERATION))

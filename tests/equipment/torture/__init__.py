@@ -30,7 +30,6 @@ when it exits. The modules::
     workload_client, raw_client        the base class of the workload's clients; a minimal ZeroMQ client
     waiting                            polls for conditions
     files                              a separate campaign against attachments
-    sqlite/                            a removed command, which names its replacement
 
 Principles:
 

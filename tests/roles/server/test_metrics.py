@@ -38,12 +38,12 @@ class ValueTests(SynchronousTestCase):
             for names, expected in (
                 ("log_last_index log_synced log_commit log_applied", server.replica.applied),
                 (
-                    "log_leader_known log_trusted log_greeted server_reference_heard server_brokers_connected",
+                    "log_leader_known log_trusted server_reference_heard server_brokers_connected",
                     1,
                 ),
                 ("log_lag log_behind log_quarantined log_stalled server_empty server_disk_full", 0),
                 (
-                    "server_proposals server_proposals_held server_proposals_bytes server_queries clock_rate_ppm",
+                    "server_proposals server_proposals_held server_queries",
                     0,
                 ),
             ):

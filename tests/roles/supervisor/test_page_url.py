@@ -1,7 +1,6 @@
 """Tests that a guessed URL of the web UI follows the machine, and that a chosen one stays."""
 
 from bulletin.core.board.settings import GUESSED, GUESSED_PAGE_URL, PAGE_URL, PAGE_URL_SOURCE
-from bulletin.core.errors import Code, Refusal
 from bulletin.roles.machine.topology import Machine, Topology
 from bulletin.roles.server.configured_settings import ConfiguredSettings
 from bulletin.roles.supervisor import banner
@@ -59,16 +58,8 @@ class PageUrlTests(AccountsTestCase):
         alone = Topology("board", "new", machines, removed=frozenset({"old"}))
         self.assertEqual(self.url_at(SCHOOL, topology=alone), url(SCHOOL))
 
-    def test_during_a_held_upgrade_a_choice_lasts_until_the_restart(self):
-        stored = []
-
-        async def request(change):
-            if change.what != PAGE_URL:
-                raise Refusal(Code.UNKNOWN_OPERATION)
-            stored.append(change.value)
-
-        guesser = PageUrlGuesser(OPTIONS, request)
+    def test_url_without_a_source_is_replaced_only_if_it_looks_guessed(self):
         self.connect(SCHOOL)
-        for host in (HOME, VPN):
-            self.successResultOf(guesser.update(url(host), None, None))
-            self.assertEqual(stored, [url(SCHOOL)])
+        for stored, expected in (url(HOME), url(SCHOOL)), (url("board.example"),) * 2:
+            guesser = PageUrlGuesser(OPTIONS, self.request)
+            self.assertEqual(self.successResultOf(guesser.update(stored, None, None)), expected)

@@ -26,7 +26,7 @@ def check_room(evidence: Evidence) -> Iterator[Verdict]:
         )
         yield Finding("inodes", "board", template, {"number": evidence.free_inodes})
     if evidence.probe:
-        yield from check_limits(evidence.probe, evidence.cluster.level)
+        yield from check_limits(evidence.probe)
     else:
         yield Unchecked(N_("the board-wide limits"), is_transient=False)
 

@@ -27,8 +27,6 @@ WRITE_COST: Final = 4
 WRITTEN_BYTES_PER_UNIT: Final = 2 * KIB
 """The cost of a write, in units of one read."""
 
-HANDOVER_LEVEL: Final = 19
-
 _NO_TRAFFIC: Final = (0, 0, 0, 0)
 
 _HANDOVERS: Final = MessageCodec({"busiest": BusiestAccounts})

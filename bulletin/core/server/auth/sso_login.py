@@ -26,7 +26,7 @@ from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.settings import INVITE_ONLY, MAY_INVITE
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.chosen_text import check_label
-from bulletin.core.languages import ENGLISH, storable_mail_language
+from bulletin.core.languages import ENGLISH
 from bulletin.core.operations.basics import PasswordLogin
 from bulletin.core.operations.replies import TOKEN_PREFIX
 from bulletin.core.operations.sso import SsoLogin, SsoResult, derive
@@ -128,7 +128,7 @@ class SsoLogins:
         # The state machine checks the name before the link, which would reveal private channels' names.
         link_of_login(board.settings, Actor(user, request.auth_method, context.time(), 0), new_token)
         address = claimed_address(board.settings.mail.config, claims) if board.settings.mail.is_on else ""
-        language = storable_mail_language(login.language or ENGLISH, context.board.level)
+        language = login.language or ENGLISH
         payload = IdentityLogin(
             new_token.pack(),
             provider.identity_namespace,

@@ -97,7 +97,7 @@ class ClockSync:
             self._last_answer[0],
             clock.error_bound(now),
             clock.remaining_correction(now),
-            ppm=0.0,  # Earlier versions measured the drift.
+            ppm=0.0,  # The reference requires this field, but nobody measures the drift.
             state=clock.state(now),
             machine=now.wall,
         )

@@ -21,7 +21,7 @@ from bulletin.core.board.settings import BOT
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.email_addresses import mailbox_of
-from bulletin.core.languages import ENGLISH, storable_mail_language
+from bulletin.core.languages import ENGLISH
 from bulletin.core.operations.basics import PasswordLogin
 from bulletin.core.operations.email import (
     ChangeEmailOptions,
@@ -117,10 +117,7 @@ class Addresses:
         if earlier is not None and earlier.address.address == operation.address and not earlier.used_by:
             code = earlier.code  # An impatient person asks again, and then gets the first mail.
         language, key = operation.language or ENGLISH, self._mail.new_key()
-        stored_language = storable_mail_language(language, context.board.level)
-        address = ConfirmedAddress(
-            operation.address, stored_language, key, operation.summaries, operation.resets
-        )
+        address = ConfirmedAddress(operation.address, language, key, operation.summaries, operation.resets)
         expires_at = self._mail.monotonic() + CODE_MINUTES * 60
         self._pending[user] = _Pending(address, code, request.token, expires_at, request.retry_id)
         outbox.enqueue(
@@ -152,8 +149,7 @@ class Addresses:
         _person_of(context)
         if operation.resets:
             await self._check_password(context, operation.password)
-        language = storable_mail_language(operation.language, context.board.level)
-        choices = EmailChoices(operation.summaries, operation.resets, language, operation.removes)
+        choices = EmailChoices(operation.summaries, operation.resets, operation.language, operation.removes)
         return await context.propose(CHANGE_EMAIL_CHOICES.draft("", choices))
 
     async def unsubscribe(self, context: RequestContext, operation: StopSummaries) -> Result:

@@ -9,7 +9,7 @@ import attrs
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.mail_rounds import CONFIGURE_MAIL, OPEN_MAIL_ROUND, MailChange, NewRound
 from bulletin.core.board.handlers.setting_changes import draft_change
-from bulletin.core.board.settings import EMAIL, MAIL_FAILURE, MAIL_OWED, MAIL_ROUND, PAGE_URL, RULES
+from bulletin.core.board.settings import EMAIL, MAIL_FAILURE, MAIL_OWED, MAIL_ROUND, PAGE_URL
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.notifications.mail_schedule import next_time
@@ -97,7 +97,7 @@ class Mailer:
 
     def tick_failure(self, replica: Replica, now: Instant) -> Request | None:
         """Return a request that updates `MAIL_FAILURE`, if it is outdated."""
-        if not replica.log.is_leader or replica.board.level < RULES[MAIL_FAILURE].first_level:
+        if not replica.log.is_leader:
             return None
         cause = self._failure_cause() if self._mail.state is MailState.ON else None
         is_proposed = cause == self._proposal.cause and now.monotonic < self._proposal.repeat_at

@@ -1,7 +1,6 @@
 """Remembers whose summaries were refused, so that later rounds still cover their posts.
 
-A user's *mark* is the Lamport clock after which posts have yet to be mailed. Below level 23, the board stores
-only a list of the current round's refused users. Older marks then last as long as the leader does.
+A user's *mark* is the Lamport clock after which posts have yet to be mailed.
 """
 
 from itertools import islice
@@ -10,7 +9,7 @@ from typing import Final
 from bulletin.core.board.handlers.mail_rounds import ADVANCE_MAIL_ROUND, RoundProgress
 from bulletin.core.board.mail_values import MailRound
 from bulletin.core.board.model import StreamHead
-from bulletin.core.board.settings import MAIL_OWED, RULES
+from bulletin.core.board.settings import MAIL_OWED
 from bulletin.core.server.mail.context import MailContext
 
 MARKS_PER_COMMAND_MAX: Final = 500
@@ -23,10 +22,6 @@ class Marks:
         self._mail = mail
         self._unsaved: Final[dict[int, int]] = {}
         """0 stands for a removal."""
-
-    @property
-    def are_storable(self) -> bool:
-        return self._mail.board.level >= RULES[MAIL_OWED].first_level
 
     def users(self) -> set[int]:
         """Return the users who have a mark, even an obsolete one."""
@@ -47,9 +42,7 @@ class Marks:
         self._unsaved[user.number] = clock
 
     def remove(self, user: StreamHead) -> None:
-        if not self.are_storable:
-            self._unsaved.pop(user.number, None)
-        elif user.number in self._unsaved or self._mail.settings.get(MAIL_OWED, user.name) is not None:
+        if user.number in self._unsaved or self._mail.settings.get(MAIL_OWED, user.name) is not None:
             self._unsaved[user.number] = 0
 
     def adopt_list(self, round_: MailRound) -> None:
@@ -59,18 +52,12 @@ class Marks:
 
     async def save_with(self, cursor: MailRound) -> None:
         """Store the changed marks, and advance the round. The stored cursor never passes an unsaved mark."""
-        if not self.are_storable:
-            listed = list(self._unsaved)[-MARKS_PER_COMMAND_MAX:]
-            await self._propose(RoundProgress(cursor.last, cursor.served, listed, cursor.is_finished))
-            return
         is_complete = False
         while not is_complete:
             marks = tuple(islice(self._unsaved.items(), MARKS_PER_COMMAND_MAX))
             is_complete = len(marks) == len(self._unsaved)
             last = cursor.last if is_complete else 0  # No round ends at 0, so only the marks are stored.
-            await self._propose(RoundProgress(last, cursor.served, [], cursor.is_finished, marks))
+            progress = RoundProgress(last, cursor.served, [], cursor.is_finished, marks)
+            await self._mail.propose(ADVANCE_MAIL_ROUND.draft("", progress))
             for user, _ in marks:
                 del self._unsaved[user]
-
-    async def _propose(self, progress: RoundProgress) -> None:
-        await self._mail.propose(ADVANCE_MAIL_ROUND.draft("", progress))

@@ -211,7 +211,7 @@ class Rounds:
             counts_as="excused" if self._strikes.is_excused(email) else email.address,
         )
         delivery: Delivery = await Suspend()
-        if delivery.stage is Stage.SESSION or (delivery.status.is_outage and not self._marks.are_storable):
+        if delivery.stage is Stage.SESSION:
             return
         is_retry = number <= progress.cursor.served
         progress.record(delivery, mail.monotonic())

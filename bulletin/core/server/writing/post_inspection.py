@@ -5,7 +5,6 @@ from typing import Any, Final
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.command_rules import POST, Draft, Live, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
-from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
 from bulletin.core.board.handlers.marks import REACT
@@ -198,8 +197,6 @@ async def _find_unread_mentions(context: RequestContext, draft: Draft) -> Findin
     """Find how far a channel's read position may advance, if this command evicts a position in a thread."""
     request, board = context.request, context.board
     payload: Any = draft.payload
-    if REVISION_OF_LEVEL[board.level] < Gate.EVICTION_SPARES_MENTIONS:
-        return NO_FINDINGS
     channels = channels_near_eviction(board.settings, request.user, post_key(draft.target, payload.root))
     if not channels:
         return NO_FINDINGS

@@ -106,7 +106,7 @@ class EtcdTests(ConversionCases, OldBoardCase):
         self.board.run(30)
         self.assert_answers_nobody()
         for reason in self.board.unready():
-            self.assertIn(CONVERSION_NEEDS_QUORUM, reason)
+            self.assertIn("quorum", reason)
         self.board.silent = set()
         self.assert_served_at(NEWEST_LEVEL)
 

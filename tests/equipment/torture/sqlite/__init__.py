@@ -1,1 +1,0 @@
-"""A removed command, kept only to point to its replacement."""
