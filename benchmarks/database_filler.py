@@ -7,7 +7,7 @@ from itertools import count
 from random import Random
 
 from bulletin.core.board.commands import AuthMethod, Command, IdScope, encode
-from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.write_ahead_log import pack_record
@@ -54,7 +54,7 @@ class DatabaseFiller:
     :param names: all servers of the cluster, this one first.
     """
 
-    def __init__(self, directory, names=("server1",), tuning=None, level=FIRST_LEVEL):
+    def __init__(self, directory, names=("server1",), tuning=None, level=SERVED_LEVEL):
         self.loop = Loop()
         self.store = SqliteStore(
             directory, names[0], call_from_thread=self.loop.call_from_thread, failed=fail, tuning=tuning

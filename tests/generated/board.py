@@ -29,6 +29,7 @@ from tests.generated.restoring import use_real_schema
 from tests.support.id_tokens import TokenIssuer
 from tests.support.mail_gateway import ScriptedMail
 from tests.support.memory_cluster import ClientCall, MemoryCluster
+from tests.support.old_boards import form_old_board
 
 OPERATOR = "(operator)"
 """The sender of requests through the control socket."""
@@ -67,9 +68,10 @@ class CheckedBoard:
     """Sends requests, and raises an exception as soon as a check fails.
 
     :param window: how many operations the board remembers to detect retries.
+    :param source: a board whose commands this one applies at ``level``, before it is converted.
     """
 
-    def __init__(self, seed=0, level=NEWEST_LEVEL, window=DEDUP_WINDOW_OPERATIONS):
+    def __init__(self, seed=0, level=NEWEST_LEVEL, window=DEDUP_WINDOW_OPERATIONS, source=None):
         self.cluster = cluster = MemoryCluster(seed, size=1)
         [self.server] = cluster.servers
         self.disk = self.server.disk
@@ -94,6 +96,9 @@ class CheckedBoard:
         """A line for each request and event."""
         self._old_violations = set()
         self.server.settings = {"newest_level": level}
+        if source is not None:
+            form_old_board(cluster, level, source.cluster)
+            self.tokens, self.request_count = source.tokens, source.request_count
         cluster.form()
         self._watch_commands()
 

@@ -17,8 +17,6 @@ class VersionTests(SynchronousTestCase):
             ("1.4.0+9.gaaaaaaa", "1.4.0+9.gaaaaaaa1", False, False),
             ("1.4.0+gaaaaaaa", "1.4.0+9.gbbbbbbb", False, True),
             ("1.4.0", "1.4.0+9.gbbbbbbb", False, False),
-            ("0.0.7", "0.1.0", False, False),
-            ("0.1.0", "0.1.1", True, True),
         ):
             one, other = BuildVersion.parse(first), BuildVersion.parse(second)
             found = one.is_older_than(other), other.is_older_than(one), are_different_builds([first, second])

@@ -1,6 +1,5 @@
 """Boards below `SERVED_LEVEL`. They take no requests, so commands are put into their logs directly."""
 
-from collections.abc import Iterable
 from unittest.mock import patch
 
 import attrs
@@ -8,25 +7,23 @@ import attrs
 from bulletin.core.board import commands
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.etcd import backend
+from bulletin.core.log.interface import EntryKind, decode_batch
+from bulletin.core.log.membership import BOOTSTRAP_INDEX
 from bulletin.core.server.request_steps import Propose, internal_request
 from tests.support.memory_cluster import MemoryCluster
 
 
-def record_commands(cluster: MemoryCluster) -> list[bytes]:
-    """Return a list that collects the commands that the leader applies from now on."""
-    board, log = cluster.leader.replica.board, []
-    apply = board.apply
-
-    def record(position, term, encoded):
-        log.append(encoded)
-        return apply(position, term, encoded)
-
-    board.apply = record
-    return log
+def logged_commands(cluster: MemoryCluster) -> list[bytes]:
+    """Return all commands of a board that uses Raft."""
+    log = cluster.leader.replica.log.raft_log
+    assert log.first <= BOOTSTRAP_INDEX + 1, "the log has been trimmed"
+    entries = map(log.data, range(log.first, log.last + 1))
+    return [each for data in entries if data[0] == EntryKind.OPERATIONS for each in decode_batch(data[1:])]
 
 
-def form_old_board(cluster: MemoryCluster, level: int, log: Iterable[bytes] = ()) -> None:
-    """Create a board of an old level, apply commands under that level's rules, and cut the power."""
+def form_old_board(cluster: MemoryCluster, level: int, source: MemoryCluster) -> None:
+    """Create a board of an old level, apply the commands of ``source`` under that level's rules, and cut the power."""
+    cluster.ahead = source.now.wall - cluster.now.wall
     for server in cluster.servers:
         server.settings = {"newest_level": level}
     with patch.object(backend, "NEWEST_LEVEL", level):
@@ -34,7 +31,7 @@ def form_old_board(cluster: MemoryCluster, level: int, log: Iterable[bytes] = ()
         cluster.until(lambda: cluster.leader is not None and cluster.leader.replica.is_caught_up)
     cluster.run(3)  # With etcd, the other servers are still joining.
     core = cluster.leader.core
-    for encoded in log:
+    for encoded in logged_commands(source):
         command = attrs.evolve(commands.decode(encoded), revision=REVISION_OF_LEVEL[level])
         core.router.run_step(internal_request(), Propose(commands.encode(command)), cluster.now)
     cluster.run(1)
@@ -44,10 +41,9 @@ def form_old_board(cluster: MemoryCluster, level: int, log: Iterable[bytes] = ()
         server.settings = {}
 
 
-def converted(level: int, log: Iterable[bytes]) -> MemoryCluster:
-    """Return a running board of one server, which applied commands at an old level and was then converted."""
+def converted(source: MemoryCluster, level: int) -> MemoryCluster:
+    """Return a running board that has applied the commands of ``source`` at an old level, and was converted."""
     cluster = MemoryCluster(99, size=1)
-    form_old_board(cluster, level, log)
-    cluster.run(5)
+    form_old_board(cluster, level, source)
     cluster.form()
     return cluster

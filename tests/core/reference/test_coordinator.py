@@ -431,7 +431,7 @@ class MembersTests(CoordinatorCase):
                     1.0,
                     2,
                     LogState(3, 8, 7),
-                    ServerHealth("0.2", "The disk is full.", 5, 9, level=18),
+                    ServerHealth("0.2", "The disk is full.", 5, 9),
                 ),
                 MemberRow("c", 3, alive=False),
             ),

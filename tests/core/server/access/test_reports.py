@@ -266,11 +266,6 @@ class ReportTests(ReportTestCase):
         self.by("victim", "report", **post)
         self.assertEqual(self.listed("head")[0]["message"], TEXT)
 
-    def test_previous_level_refuses_reports(self):
-        post = self.write()
-        self.cluster.leader.core.replica.board.level = 19
-        self.refused("operacao_desconhecida", "report", **self.login["victim"], **post)
-
     def test_refused_report_does_not_copy_the_post_into_the_log(self):
         post = self.write()
         self.refusal("author", "report", **post)

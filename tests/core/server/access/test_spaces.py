@@ -25,17 +25,6 @@ class ChannelTests(SpaceTestCase):
         self.assertEqual(self.done("channels", **self.dora)["spaces"], dict.fromkeys(CHANNELS, SPACE))
         self.assertNotIn("spaces", self.done("channels", **self.eva))
 
-    def test_a_held_level_refuses_spaces(self):
-        self.patch(self.cluster.leader.replica.board, "level", 19)
-        for service, fields in (
-            ("create_space", {}),
-            ("create_link", {"kind": "join", "key": KEY}),
-            ("revoke_link", {"link": token_id(KEY)}),
-            ("set", {"setting": "espaco", "channel": CHAT}),
-            ("set", {"setting": "arquivado", "channel": "geral", "whole_space": True}),
-        ):
-            self.refused_for("atualizacao_pendente", service, self.bia, space=SPACE, **fields)
-
     def test_titles_are_unique_only_within_a_space(self):
         self.done("create_space", **self.bia, space="fis")
         self.change(self.ana, "titulo", "Dúvidas", channel="geral")

@@ -71,8 +71,8 @@ class StaffingTests(SchoolCase):
 class OlderClassTests(SynchronousTestCase):
     """Ana became a teacher after she had created her class. Bia is a pupil with a space of her own."""
 
-    def start(self, **options):
-        self.board = board = CheckedBoard(**options)
+    def start(self):
+        self.board = board = CheckedBoard()
         founding(board)
         board.do("ana", "create_space", space="7a", members=["bia", "caio"])
         board.do("bia", "create_space", space="clube", members=["ana", "caio"])
@@ -101,9 +101,4 @@ class OlderClassTests(SynchronousTestCase):
         self.start()
         for value in True, None:
             self.board.do("root", "set", setting="convida", which="bia", value=value)
-        self.expect_needing_teacher()
-
-    def test_held_upgrade_stores_no_approval(self):
-        self.start(level=22)
-        self.board.set("root", "banido", which="ana")
         self.expect_needing_teacher()

@@ -2,6 +2,8 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.capacity import group_usage
+from bulletin.core.board.gates import Gate
 from bulletin.core.server.admission.capacity import measure_limits
 from tests.core.server.case import AWKWARD_USER, PHOTO, PLAN, AttachmentTestCase
 from tests.generated.board import CheckedBoard
@@ -10,11 +12,11 @@ from tests.support.board_size import on_three_servers
 
 class DefaultLimitTests(SynchronousTestCase):
     def test_the_limit_of_groups_rises_with_the_upgrade(self):
-        board = CheckedBoard(level=22)
-        board.register("ana", "bia", "caio")
-        self.assertEqual(board.do("ana", "settings")["settings"]["limite_grupos"], 5000)
-        board.restart(23)
+        board = CheckedBoard()
+        board.register("ana")
         self.assertEqual(board.do("ana", "settings")["settings"]["limite_grupos"], 50_000)
+        before = group_usage(board.state.streams, board.state.settings, Gate.MORE_GROUPS - 1)
+        self.assertEqual(before.limit, 5000)
 
 
 class BoardLimitTests(AttachmentTestCase):

@@ -1,8 +1,10 @@
 """A bot is in no private channel that its owner can neither read nor join."""
 
+from bulletin.core.board.settings import ROLE
 from tests.core.server.auth.bot_case import BotCase, key
 from tests.core.server.case import AccountsTestCase
 from tests.support.memory_cluster import MemoryCluster
+from tests.support.old_boards import form_old_board
 
 
 class BotMembershipTests(BotCase):
@@ -50,20 +52,15 @@ class BotMembershipTests(BotCase):
 
 class UpgradeTests(AccountsTestCase):
     def test_rule_reaches_existing_bots_when_the_level_rises(self):
-        self.cluster = MemoryCluster(3, size=1)
-        [server] = self.cluster.servers
-        server.settings = {"newest_level": 19}
-        self.cluster.form()
         ana, robo = {"token": self.token("ana")}, {"token": key("robo")}
         self.done("add_bot", token=self.token("bia", shared=True), name="robo", key=key("robo"))
         self.done("channel", **robo, channel="alertas", private=True)
         self.done("channel", **ana, channel="diretoria", private=True)
-        self.done("set", **ana, setting="papel", value="membro", channel="diretoria", which="robo")
-        self.done("history", **robo, channel="diretoria")
-        server.kill()
-        server.settings = {}
-        server.start()
-        self.cluster.settle()
-        self.cluster.until(lambda: server.replica.board.level > 19)
+        self.ask("set", **ana, setting="papel", value="membro", channel="diretoria", which="robo")
+        old = MemoryCluster(99, size=1)
+        form_old_board(old, 19, self.cluster)
+        self.assertIn("robo", old.servers[0].replica.board.settings.get_all(ROLE, "diretoria"))
+        self.cluster = old
+        old.form()
         self.refused("sem_permissao", "history", **robo, channel="diretoria")
         self.done("history", **robo, channel="alertas")

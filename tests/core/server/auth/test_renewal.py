@@ -6,6 +6,7 @@ from bulletin.core.board.settings import TOKEN
 from bulletin.core.board.settings_store import SettingsStore
 from tests.core.server.auth.sso_case import TERMINAL, SsoTestCase
 from tests.core.server.push.push_case import KEYS, SERVICE
+from tests.support.old_boards import converted
 
 DAY = 86_400
 
@@ -77,17 +78,10 @@ class RenewalTests(SsoTestCase):
         self.done("grants", token=self.ana)
         self.refused("nao_autorizado", "grants", token=unused)
 
-    def test_a_held_level_renews_nothing_and_keeps_the_rows_of_its_release(self):
+    def test_a_command_of_an_old_level_renews_nothing(self):
         self.wait(10)
-        board = self.cluster.leader.replica.board
-        held = self.patch(board, "level", 22)
-        self.token("ana", days=30)
-        self.assertFalse(self.renew(self.ana))
-        self.assertEqual(self.days(self.ana), (None, 90))
-        rows = []
-        for id_, token in board.settings.get_all(TOKEN, "ana").items():
-            SettingsStore([], rows).set(TOKEN, "ana", id_, token)
-        self.assertEqual([len(row.value) for row in rows], [3, 3])
-        held.restore()
+        self.renew(self.ana)
+        self.cluster = converted(self.cluster, 22)
+        self.assertEqual(self.days(self.ana), (7, 90))
         self.renew(self.ana)
         self.assertEqual(self.days(self.ana), (17, 100))

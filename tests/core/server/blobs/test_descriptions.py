@@ -54,12 +54,7 @@ class DescriptionTests(AttachmentTestCase):
             self.refused("campo_invalido", "publish", **self.publish, files=described(invalid))
         self.done("publish", **self.publish, files=described("x" * room))
 
-    def test_held_level_refuses_descriptions_and_stores_the_old_form(self):
-        self.patch(self.cluster.leader.replica.board, "level", 23)
-        imported = {"source": "a" * 32, "number": 1}
-        for service in ("publish", "message", "ask_anonymously", "import_post"):
-            refusal = self.ask(service, **self.publish, **imported, dst="bia", files=described(TEXT))
-            self.assertEqual(refusal["motivo"], "atualizacao_pendente", service)
+    def test_blank_description_is_not_stored(self):
         self.done("publish", **self.publish, files=described(" \n"))
         self.assertNotIn("descricao", self.page()[0]["arquivos"][0])
         self.assertEqual([len(value) for value in self.stored_file()], [10])

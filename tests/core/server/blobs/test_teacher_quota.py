@@ -33,16 +33,6 @@ class TeacherQuotaTests(SetUpBoardTestCase):
         self.done("add_bot", **self.bia, name="robo", key=key("robo"))
         self.assertEqual((self.quota(self.bia), self.quota({"user": "robo", "token": key("robo")})), (5, 5))
 
-    def test_a_held_level_keeps_the_smaller_quota(self):
-        self.change(self.ana, "arquivo_max", 99 * GIB)
-        self.change(self.ana, "finalidade", "escola")
-        large = self.piece(PHOTO, 1, bytes(PIECE_BYTES), **self.ana, size=2 * GIB)
-        held = self.patch(self.cluster.leader.replica.board, "level", 22)
-        self.assert_quotas(1, 1)
-        self.refused("sem_espaco", "upload", **large)
-        held.restore()
-        self.done("upload", **large)
-
     def test_the_warning_and_the_refusal_say_what_the_trash_holds(self):
         def upload(file, size):
             reply = self.ask("upload", **self.piece(file, 1, bytes(size), **self.ana))

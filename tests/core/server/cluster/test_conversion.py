@@ -7,7 +7,7 @@ from bulletin.core.server.status import CONVERSION_NEEDS_QUORUM, CONVERTING
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import MemoryCluster
 from tests.support.memory_etcd_cluster import EtcdCluster
-from tests.support.old_boards import converted, form_old_board, record_commands
+from tests.support.old_boards import converted, form_old_board
 
 OLD = SERVED_LEVEL - 1
 
@@ -16,15 +16,14 @@ class OldBoardCase(BoardTestCase):
     make_cluster = MemoryCluster
 
     def setUp(self):
-        source = self.cluster(size=1)
-        self.log = record_commands(source)
+        self.source = source = self.cluster(size=1)
         source.ask("channel", channel="antigo")
         source.ask("publish", user="bia", channel="antigo", message="antes")
         self.stop_at(OLD)
 
     def stop_at(self, level):
         self.board = self.make_cluster(2)
-        form_old_board(self.board, level, self.log)
+        form_old_board(self.board, level, self.source)
         self.board.run(10)  # The reference forgets the old servers, and their leases in etcd expire.
 
     def assert_served_at(self, level):
@@ -116,7 +115,6 @@ class OldRuleTests(BoardTestCase):
 
     def setUp(self):
         self.board = self.cluster(size=1)
-        self.log = record_commands(self.board)
         self.ana = self.ask("login", user="ana", password="segredo")["token"]
 
     def ask(self, service, **data):
@@ -126,7 +124,7 @@ class OldRuleTests(BoardTestCase):
         owner = {"channel": "avisos", "token": self.ana}
         self.ask("channel", **owner, private=True, announcements=True)
         self.ask("publish", **owner, message="antes")
-        self.board = converted(19, self.log)
+        self.board = converted(self.board, 19)
         self.ask("publish", **owner, message="depois")
         self.assertEqual([self.ask("seen_by", **owner, seq=seq).get("seen") for seq in (1, 2)], [None, 0])
 
@@ -141,7 +139,7 @@ class OldRuleTests(BoardTestCase):
         self.ask("add_bot", token=bia, name="robo", key="bib_" + "b" * 32)
         self.ask("create_space", **space)
         demote()
-        self.board = converted(20, self.log)
+        self.board = converted(self.board, 20)
         self.assertEqual(self.ask("space_members", **space)["owners"], ["ana", "robo"])
         demote()
         self.assertEqual(self.ask("space_members", **space)["owners"], ["ana"])
@@ -154,7 +152,7 @@ class OldRuleTests(BoardTestCase):
             self.ask("publish", **ana, message="Assim", reply=question)
             self.ask("accept", **ana, seq=question + 1)
         self.ask("resolve", **ana, seq=3, remove=True)
-        self.board = converted(21, self.log)
+        self.board = converted(self.board, 21)
         for is_new in False, True:
             self.assertEqual("accepted_by" in self.ask("history", **ana)["messages"][0], is_new)
             self.assertEqual(bool(self.ask("unanswered", **ana)["messages"]), is_new)

@@ -23,8 +23,3 @@ class MailCase(SsoTestCase):
 
     def email(self, token):
         return self.done("email", token=token)
-
-    def hold_level(self, level):
-        """Make the leader act at a level, without raising it."""
-        self.patch(upgrades.Upgrades, "_is_upgraded", lambda *_: False)
-        self.cluster.leader.replica.board.level = level

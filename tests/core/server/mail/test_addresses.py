@@ -90,19 +90,15 @@ class AddressTests(MailCase):
             shown = self.email(self.sso("4", {"email": "new@school.invalid"})["token"])
             self.assertEqual((shown["email"], shown["summaries"]), (expected, False))
 
-    def test_only_english_and_portuguese_are_stored_while_an_earlier_release_may_read_them(self):
+    def test_the_primary_subtag_of_any_language_is_stored(self):
         self.operate("mail_set", on=True, sso_addresses="verified")
-        for level, stored in (24, "en"), (25, "es"):
-            self.hold_level(level)
-            self.add_address(self.ana, ANA, language="es-MX")
-            added = self.email(self.ana)["idioma"]
-            self.done("email_options", token=self.ana, language="pt-PT")
-            self.assertEqual(self.email(self.ana)["idioma"], "pt")
-            self.done("email_options", token=self.ana, language="ES")
-            claims = {"email": f"user{level}@school.invalid", "email_verified": True}
-            joined = self.join(str(level), f"user{level}", claims, language="es")
-            languages = [added, *(self.email(each)["idioma"] for each in (self.ana, joined))]
-            self.assertEqual(languages, [stored] * 3)
+        self.add_address(self.ana, ANA, language="es-MX")
+        self.assertEqual(self.email(self.ana)["idioma"], "es")
+        for language, stored in ("pt-PT", "pt"), ("ES", "es"):
+            self.done("email_options", token=self.ana, language=language)
+            self.assertEqual(self.email(self.ana)["idioma"], stored)
+        claims = {"email": "user@school.invalid", "email_verified": True}
+        self.assertEqual(self.email(self.join("1", "user", claims, language="es"))["idioma"], "es")
 
     def test_a_language_that_is_no_tag_is_known_by_its_first_letters(self):
         self.add_address(self.ana, ANA)
@@ -206,11 +202,6 @@ class ResetTests(MailCase):
         self.assertEqual((self.summarized("bia"), self.is_paused(token)), ([], True))
         token = self.sso("2", {"email": "bia@school.invalid"}, user="bia", password="segredo")["token"]
         self.assertEqual((self.summarized("bia"), self.is_paused(token)), (["bia@school.invalid"], False))
-
-    def test_administrators_reset_removes_the_address_at_a_held_level(self):
-        self.hold_level(22)
-        token = self.reset_by_administrator()
-        self.assertEqual((self.email(token)["email"], self.is_paused(token)), ("", False))
 
     def test_answer_is_the_same_for_everybody_and_only_consent_sends_a_mail(self):
         bia = self.token("bia")

@@ -1,8 +1,10 @@
 """A refused summary is sent later, and only a mailbox that stays closed is suspended."""
 
-from bulletin.core.board.settings import MAIL_OWED
+from bulletin.core.board.handlers.mail_rounds import ADVANCE_MAIL_ROUND, OPEN_MAIL_ROUND, NewRound, RoundProgress
+from bulletin.core.board.settings import MAIL_OWED, MAIL_ROUND
 from bulletin.core.server.mail import marks, strikes
 from bulletin.core.server.mail.gateway import Delivery, Stage, Status
+from bulletin.core.server.request_steps import internal_request
 from tests.core.server.mail.summary_case import SummaryCase
 from tests.support.mail_gateway import REJECTED, THROTTLED
 
@@ -131,14 +133,18 @@ class RefusalTests(SummaryCase):
             self.operate("mail_set", on=is_on)
         self.assertEqual((self.mail.take(), self.status().deferred, self.received()), ([], 0, {}))
 
-    def test_held_level_stores_no_mark_and_still_loses_nothing(self):
-        self.hold_level(22)
-        self.refuse(THROTTLED, "ana", "p0")
-        self.received("first")
-        self.refuse(THROTTLED, "ana")
-        self.assertEqual(self.received(), {"p0": ["first"]})
-        self.assertEqual((self.status().deferred, self.settings.by_subject(MAIL_OWED)), (1, {}))
-        self.hold_level(23)
-        self.assertEqual((self.received(), [*self.settings.by_subject(MAIL_OWED)]), ({}, ["ana"]))
-        self.refuse(None)
-        self.assertEqual(self.received(), {"ana": ["first"]})
+    def test_users_whom_an_old_level_listed_as_refused_lose_nothing(self):
+        self.post("first")
+        server, board = self.cluster.leader, self.cluster.leader.replica.board
+
+        def apply(draft):
+            request = internal_request()
+            step = server.core.requests.command(request, self.cluster.now, draft, deduplicate=False)
+            server.core.router.run_step(request, step, self.cluster.now)
+            self.cluster.run(0.1)
+
+        apply(OPEN_MAIL_ROUND.draft("", NewRound(delay=60.0)))
+        ana, last = (board.streams.by_name[user].number for user in ("ana", "p2"))
+        apply(ADVANCE_MAIL_ROUND.draft("", RoundProgress(self.settings.get(MAIL_ROUND).last, last, [ana], False)))
+        mails = self.mail.take(120)
+        self.assertEqual([(mail.content.user, self.quoted([mail])) for mail in mails], [("ana", ["first"])])

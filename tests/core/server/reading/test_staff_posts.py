@@ -57,7 +57,7 @@ class RoleChangeTests(QuestionsTestCase):
 
 class UpgradeTests(SynchronousTestCase):
     def test_queues_and_handouts_outlast_the_upgrade_and_a_handover(self):
-        board, spaces = CheckedBoard(level=22), ("active", "archived", "trashed")
+        board, spaces = CheckedBoard(), ("active", "archived", "trashed")
         founding(board)
         for space in spaces:
             board.do("ana", "create_space", space=space, members=["bia", "caio", "root"])
@@ -78,7 +78,7 @@ class UpgradeTests(SynchronousTestCase):
         check()
         board.set("ana", "arquivado", channel="archived", whole_space=True)
         board.do("ana", "trash", channel="trashed", whole_space=True)
-        board.restart(23)
+        board = CheckedBoard(1, level=22, source=board)
         board.do("ana", "restore", channel="trashed")
         check()
         for space in spaces:

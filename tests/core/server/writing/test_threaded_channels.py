@@ -10,6 +10,7 @@ from tests.core.server.push.push_case import PushCase
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.equipment.simulation.store import SimulatedStore
 from tests.support.board_size import on_three_servers
+from tests.support.old_boards import converted
 
 
 class ThreadCase(SetUpBoardTestCase):
@@ -428,19 +429,17 @@ class TeamChannelTests(ThreadCase):
         state = self.state()
         self.assertEqual((state["count"], state["marked"], state["marked_posts"]), (1, [2], [self.passed]))
 
-    def check_that_both_are_ignored(self):
+    def test_other_boards_ignore_the_list_position_and_marks(self):
+        self.change(self.ana, "finalidade", "escola")
         self.read(self.bia, 0, self.passed)
         self.done("mark_thread_unread", **self.bia, channel="geral", seq=self.own)
         self.assertEqual((self.state()["count"], self.state().get("marked")), (4, None))
 
-    def test_other_boards_ignore_the_list_position_and_marks(self):
-        self.change(self.ana, "finalidade", "escola")
-        self.check_that_both_are_ignored()
-
-    def test_a_held_level_ignores_the_list_position_and_marks(self):
-        self.patch(Upgrades, "_is_upgraded", lambda *_: False)
-        self.cluster.leader.replica.board.level = 24
-        self.check_that_both_are_ignored()
+    def test_a_mark_of_an_old_level_remembers_only_its_thread(self):
+        self.change(self.bia, "lido", 5, which="geral")
+        self.done("mark_thread_unread", **self.bia, channel="geral", seq=self.passed)
+        self.cluster = converted(self.cluster, 24)
+        self.assertEqual(self.state().get("marked_posts"), [2])
 
 
 class PushTests(PushCase):
