@@ -2,8 +2,6 @@
 
 from typing import Final, NamedTuple
 
-MAIL_LEVEL: Final = 22
-
 VERIFIED_BY_PROVIDER: Final = "verified"
 """In `MailConfig.sso_addresses`, stands for every address that the provider has verified."""
 

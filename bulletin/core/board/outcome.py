@@ -1,8 +1,6 @@
 """The result of applying a command: the answer, the rows to write, and the post to publish."""
 
-# File, Reactions and StreamKind occur in the results of `bulletin.client.Board`. Existing bots import them
-# from this module, so they must stay importable here.
-from bulletin.core.board.model import File, Post, Reactions, StreamKind  # noqa: F401
+from bulletin.core.board.model import Post
 from bulletin.core.board.rows import Row
 from bulletin.core.value_class import value
 

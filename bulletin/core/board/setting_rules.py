@@ -16,7 +16,7 @@ import attrs
 
 from bulletin.core.board.text.validation import CONTROL, check_length, is_blank
 from bulletin.core.errors import Code, Reason, Refusal, Subject
-from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.limits import CLOCK_MAX, NAME_BYTES_MAX
 
 T = TypeVar("T")
@@ -300,7 +300,7 @@ class SettingRule:
     audit: Audit
     ends: Ends
     restricts: bool | Closure
-    first_level: int = FIRST_LEVEL
+    first_level: int = SERVED_LEVEL
     personal: Sequence[Personal] | None = None
 
     def __attrs_post_init__(self) -> None:

@@ -64,7 +64,7 @@ from bulletin.core.board.setting_values import (
     WebhookOrigin,
 )
 from bulletin.core.errors import Reason, Subject
-from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.limits import (
     CHANNELS_MAX,
     FILE_BYTES_MAX,
@@ -187,7 +187,7 @@ def any_setting(name: str) -> AnySetting:
 def declare(
     name: str, scope: Scope, key: Key, values: Values[T],
     writer: Writer, reader: Reader, audit: Audit, ends: Ends, *, restricts: bool | Closure,
-    first_level: int = FIRST_LEVEL, personal: Sequence[Personal] | None = None,
+    first_level: int = SERVED_LEVEL, personal: Sequence[Personal] | None = None,
 ) -> Setting[T]:  # fmt: skip
     """Add a setting to :data:`RULES`, and return its name."""
     if name in RULES:
@@ -219,22 +219,22 @@ CHANNEL_POLICY: Final = declare("criar_canais", Scope.BOARD, Key.NONE,
 
 CONTACT_RULE: Final = declare("contato", Scope.BOARD, Key.NONE,
     one_of(CONTACT_EVERYBODY, CONTACT_CLASSMATES, CONTACT_TEACHERS, default=CONTACT_EVERYBODY),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, first_level=22)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True)
 """Limits private conversations; see :mod:`bulletin.core.board.access.contact`."""
 
 RATE_LIMITED: Final = declare("limite_ritmo", Scope.BOARD, Key.NONE, TRUE,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """See :mod:`bulletin.core.server.admission.rate_limit`."""
 
 RATE_EXEMPT: Final = declare("sem_limite", Scope.BOARD, Key.USER, TRUE,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, first_level=19)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False)
 
 BOTS_RESERVED: Final = declare("robos_reservados", Scope.BOARD, Key.NONE, TRUE,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """Only administrators may add bots."""
 
 MEMBERS_PIN_AND_CALL: Final = declare("fixar_e_chamar", Scope.BOARD, Key.NONE, TRUE,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=24)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """Everybody may pin posts and use ``@all`` in public channels, except those for announcements."""
 
 INVITE: Final = declare("convite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
@@ -250,12 +250,12 @@ BANNED: Final = declare("banido", Scope.BOARD, Key.USER, TRUE,
 """The user was removed from the board."""
 
 ERASED: Final = declare("eliminado", Scope.BOARD, Key.USER, internal(bool),
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True, first_level=19,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True,
     personal=[Personal(Place.KEY, export=False, erasure=Erasure.KEEPS)])
 """The user is removed for good, and in no list; see :mod:`bulletin.core.board.handlers.erasure`."""
 
 REACTION_TIMES: Final = declare("horas_reacoes", Scope.BOARD, Key.NONE, records(ReactionTime),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=19, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The time and Lamport clock of one reaction per hour, for the last day. Reactions store only their clock."""
 
 BOARD_NAME: Final = declare("nome", Scope.BOARD, Key.NONE, visible_name(Subject.BOARD),
@@ -266,20 +266,20 @@ PAGE_URL: Final = declare("pagina", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX
 """The base of the board's links. Like the board's name, ``about`` shows it to strangers too."""
 
 PAGE_URL_SOURCE: Final = declare("pagina_origem", Scope.BOARD, Key.NONE, one_of(CHOSEN, GUESSED),
-    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=23)
+    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
 """How `PAGE_URL` got its value. It is absent for a value from before level 23."""
 
 GUESSED_PAGE_URL: Final = declare("pagina_detectada", Scope.BOARD, Key.NONE,
     line(SECRET_BYTES_MAX, Subject.PAGE),
-    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=23)
+    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
 """The latest guess of a supervisor. Setting it also sets `PAGE_URL`, unless that was chosen."""
 
 PURPOSE: Final = declare("finalidade", Scope.BOARD, Key.NONE, one_of(SCHOOL, UNIVERSITY, TEAM),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """Decides whether teachers have a badge and a larger quota, and how the page presents the board."""
 
 PRIVACY_URL: Final = declare("privacidade", Scope.BOARD, Key.NONE, web_url(PRIVACY_URL_BYTES_MAX),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """The URL of the institution's privacy notice, which ``about`` shows to strangers too."""
 
 FILE_SIZE_LIMIT: Final = declare("arquivo_max", Scope.BOARD, Key.NONE, count(FILE_BYTES_MAX),
@@ -289,7 +289,7 @@ USER_QUOTA: Final = declare("espaco_conta", Scope.BOARD, Key.NONE, count(USER_QU
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 
 TEACHER_QUOTA: Final = declare("espaco_professor", Scope.BOARD, Key.NONE, count(TEACHER_QUOTA_BYTES),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=23)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """Read it with :func:`bulletin.core.board.access.quotas.teacher_quota`: the default doesn't always apply."""
 
 SHARED_QUOTA: Final = declare("espaco_aberto", Scope.BOARD, Key.NONE, count(SHARED_QUOTA_BYTES),
@@ -297,17 +297,17 @@ SHARED_QUOTA: Final = declare("espaco_aberto", Scope.BOARD, Key.NONE, count(SHAR
 """The file quota that all users without a password share."""
 
 CHANNEL_LIMIT: Final = declare("limite_canais", Scope.BOARD, Key.NONE, count(CHANNELS_MAX),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """This and the next three are the board-wide limits; see :mod:`bulletin.core.board.capacity`."""
 
 GROUP_LIMIT: Final = declare("limite_grupos", Scope.BOARD, Key.NONE, count(50_000),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 
 ITEM_LIMIT: Final = declare("limite_itens", Scope.BOARD, Key.NONE, count(ITEM_LIMIT_DEFAULT),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 
 FILE_LIMIT: Final = declare("limite_arquivos", Scope.BOARD, Key.NONE, count(FILE_LIMIT_DEFAULT),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 
 CHANNEL_SHARE: Final = declare("cota_canais", Scope.BOARD, Key.NONE, count(1000),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
@@ -333,7 +333,7 @@ LINK: Final = declare("link", Scope.BOARD, Key.OTHER, record(StoredLink),
 """A `StoredLink` for the :func:`token_id` of each link's key."""
 
 TEACHER_LINK: Final = declare("link_professor", Scope.BOARD, Key.OTHER, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """Marks a :data:`LINK` as a teacher's invitation. Released clients would reject a new kind of link."""
 
 AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, record(AuditEntry),
@@ -351,11 +351,11 @@ STORE_CLAIM: Final = declare("posse", Scope.BOARD, Key.NONE, internal(list[str])
 """The latest tokens of the board's claim to the S3 store, newest first."""
 
 TRUSTED_DATE: Final = declare("data_confiavel", Scope.BOARD, Key.NONE, record(TrustedDate),
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """See :mod:`bulletin.core.board.handlers.dates`. A command's own time is stored, whatever its value."""
 
 CONFIRMED_DATE: Final = declare("data_confirmada", Scope.BOARD, Key.NONE, SECONDS,
-    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=False, first_level=22)
+    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=False)
 """Setting it to today's date renews `TRUSTED_DATE`, even after a long gap."""
 
 FROZEN_STREAMS: Final = declare("fluxos_congelados", Scope.BOARD, Key.NONE, internal(int),
@@ -378,7 +378,7 @@ TOPIC: Final = declare("topico", Scope.CHANNEL, Key.NONE, line(TOPIC_BYTES_MAX, 
     Writer.MODERATOR, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False)
 
 TOPIC_AUTHOR: Final = declare("autor_topico", Scope.CHANNEL, Key.NONE, record(AuthoredTopic),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal("author", export={"text": "topic"})])
 """It exists for the author's export."""
 
@@ -390,41 +390,41 @@ ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True)
 
 APPROVED: Final = declare("aprovado", Scope.CHANNEL, Key.NONE, TRUE,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, first_level=22)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 """A teacher has created or confirmed this space or private channel. Its teachers may change this too."""
 
 OWNER_ERASED: Final = declare("dono_eliminado", Scope.CHANNEL, Key.NONE, internal(bool),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[])
 """The channel's last owner was erased. That gives its members no further permissions."""
 
 CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, record(Creation),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal("creator", export={"time": "time"})])
 """A channel's creator and creation time. They are removed once another account posts there."""
 
 BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, internal(list[list[int]]),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[])
 """The ranges of a channel's or an inbox's posts that ``delete_recent`` has deleted."""
 
 LAST_DELETED: Final = declare("ultimas_apagadas", Scope.CHANNEL, Key.NONE, internal(list[int]),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=22,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[])
 """The posts of a channel or an inbox that were deleted last, which a command's inspector may have missed."""
 
 BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, internal(int),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.KEY, export=False)])
 """The Lamport clock at which a bot was last added to a private channel. Its updates omit earlier posts."""
 
 ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, record(Arrival),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.KEY, export=False)])
 """The user's latest `Arrival` in a private channel that had posts."""
 
 RECEIPTS_FROM: Final = declare("vistos_desde", Scope.CHANNEL, Key.NONE, count(),
-    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[])
 """From this post on, the moderators of a private announcement channel can see who has not read a post."""
 
@@ -459,11 +459,11 @@ ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TR
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 
 ANONYMOUS_QUESTIONS: Final = declare("anonimas", Scope.CHANNEL, Key.NONE, TRUE,
-    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, first_level=21)
+    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 """Members may begin anonymous threads; see :mod:`bulletin.core.board.handlers.anonymous_posts`."""
 
 HIDDEN_MUTES: Final = declare("silencio_oculto", Scope.CHANNEL, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=21)
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False)
 """A channel with this roster has allowed anonymous questions, so members don't see each other's mutes."""
 
 GROUP_CREATOR: Final = declare("criador_grupo", Scope.CHANNEL, Key.NONE, internal(str),
@@ -483,12 +483,12 @@ REMOVED: Final = declare("removido", Scope.CHANNEL, Key.NONE, TRUE,
 """The channel was deleted."""
 
 TRASHED: Final = declare("lixeira", Scope.CHANNEL, Key.NONE, record(Trashed),
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False, first_level=22,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal("by", export={"time": "time"}, erasure=Erasure.KEEPS)])
 """The channel is in the trash. For a space's first channel, that applies to the whole space."""
 
 DELETING: Final = declare("apagando", Scope.CHANNEL, Key.NONE, record(Deletion),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal("by", export=False, erasure=Erasure.KEEPS)])
 """The channel's permanent deletion has begun. Its last batch replaces this with :data:`REMOVED`."""
 
@@ -511,35 +511,35 @@ WEBHOOK: Final = declare("gancho", Scope.CHANNEL, Key.OTHER, record(StoredWebhoo
 """A `StoredWebhook` for the :func:`token_id` of each webhook's key."""
 
 WEBHOOK_CREATOR: Final = declare("criador_gancho", Scope.CHANNEL, Key.OTHER, record(WebhookOrigin),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal("creator", export={"name": "name"})])
 """A webhook's name and creator. They outlast its revocation, so that a block still covers its posts."""
 
 # Spaces. Apart from SPACE, these are stored for a space's first channel.
 
 SPACE: Final = declare("espaco", Scope.CHANNEL, Key.NONE, line(NAME_BYTES_MAX, Subject.NAME),
-    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=True, first_level=20)
+    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=True)
 """The channel whose roster this one shares. A space's first channel names itself."""
 
 SPACE_TITLE: Final = declare("titulo_espaco", Scope.CHANNEL, Key.NONE, visible_name(Subject.TITLE),
-    Writer.OWNER, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False, first_level=20)
+    Writer.OWNER, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False)
 
 SPACE_CREATOR: Final = declare("criador_espaco", Scope.CHANNEL, Key.NONE, internal(str),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.VALUE, export={})])
 
 JOIN_LINK: Final = declare("link_espaco", Scope.CHANNEL, Key.OTHER, record(StoredJoinLink),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal("creator", export={"expires_at": "expires"})])
 """A `StoredJoinLink` for the :func:`token_id` of each link's key."""
 
 ISSUED_LINK: Final = declare("link_emitido", Scope.CHANNEL, Key.OTHER, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[])
 """The id of every join link that the space has had, so that no other space can revive a printed link."""
 
 BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False)
 """Somebody else removed the user from the space, so its links don't admit them."""
 
 SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_TITLE, APPROVED})
@@ -548,7 +548,7 @@ SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_T
 # Users
 
 MAY_INVITE: Final = declare("convida", Scope.USER, Key.NONE, TRUE,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, first_level=20)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False)
 """The user is a teacher, whose join links create accounts on an invite-only board."""
 
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, internal(bytes),
@@ -557,7 +557,7 @@ PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, internal(bytes),
 """The password's verifier."""
 
 BOT: Final = declare("robo", Scope.USER, Key.NONE, internal(str),
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=19,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False,
     personal=[Personal(Place.SUBJECT, export=True, erasure=Erasure.KEEPS)])
 """The owner of a bot; see :mod:`bulletin.core.board.handlers.bots`. A repeated erasure needs it."""
 
@@ -591,7 +591,7 @@ READ_POSITION: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
 """The last post that the user has read, in each channel and private conversation."""
 
 READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, internal(int),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=19,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export=False), Personal(Place.KEY, export=False)])
 """The generation of a read position, unless 0; see :mod:`bulletin.core.board.handlers.read_positions`."""
 
@@ -599,22 +599,22 @@ NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOT
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
 
 BLOCKED: Final = declare("bloqueado", Scope.OWN, Key.USER, TRUE,
-    Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=True, first_level=20,
+    Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=True,
     personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
 """See :mod:`bulletin.core.board.access.blocking`."""
 
 MUTED_CONVERSATION: Final = declare("conversa_silenciada", Scope.OWN, Key.USER, TRUE,
-    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
 """Another user's private messages arrive, but don't notify."""
 
 QUIET_HOURS: Final = declare("sossego", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
-    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export=True)])
 """See :mod:`bulletin.core.notifications.quiet_hours`."""
 
 PAUSE: Final = declare("pausa", Scope.OWN, Key.NONE, SECONDS,
-    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export=True)])
 """Pauses notifications. As with :data:`MUTED`, a request gives the duration, and the end is stored."""
 
@@ -630,7 +630,7 @@ THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, record(ThreadMark
 
 MARKED_UNREAD: Final = declare("fio_nao_lido", Scope.OWN, Key.POST, record(ThreadMark),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD | Ends.WITH_POST, restricts=False,
-    first_level=21, personal=[Personal(Place.SUBJECT, export={})])
+    personal=[Personal(Place.SUBJECT, export={})])
 """The user has marked a thread as unread, so its first post counts whatever the read positions say.
 
 The ``seq`` is that of the post at which the user did so.
@@ -639,64 +639,64 @@ The ``seq`` is that of the post at which the user did so.
 # E-mail; see `bulletin.core.server.mail`
 
 MAIL_ON: Final = declare("correio", Scope.BOARD, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22)
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False)
 """The operator has switched e-mail on, so pages offer it."""
 
 MAIL_CONFIG: Final = declare("correio_config", Scope.BOARD, Key.NONE, record(MailConfig),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 
 MAIL_ROUND: Final = declare("correio_rodada", Scope.BOARD, Key.NONE, record(MailRound),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 
 MAIL_FAILURE: Final = declare("correio_falha", Scope.BOARD, Key.NONE, line(64),
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=24)
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
 """The cause of the latest failure to send mail, until a mail is accepted. It outlasts an election."""
 
 EMAIL: Final = declare("email", Scope.USER, Key.NONE, record(StoredEmail),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, first_level=22,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False,
     personal=[Personal(Place.SUBJECT, export={"address": "address", "is_confirmed": "confirmed",
             "language": "language", "summaries": "summaries", "resets": "resets"})])
 
 MAIL_OWED: Final = declare("correio_devido", Scope.USER, Key.NONE, internal(int),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, first_level=23,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False,
     personal=[Personal(Place.SUBJECT, export=False)])
 """Marks a user whose summary was refused: the Lamport clock after which posts have yet to be mailed."""
 
 SUMMARIES_PAUSED: Final = declare("resumos_pausados", Scope.USER, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, first_level=23)
+    Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False)
 """An administrator's reset has switched the summaries off, and the user has yet to decide about them."""
 
 MAILED_LINK: Final = declare("link_email", Scope.USER, Key.OTHER, record(MailedLink),
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False, first_level=22,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False,
     personal=[Personal(Place.SUBJECT, export={"issued_at": "time", "expires_at": "expires"})])
 """A `MailedLink` for the :func:`token_id` of each key."""
 
 # Single sign-on; see `bulletin.core.board.access.identities`
 
 PROVIDER: Final = declare("provedor", Scope.BOARD, Key.NONE, record(Provider),
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=20, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, personal=[])
 """The OpenID Connect `Provider`."""
 
 LINKED_IDENTITY: Final = declare("vinculo", Scope.USER, Key.NONE, record(LinkedIdentity),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export={"namespace": "issuer", "linked_at": "time",
             "name_claim": "claim", "claimed_name": "name", "revoked_at": "revoked"})])
 
 IDENTITY_OWNER: Final = declare("identidade", Scope.BOARD, Key.OTHER, internal(str),
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False,
     personal=[Personal(Place.VALUE, export=False, erasure=Erasure.KEEPS)])
 """The user to whom each identity's hash was last linked."""
 
 LOGIN_CUTOFF: Final = declare("corte_fichas", Scope.BOARD, Key.NONE, internal(float),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """Logins issued up to this time expired while single sign-on was required. No later change revives them."""
 
 USED_NONCES: Final = declare("nonces", Scope.BOARD, Key.OTHER, records(UsedNonce),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The nonces of recent ID tokens, each with the time until which it must be kept, by their first digits."""
 
 TERMINAL_TOKEN: Final = declare("ficha_terminal", Scope.OWN, Key.OTHER, internal(str),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal(Place.SUBJECT, export=False)])
 """The id of the token that a login has issued for the terminal. Both are removed with that login."""
 
@@ -716,7 +716,7 @@ BY_ASKER: Final = "asker"
 
 # Batches remove values in the order of declaration, and this one must not outlast RESOLVED.
 ACCEPTED_BY: Final = declare("aceita_por", Scope.CHANNEL, Key.SEQ, internal(str),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=22,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,
     personal=[])
 """`BY_STAFF` or `BY_ASKER`, for this question's accepted answer. A name would reveal an anonymous asker."""
 
@@ -725,19 +725,19 @@ RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, internal(int),
 """The thread that begins with this post is resolved. The value is its accepted answer's ``seq``, or True."""
 
 WAITING: Final = declare("em_espera", Scope.CHANNEL, Key.SEQ, internal(int),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=22,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,
     personal=[])
 """The channel's last ``seq`` when this question was kept waiting. Only a later staff reply answers it."""
 
 QUESTION_STATE: Final[frozenset[str]] = frozenset({RESOLVED, WAITING, ACCEPTED_BY})
 
 STAFF_POSTS: Final = declare("posts_equipe", Scope.CHANNEL, Key.USER, internal(list[int]),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=23,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.KEY, export=False)])
 """Each ``seq`` at which the user began or ceased to write as staff. It outlasts the user's removal."""
 
 ASKER: Final = declare("autor_anonimo", Scope.CHANNEL, Key.SEQ, record(Asker),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=21,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal("user", export={}, erasure=Erasure.BY_HANDLER)])
 """The author of an anonymous post. The record outlasts the post's deletion, so that an abuser can't vanish."""
 
@@ -750,22 +750,22 @@ VOTE: Final = declare("voto", Scope.POST, Key.USER, internal(list[int]),
 """The numbers of the options that a user has chosen."""
 
 LEFTOVERS: Final = declare("sobras", Scope.BOARD, Key.OTHER, TRUE,
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=22, personal=[])
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The `post_key` of each deleted post whose reactions and votes the leader is still removing."""
 
 REPORT: Final = declare("denuncia", Scope.CHANNEL_OR_BOARD, Key.OTHER, record(StoredReport),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal("reporter", export={"time": "time", "reason": "reason", "stream": "conversation",
             "seq": "seq"}),
         Personal("author", export=False), Personal(Place.KEY_SUFFIX, export=False)])
 """Only its reporter's export has it, without the copy."""
 
 EVIDENCE_DAYS: Final = declare("provas_dias", Scope.BOARD, Key.NONE, count(maximum=EVIDENCE_DAYS_MAX),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=22)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """The days for which a report is kept after staff have deleted its post."""
 
 KEPT_REPORT: Final = declare("prova", Scope.BOARD, Key.OTHER, record(StoredEvidence),
-    Writer.SERVER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=22,
+    Writer.SERVER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False,
     personal=[Personal("reporter", export={"time": "time", "reason": "reason", "stream": "conversation",
             "seq": "seq"}, erasure=Erasure.BY_HANDLER),
         Personal("author", export=False), Personal(Place.KEY_SUFFIX, export=False)])

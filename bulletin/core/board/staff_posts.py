@@ -12,10 +12,10 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.reading.staff_history import StaffHistory
-from bulletin.core.board.settings import ADMINISTRATOR, RULES, STAFF_POSTS
+from bulletin.core.board.settings import ADMINISTRATOR, STAFF_POSTS
 from bulletin.core.board.state import BoardState
 
-RECORDED_FROM_LEVEL: Final = RULES[STAFF_POSTS].first_level
+RECORDED_FROM_LEVEL: Final = 23
 
 CHANGES_MAX: Final = 100
 """Beyond this many changes in one channel, an author's oldest period is dropped. Changing it needs a gate."""
@@ -57,16 +57,15 @@ def record_current_staff(board: BoardState) -> None:
 
 
 def staff_history(board: BoardState, channel: str) -> StaffHistory:
-    """Return a copy of a channel's record. Until the upgrade, today's roles stand in for it."""
-    settings = board.settings
-    if board.level >= RECORDED_FROM_LEVEL:
-        return StaffHistory(dict(settings.get_all(STAFF_POSTS, channel)))
-    staff = settings.roles.staff_of(channel).union(settings.get_all(ADMINISTRATOR))
-    return StaffHistory(dict.fromkeys(staff, _ALWAYS))
+    """Return a copy of a channel's record."""
+    return StaffHistory(dict(board.settings.get_all(STAFF_POSTS, channel)))
 
 
 def is_by_staff(board: BoardState, post: Post) -> bool:
-    """Like `staff_history` for a single post, without the cost of a copy."""
+    """Like `staff_history` for a single post, without the cost of a copy.
+
+    Offline commands also read data from before the record began. Today's roles stand in for it there.
+    """
     if board.level >= RECORDED_FROM_LEVEL:
         return StaffHistory(board.settings.get_all(STAFF_POSTS, post.stream)).has_written(post)
     return post.by_administrator or (post.auth is _TOKEN and _is_staff_now(board, post.user, post.stream))

@@ -56,7 +56,7 @@ class AccountList(Reply):
     file_bytes: Annotated[int, Field("file_bytes", Integer(0, CLOCK_MAX), 0)] = 0
 
 
-@operation("listar contas", "accounts", result=AccountList, budget=budgets.NAMES, first_level=21)
+@operation("listar contas", "accounts", result=AccountList, budget=budgets.NAMES)
 @value
 class ListAccounts(Query):
     """A request for the accounts after the user ``after``. Only a server's control socket accepts it."""

@@ -1,6 +1,6 @@
 """The operations that ask anonymously, and that tell the staff who asked.
 
-Asking is an operation of its own: an older server would ignore a flag of ``publish``, and publish the name.
+Asking is an operation of its own: a misspelled flag of ``publish`` would be ignored, and reveal the name.
 """
 
 import re
@@ -39,7 +39,7 @@ def _neutral_name(name: str, number: int) -> str:
     return f"{number}{extension[0] if extension else ''}"
 
 
-@operation("perguntar anonimamente", "ask_anonymously", result=Posted, budget=budgets.WRITE, first_level=21)
+@operation("perguntar anonimamente", "ask_anonymously", result=Posted, budget=budgets.WRITE)
 @value
 class AskAnonymously(WriteWithFiles):
     """A request to begin a thread under a pseudonym. With ``reply``, its asker follows up.
@@ -77,7 +77,7 @@ class AskerRevealed(Reply):
     asker: Annotated[str, Field("autor asker", validation.name)]
 
 
-@operation("revelar autor", "reveal_asker", result=AskerRevealed, budget=budgets.WRITE, first_level=21)
+@operation("revelar autor", "reveal_asker", result=AskerRevealed, budget=budgets.WRITE)
 @value
 class RevealAsker(Write):
     """A request to look up the author of an anonymous post, as staff. The audit log omits that name."""

@@ -24,7 +24,7 @@ from bulletin.core.limits import (
 )
 from bulletin.core.notifications.quiet_hours import find_zone
 from bulletin.core.operations import budgets
-from bulletin.core.operations.files import FILES, Attachment, CancelUpload, Download, Upload, WriteWithFiles  # noqa: F401
+from bulletin.core.operations.files import FILES, Attachment, WriteWithFiles
 from bulletin.core.operations.replies import (
     Amended,
     ChannelCreated,
@@ -53,7 +53,6 @@ from bulletin.core.operations.request_fields import (
     multiline,
     number_field,
 )
-from bulletin.core.operations.settings import SetSetting, ShowSettings  # noqa: F401
 from bulletin.core.operations.table import (
     READ_LEVEL,
     VISIBLE_DELAY_SECONDS,
@@ -62,12 +61,6 @@ from bulletin.core.operations.table import (
     ReadLevel,
     Write,
     operation,
-)
-from bulletin.core.operations.webhooks import (  # noqa: F401
-    CreateWebhook,
-    ListWebhooks,
-    PublishByWebhook,
-    RevokeWebhook,
 )
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import (
@@ -118,8 +111,7 @@ def _is_post_number(raw: Any) -> bool:
 
 REPLY: Final = Field(
     "responde reply",
-    # Earlier versions ignored this field, and other clients may use it for something else, so non-integers
-    # are ignored.
+    # Other clients may use this field for something else, so non-integers are ignored.
     lambda raw, _: int(raw) if _is_post_number(raw) else 0,
     0,
     number=True,
@@ -335,7 +327,6 @@ SUMMARY_FOR: Final = Field("resumo_para summary_for", validation.name, "")
 QUOTES: Final = Field("citacoes quotes", is_true, default=False)
 
 SKIPS_BULK_DELETED: Final = Field("pular_em_massa skip_bulk_deleted", is_true, default=False)
-"""Servers of level 18 ignore it, which is harmless: such a board records no bulk deletions."""
 
 PAGE_FIELDS: Final = (
     ("partner", _PARTNER),
@@ -409,9 +400,7 @@ class Search(Query):
     )
 
 
-@operation(
-    "buscar parecidas", "close_matches", result=PublishedPage, budget=budgets.CANDIDATES, first_level=21
-)
+@operation("buscar parecidas", "close_matches", result=PublishedPage, budget=budgets.CANDIDATES)
 @value
 class SearchCloseMatches(Search):
     """A request for the posts that resemble a text, the best first. Filters and quotations must still match.
@@ -535,8 +524,3 @@ class Present(Query):
 
     def acting_user(self) -> str:
         return self.user
-
-
-# Programs may pass requests to `bulletin.client.Board.ask` under these earlier names, and import the
-# requests for files, settings and webhooks from here.
-Amend, Attached, Enter, Set = EditPost, Attachment, PasswordLogin, SetSetting

@@ -59,7 +59,7 @@ class Updates(Reply):
         return make_cursor(split_cursor(self.cursor)[0], post.clock)
 
 
-@operation("novidades", "updates", result=Updates, budget=budgets.PAGE, first_level=19)
+@operation("novidades", "updates", result=Updates, budget=budgets.PAGE)
 @value
 class ListUpdates(Query):
     """A request for the new posts that the user may read, in all channels and in their inbox.
@@ -72,7 +72,7 @@ class ListUpdates(Query):
     limit: Annotated[int, number_field("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_MAX)] = PAGE_POSTS_MAX
 
 
-@operation("criar robo", "add_bot", result=Noted, budget=budgets.WRITE, first_level=19)
+@operation("criar robo", "add_bot", result=Noted, budget=budgets.WRITE)
 @value
 class AddBot(Write):
     """A request to add a bot, or to give a revoked one a new token.
@@ -94,7 +94,7 @@ class AddBot(Write):
         return True
 
 
-@operation("revogar robo", "revoke_bot", result=Noted, budget=budgets.WRITE, first_level=19)
+@operation("revogar robo", "revoke_bot", result=Noted, budget=budgets.WRITE)
 @value
 class RevokeBot(Write):
     """A request to revoke a bot's token."""
@@ -126,7 +126,7 @@ class BotList(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("listar robos", "bots", result=BotList, budget=budgets.NAMES, first_level=19)
+@operation("listar robos", "bots", result=BotList, budget=budgets.NAMES)
 @value
 class ListBots(Query):
     """A request for the user's bots, or for all bots if the user is an administrator.

@@ -114,10 +114,8 @@ class UnreadChannels(Reply):
     :param conversations: for a request with ``final``, the user's conversations, in place of ``channels``.
     :param latest: for the same request, an excerpt of the last post of recent private and group
         conversations.
-    :param has_generations: whether the board's level lets it store the generations of read positions.
-    :param has_questions: whether that level has the operations ``unanswered``, ``accept`` and ``mark_thread_unread``.
-    :param has_home: whether that level has the operations ``home`` and ``keep_waiting``.
-    :param level: that level. Servers before version 1.3 omit it.
+    :param has_generations: true for that request, like ``has_questions`` and ``has_home``. Clients may check them.
+    :param level: the board's level.
     :param is_incomplete: whether the server's search index was behind, so that counts may be wrong.
     """
 

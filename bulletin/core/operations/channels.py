@@ -138,7 +138,7 @@ class ListMentions(Query):
     with_roots: Annotated[bool, Field("raizes roots", is_true, default=False)] = False
 
 
-@operation("listar deixadas", "left_posts", result=PublishedPage, budget=budgets.PAGE, first_level=19)
+@operation("listar deixadas", "left_posts", result=PublishedPage, budget=budgets.PAGE)
 @value
 class ListLeftPosts(Query):
     """A request for the user's own posts in private channels and groups that they can no longer read, newest first. ``before`` is a Lamport clock."""

@@ -27,7 +27,7 @@ class ContactChecked(Reply):
     may_approve: Annotated[bool, Field("may_approve", FLAG)] = False
 
 
-@operation("conferir contato", "check_contact", result=ContactChecked, budget=budgets.LOOKUP, first_level=22)
+@operation("conferir contato", "check_contact", result=ContactChecked, budget=budgets.LOOKUP)
 @value
 class CheckContact(Query):
     """A request to check whether the contact rule allows writing in a channel, or else with a user."""
@@ -64,7 +64,7 @@ class ContactPreview(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("prever contato", "preview_contact", result=ContactPreview, budget=budgets.NAMES, first_level=22)
+@operation("prever contato", "preview_contact", result=ContactPreview, budget=budgets.NAMES)
 @value
 class PreviewContact(Query):
     """An administrator's request for the effects that a value of the contact rule would have.

@@ -69,7 +69,7 @@ class PeopleFound(Reply):
     without_password: Annotated[int | None, Field("without_password", _COUNT, None)] = None
 
 
-@operation("buscar pessoas", "find_people", result=PeopleFound, budget=budgets.NAMES, first_level=20)
+@operation("buscar pessoas", "find_people", result=PeopleFound, budget=budgets.NAMES)
 @value
 class FindPeople(Query):
     """A request for the people whom ``names``, ``mentioned_in``, ``near``, ``called`` or ``matching`` selects.
@@ -149,9 +149,7 @@ class ClassListRead(Reply):
     groups: Annotated[tuple[ClassListGroup, ...], objects_field("groups", ClassListGroup, default=())] = ()
 
 
-@operation(
-    "ler lista", "read_class_list", result=ClassListRead, budget=budgets.NAMES, safe=False, first_level=20
-)
+@operation("ler lista", "read_class_list", result=ClassListRead, budget=budgets.NAMES, safe=False)
 @value
 class ReadClassList(Query):
     """A request for the people in a class list: names, or a table with a person in each row.
@@ -174,7 +172,7 @@ class Partners(Reply):
     more: Annotated[bool, Field("more", FLAG)] = False
 
 
-@operation("listar conversas", "partners", result=Partners, budget=budgets.PAGE, first_level=20)
+@operation("listar conversas", "partners", result=Partners, budget=budgets.PAGE)
 @value
 class ListPartners(Query):
     """A request for the users with whom the user has exchanged private messages, after the name ``after``."""

@@ -3,7 +3,6 @@
 import re
 from typing import Annotated, Final
 
-from bulletin.core.board.mail_values import MAIL_LEVEL
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.email_addresses import ADDRESS_LENGTH_MAX, normalize_address
@@ -59,7 +58,7 @@ class EmailShown(Reply):
     needs_password: Annotated[bool, Field("needs_password", FLAG)]
 
 
-@operation("ver email", "email", result=EmailShown, budget=budgets.LOOKUP, first_level=MAIL_LEVEL)
+@operation("ver email", "email", result=EmailShown, budget=budgets.LOOKUP)
 @value
 class ShowEmail(Query):
     """A request for the user's own e-mail address and choices."""
@@ -67,9 +66,7 @@ class ShowEmail(Query):
     user: Annotated[str, OPTIONAL_USER] = ""
 
 
-@operation(
-    "definir email", "set_email", result=Noted, budget=budgets.WRITE, has_steps=True, first_level=MAIL_LEVEL
-)
+@operation("definir email", "set_email", result=Noted, budget=budgets.WRITE, has_steps=True)
 @value
 class SetEmail(Write):
     """A request to mail a confirmation code to the user's new address.
@@ -88,7 +85,6 @@ class SetEmail(Write):
 
 @operation(
     "confirmar email", "confirm_email", result=Noted, budget=budgets.WRITE, has_steps=True,
-    first_level=MAIL_LEVEL,
 )  # fmt: skip
 @value
 class ConfirmEmail(Write):
@@ -104,7 +100,6 @@ class ConfirmEmail(Write):
     result=Noted,
     budget=budgets.WRITE,
     has_steps=True,
-    first_level=MAIL_LEVEL,
 )
 @value
 class ChangeEmailOptions(Write):
@@ -123,7 +118,6 @@ class ChangeEmailOptions(Write):
 
 @operation(
     "pedir redefinicao", "request_reset", result=Noted, budget=budgets.WRITE, has_steps=True,
-    first_level=MAIL_LEVEL,
 )  # fmt: skip
 @value
 class RequestReset(Write):
@@ -138,7 +132,6 @@ class RequestReset(Write):
 
 @operation(
     "cancelar resumos", "stop_summaries", result=Noted, budget=budgets.WRITE, has_steps=True,
-    first_level=MAIL_LEVEL,
 )  # fmt: skip
 @value
 class StopSummaries(Write):

@@ -10,7 +10,6 @@ from bulletin.core.board.handlers import erasure
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.results import Batch
-from bulletin.core.board.settings import KEPT_REPORT, RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
@@ -43,12 +42,12 @@ class UserPosts(PublishedPage):
     cursor: Annotated[int, _CURSOR] = 0
 
 
-@operation("listar do usuario", "user_posts", result=UserPosts, budget=budgets.SCAN, first_level=19)
+@operation("listar do usuario", "user_posts", result=UserPosts, budget=budgets.SCAN)
 @value
 class ListUserPosts(Query):
     """A request for the undeleted posts and private messages by a user and their bots, stream by stream.
 
-    :param others: further users, whose posts the same scan finds. Servers before 1.1 ignore them.
+    :param others: further users, whose posts the same scan finds.
     """
 
     author: Annotated[str, _AUTHOR]
@@ -79,7 +78,7 @@ class UserData(Reply):
     cursor: Annotated[tuple[str, str, str], _ADDRESS] = _START
 
 
-@operation("listar dados", "user_data", result=UserData, budget=budgets.NAMES, first_level=20)
+@operation("listar dados", "user_data", result=UserData, budget=budgets.NAMES)
 @value
 class ListUserData(Query):
     """A request for what the settings hold about a user and their bots, without secrets."""
@@ -88,7 +87,7 @@ class ListUserData(Query):
     cursor: Annotated[tuple[str, str, str], _ADDRESS] = _START
 
 
-@operation("registrar exportacao", "audit_export", result=Noted, budget=budgets.WRITE, first_level=19)
+@operation("registrar exportacao", "audit_export", result=Noted, budget=budgets.WRITE)
 @value
 class AuditExport(Write):
     """A request to record in the audit log that a user's posts are exported."""
@@ -100,7 +99,7 @@ class AuditExport(Write):
         return erasure.AUDIT_EXPORT.draft(self.author, None)
 
 
-@operation("eliminar usuario", "erase_user", result=PostsDeleted, budget=budgets.ERASURE, first_level=19)
+@operation("eliminar usuario", "erase_user", result=PostsDeleted, budget=budgets.ERASURE)
 @value
 class EraseUser(Write):
     """A request for the next step of a user's erasure; see :mod:`bulletin.core.board.handlers.erasure`."""
@@ -109,9 +108,6 @@ class EraseUser(Write):
     author: Annotated[str, _AUTHOR]
     posts: Annotated[tuple[tuple[str, int], ...], Field("posts", _posts, ())] = ()
     discards_evidence: Annotated[bool, Field("discard_evidence", is_true, default=False)] = False
-
-    def first_level(self) -> int:
-        return RULES[KEPT_REPORT].first_level if self.discards_evidence else self.operation.first_level
 
     def draft(self) -> Draft:
         return erasure.ERASE_USER.draft(self.author, erasure.ErasedPosts(self.posts, self.discards_evidence))

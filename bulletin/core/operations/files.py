@@ -58,9 +58,6 @@ MEDIA_TYPE_BYTES_MAX: Final = 128
 """Maximum length of a media type. Those of office documents have up to 80 bytes."""
 
 
-DESCRIPTION_LEVEL: Final = 24
-
-
 def hex_id(raw: object, field: str) -> str:
     """Validate an id of 32 hexadecimal digits."""
     if not is_file_id(raw):
@@ -95,7 +92,7 @@ def _check_description(file: "Attachment") -> "Attachment":
 class Attachment:
     """An uploaded file that a request attaches to its post.
 
-    :param description: plain text for people who can't see or hear the file. It needs level 24.
+    :param description: plain text for people who can't see or hear the file.
     """
 
     id: Annotated[str, Field("id", hex_id)]
@@ -106,7 +103,7 @@ class Attachment:
     description: Annotated[str, Field("descricao description", string, "")] = ""
 
     def entry(self) -> list[Any]:
-        """Return its form in a command. Without a description, that is the form of earlier levels."""
+        """Return its form in a command. An empty description is omitted."""
         entry = [self.id, self.name, self.type, self.width, self.height]
         return [*entry, self.description] if self.description else entry
 
@@ -117,10 +114,6 @@ class WriteWithFiles(Write):
     __slots__ = ()
 
     files: tuple[Attachment, ...]
-
-    def first_level(self) -> int:
-        is_described = any(file.description for file in self.files)
-        return DESCRIPTION_LEVEL if is_described else self.operation.first_level
 
 
 _FILE: Final = Field("arquivo file", hex_id)

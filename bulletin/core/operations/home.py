@@ -70,7 +70,7 @@ class Home(Reply):
     more_announcements: Annotated[bool, Field("more_announcements", FLAG)]
 
 
-@operation("inicio", "home", result=Home, budget=budgets.CANDIDATES, first_level=22)
+@operation("inicio", "home", result=Home, budget=budgets.CANDIDATES)
 @value
 class ShowHome(Query):
     """A request for unread announcements, and the waiting and own questions in the user's spaces.

@@ -35,7 +35,6 @@ class LoginExtended(Noted):
 
 @operation(
     "prorrogar login", "extend_login", result=LoginExtended, budget=budgets.WRITE,
-    first_level=logins.EXTENSION_LEVEL,
 )  # fmt: skip
 @value
 class ExtendLogin(Write):
@@ -53,9 +52,7 @@ class ExtendLogin(Write):
         return settings.by_subject(ROLE)
 
 
-@operation(
-    "encerrar logins", "end_logins", result=Noted, budget=budgets.WRITE, has_steps=True, first_level=20
-)
+@operation("encerrar logins", "end_logins", result=Noted, budget=budgets.WRITE, has_steps=True)
 @value
 class EndLogins(Write):
     """A request to end the user's other logins.
@@ -114,7 +111,7 @@ class GrantList(Reply):
     email: Annotated[str, Field("email", string, "")] = ""
 
 
-@operation("listar acessos", "grants", result=GrantList, budget=budgets.NAMES, first_level=20)
+@operation("listar acessos", "grants", result=GrantList, budget=budgets.NAMES)
 @value
 class ListGrants(Query):
     """A request for the bots, webhooks and links that the user has created, and the linked identity."""
@@ -140,7 +137,6 @@ class LockoutList(Reply):
 
 @operation(
     "listar travadas", "lockouts", result=LockoutList, budget=budgets.NAMES, safe=True, has_steps=True,
-    first_level=20,
 )  # fmt: skip
 @value
 class ListLockouts(Write):

@@ -5,7 +5,7 @@ from enum import StrEnum
 from typing import Annotated, Final
 
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.mail_values import MAIL_LEVEL, VERIFIED_BY_PROVIDER
+from bulletin.core.board.mail_values import VERIFIED_BY_PROVIDER
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.email_addresses import DOMAIN
@@ -76,8 +76,7 @@ class MailStatus(Reply):
     :param waiting: how many users of the current round have had no attempt yet.
     :param deferred: how many users' summaries were refused, and await a retry.
     :param failure: the cause of the latest failure while it lasts, or empty.
-    :param has_delivered: whether a mail was accepted since this server became the leader. Below level 24,
-        it knows nothing of its predecessor's failure.
+    :param has_delivered: whether a mail was accepted since this server became the leader.
     :param test: the result of the latest test: ``pending``, ``accepted`` or a failure's cause; or empty.
     """
 
@@ -103,7 +102,6 @@ class MailStatus(Reply):
 
 @operation(
     "estado correio", "mail_status", result=MailStatus, budget=budgets.LOOKUP, has_steps=True,
-    first_level=MAIL_LEVEL,
 )  # fmt: skip
 @value
 class ShowMailStatus(Write):
@@ -115,9 +113,7 @@ class ShowMailStatus(Write):
         return []
 
 
-@operation(
-    "definir correio", "mail_set", result=Noted, budget=budgets.WRITE, has_steps=True, first_level=MAIL_LEVEL
-)
+@operation("definir correio", "mail_set", result=Noted, budget=budgets.WRITE, has_steps=True)
 @value
 class ConfigureMail(Write):
     """A request to switch e-mail on or off. Only a server's control socket accepts it."""
@@ -129,9 +125,7 @@ class ConfigureMail(Write):
     sso_addresses: Annotated[str, Field("sso_addresses", _sso_addresses, "")] = ""
 
 
-@operation(
-    "testar correio", "mail_test", result=Noted, budget=budgets.WRITE, has_steps=True, first_level=MAIL_LEVEL
-)
+@operation("testar correio", "mail_test", result=Noted, budget=budgets.WRITE, has_steps=True)
 @value
 class SendTestMail(Write):
     """A request to begin a test, which ``mail_status`` reports. Only a server's control socket accepts it."""
@@ -141,9 +135,7 @@ class SendTestMail(Write):
     language: Annotated[str, MAIL_LANGUAGE] = ""
 
 
-@operation(
-    "enviar resumos", "mail_send", result=Noted, budget=budgets.WRITE, has_steps=True, first_level=MAIL_LEVEL
-)
+@operation("enviar resumos", "mail_send", result=Noted, budget=budgets.WRITE, has_steps=True)
 @value
 class SendSummaries(Write):
     """A request to begin a round of summaries now. Only a server's control socket accepts it."""

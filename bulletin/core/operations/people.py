@@ -19,13 +19,11 @@ from bulletin.core.board.settings import (
     CONTACT_RULE,
     EVIDENCE_DAYS,
     EVIDENCE_DAYS_MAX,
-    JOIN_LINK,
     MEMBERS_PIN_AND_CALL,
     POLICY,
     PURPOSE,
     RATE_LIMITED,
     RULES,
-    TEACHER_LINK,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
@@ -126,9 +124,6 @@ class DeleteRecent(Write):
     author: Annotated[str, Field("qual which", validation.name)]
     everything: Annotated[bool, Field("tudo everything", is_true, default=False)] = False
 
-    def first_level(self) -> int:
-        return 19 if self.everything else self.operation.first_level
-
     def draft(self) -> Draft:
         return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
 
@@ -179,11 +174,6 @@ class CreateLink(Write):
     replaces: Annotated[bool, Field("substitui replace", is_true, default=False)] = False
     for_teacher: Annotated[bool, Field("professor teacher", is_true, default=False)] = False
 
-    def first_level(self) -> int:
-        if self.for_teacher:
-            return RULES[TEACHER_LINK].first_level
-        return RULES[JOIN_LINK].first_level if self.kind is LinkKind.JOIN else self.operation.first_level
-
     def result(self, _answer: Answer, _board: BoardState) -> Reply:
         return LinkCreated(token_id(self.key))
 
@@ -219,9 +209,6 @@ class RevokeLink(Write):
     user: Annotated[str, OPTIONAL_USER]
     link: Annotated[str, Field("link", validation.name)]
     space: Annotated[str, _SPACE] = ""
-
-    def first_level(self) -> int:
-        return RULES[JOIN_LINK].first_level if self.space else self.operation.first_level
 
     def draft(self) -> Draft:
         if self.space:

@@ -47,7 +47,7 @@ class About(Reply):
     """The public metadata of a board. ``name`` is empty until an administrator sets it.
 
     :param sso: the name of its single sign-on provider, or empty.
-    :param page_url: the URL of its web UI, or empty if that is not set or the server is older than 1.1.
+    :param page_url: the URL of its web UI, or empty if that is not set.
     :param has_mail: whether e-mail is switched on.
     :param privacy_url: the URL of the institution's privacy notice, or empty.
     :param awaits_setup: whether it is invite-only, and has neither an administrator nor an invitation code.

@@ -28,7 +28,7 @@ class SeenBy(Reply):
     joined_later: Annotated[tuple[str, ...], Field("joined_later", _NAMES)]
 
 
-@operation("visto por", "seen_by", result=SeenBy, budget=budgets.NAMES, first_level=20)
+@operation("visto por", "seen_by", result=SeenBy, budget=budgets.NAMES)
 @value
 class ShowSeenBy(ChannelQuery):
     """A moderator's request for who has not reached a post of a private announcement channel."""

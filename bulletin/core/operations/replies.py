@@ -174,8 +174,7 @@ class ChannelNames(Reply):
     """One page of channel names, in order of creation.
 
     :param more: whether more names follow.
-    :param seqs: the number of each channel's last post, or None if the client may not read it. Older servers
-        send no numbers.
+    :param seqs: the number of each channel's last post, or None if the client may not read it.
     :param titles: the titles of the channels that have one.
     :param archived: the channels that are read-only.
     :param spaces: the space of each channel that has one. Its title is unique only there.
@@ -394,7 +393,7 @@ def fields_of_result(header: Header, result: Result) -> dict[str, Any]:
     if header.name.startswith("history_"):
         inner["publications"] = inner["messages"]
     elif isinstance(result, ChannelNames):
-        inner["seqs"] = result.seqs  # sent even if empty: a missing field means an older server
+        inner["seqs"] = result.seqs  # Clients expect the field even if it is empty.
     elif "contas" in inner:
         inner.setdefault("administradores", ())
     return inner

@@ -49,7 +49,7 @@ class Reported(Reply):
     to_moderators: Annotated[bool, _TO_MODERATORS]
 
 
-@operation("denunciar", "report", result=Reported, budget=budgets.WRITE, first_level=20)
+@operation("denunciar", "report", result=Reported, budget=budgets.WRITE)
 @value
 class ReportPost(Write):
     """A request to report a post of ``channel`` or, without one, a private message to the user."""
@@ -80,7 +80,7 @@ class ReportAudience(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("conferir denuncia", "check_report", result=ReportAudience, budget=budgets.LOOKUP, first_level=20)
+@operation("conferir denuncia", "check_report", result=ReportAudience, budget=budgets.LOOKUP)
 @value
 class CheckReport(Query):
     """A request for who would see the report of an author's post in ``channel``, or of a private message."""
@@ -132,7 +132,7 @@ class ReportList(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("listar denuncias", "reports", result=ReportList, budget=budgets.NAMES, first_level=20)
+@operation("listar denuncias", "reports", result=ReportList, budget=budgets.NAMES)
 @value
 class ListReports(Query):
     """A request for the open reports that the user reviews.
@@ -144,7 +144,7 @@ class ListReports(Query):
     after: Annotated[int, number_field("desde since", 0, CLOCK_MAX, 0)] = 0
 
 
-@operation("fechar denuncia", "close_report", result=Noted, budget=budgets.WRITE, first_level=20)
+@operation("fechar denuncia", "close_report", result=Noted, budget=budgets.WRITE)
 @value
 class CloseReport(Write):
     """A request to dismiss a report or, with ``delete``, delete its post."""
@@ -164,13 +164,13 @@ class CloseReport(Write):
         return None if report is None else [report.queue]
 
 
-@operation("listar provas", "kept_reports", result=ReportList, budget=budgets.NAMES, first_level=22)
+@operation("listar provas", "kept_reports", result=ReportList, budget=budgets.NAMES)
 @value
 class ListKeptReports(ListReports):
     """A request for the reports that are kept as evidence, as an administrator."""
 
 
-@operation("guardar prova", "keep_report", result=Noted, budget=budgets.WRITE, first_level=22)
+@operation("guardar prova", "keep_report", result=Noted, budget=budgets.WRITE)
 @value
 class KeepReport(Write):
     """A request to extend a kept report by ``days`` or, with 0, to discard it."""

@@ -20,7 +20,6 @@ from bulletin.core.board.settings import (
     MUTED,
     QUIET_HOURS,
     RATE_LIMITED,
-    READ_GENERATION,
     READ_POSITION,
     REMOVED,
     ROLE,
@@ -154,9 +153,7 @@ class SetSetting(Write):
     whole_space: Annotated[bool, _WHOLE_SPACE] = False
 
     def first_level(self) -> int:
-        if self.whole_space:
-            return RULES[SPACE].first_level
-        return RULES[self.what if self.generation is None else READ_GENERATION].first_level
+        return RULES[self.what].first_level
 
     def commit_delay(self) -> float:
         return BACKGROUND_DELAY_SECONDS if self.what == READ_POSITION else 0.0

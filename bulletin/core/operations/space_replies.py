@@ -56,12 +56,12 @@ class Space:
     :param title: empty unless the space was renamed.
     :param role: the user's role (``owner``, ``moderator`` or ``member``), or empty.
     :param creator: who created or adopted it; empty for a server's machine, and ``(erased)`` after an erasure.
-    :param titles: the title of each of the ``channels``. Servers before 1.1 omit this and the sizes.
+    :param titles: the title of each of the ``channels``.
     :param posts: how many posts its channels store, including deleted ones.
     :param file_bytes: the size of their attachments.
-    :param last_post_at: the Unix time of the newest of those posts, or None. Servers before 1.2 omit it.
+    :param last_post_at: the Unix time of the newest of those posts, or None.
     :param approval: ``stored``; ``creator`` if the space is approved only while its creator is a teacher; or
-        ``none``, as for a pupil's space. Servers before 1.3 omit this and the following fields.
+        ``none``, as for a pupil's space.
     :param teachers: up to ten of the teachers among its owners and moderators.
     :param lacks_teacher: whether it is an approved space without such a teacher, on a board with teachers.
     :param read_only: whether the contact rule keeps everybody from writing there.

@@ -97,7 +97,7 @@ def _read_with_roles(cls: "type[CreateSpace | SetRoles]", fields: Fields) -> Wri
 
 
 @operation(
-    "criar espaco", "create_space", result=SpaceEntered, budget=budgets.ROSTER, first_level=20,
+    "criar espaco", "create_space", result=SpaceEntered, budget=budgets.ROSTER,
     read=lambda fields: _read_with_roles(CreateSpace, fields),
 )  # fmt: skip
 @value
@@ -156,7 +156,6 @@ class CreateSpace(Write):
     "add_space_channel",
     result=SpaceChannelAdded,
     budget=budgets.WRITE,
-    first_level=20,
 )
 @value
 class AddSpaceChannel(Write):
@@ -187,7 +186,7 @@ class AddSpaceChannel(Write):
 
 
 @operation(
-    "ajustar papeis", "set_roles", result=RolesChanged, budget=budgets.ROSTER, first_level=20,
+    "ajustar papeis", "set_roles", result=RolesChanged, budget=budgets.ROSTER,
     read=lambda fields: _read_with_roles(SetRoles, fields),
 )  # fmt: skip
 @value
@@ -230,7 +229,7 @@ class SetRoles(Write):
         return RolesChanged(Batch.of(answer).count, left_out=_left_out(board, self))
 
 
-@operation("entrar no espaco", "join_space", result=SpaceEntered, budget=budgets.WRITE, first_level=20)
+@operation("entrar no espaco", "join_space", result=SpaceEntered, budget=budgets.WRITE)
 @value
 class JoinSpace(Write):
     """A request to become a member of a space with the key of a join link."""
@@ -251,7 +250,7 @@ class JoinSpace(Write):
         return SpaceEntered(joined.name(board), channels_in(board, joined.name(board)), joined.existed)
 
 
-@operation("listar espacos", "spaces", result=SpaceList, budget=budgets.NAMES, first_level=20)
+@operation("listar espacos", "spaces", result=SpaceList, budget=budgets.NAMES)
 @value
 class ListSpaces(Query):
     """A request for one page of the user's spaces, after the name ``after``.
@@ -275,7 +274,7 @@ class ListSpaces(Query):
     needing_teacher: Annotated[bool, Field("sem_professor needing_teacher", is_true, default=False)] = False
 
 
-@operation("membros do espaco", "space_members", result=SpaceMembers, budget=budgets.NAMES, first_level=20)
+@operation("membros do espaco", "space_members", result=SpaceMembers, budget=budgets.NAMES)
 @value
 class ListSpaceMembers(Query):
     """A request for a space's roster, by a member or an administrator."""
@@ -284,7 +283,7 @@ class ListSpaceMembers(Query):
     space: Annotated[str, _SPACE]
 
 
-@operation("conferir mudanca", "check_move", result=MovePreview, budget=budgets.NAMES, first_level=20)
+@operation("conferir mudanca", "check_move", result=MovePreview, budget=budgets.NAMES)
 @value
 class CheckMove(Query):
     """A request for who would gain and lose access if a private channel moved into a space."""

@@ -72,7 +72,7 @@ class SsoResult(LoggedIn):
     obstacle: Annotated[str, _text("obstacle")] = ""
 
 
-@operation("entrar sso", "sso_login", result=SsoResult, budget=budgets.WRITE, has_steps=True, first_level=20)
+@operation("entrar sso", "sso_login", result=SsoResult, budget=budgets.WRITE, has_steps=True)
 @value
 class SsoLogin(Write):
     """A request to log in with the provider's ID token.
@@ -103,7 +103,7 @@ class SsoLogin(Write):
         return SsoResult(Registered.of(answer).existed, user=self.user)
 
 
-@operation("ficha terminal", "terminal_token", result=Noted, budget=budgets.WRITE, first_level=20)
+@operation("ficha terminal", "terminal_token", result=Noted, budget=budgets.WRITE)
 @value
 class IssueTerminalToken(Write):
     """A request to make ``key`` a token that ends with this login. It replaces the login's earlier one."""
@@ -135,7 +135,7 @@ class ProviderShown(Reply):
     claims: Annotated[tuple[str, ...], Field("claims", list_of(string), ())] = ()
 
 
-@operation("ver sso", "sso", result=ProviderShown, budget=budgets.LOOKUP, first_level=20)
+@operation("ver sso", "sso", result=ProviderShown, budget=budgets.LOOKUP)
 @value
 class ShowProvider(Query):
     """A request for the board's OpenID Connect provider. It needs no login."""
@@ -151,7 +151,7 @@ def _read_provider(fields: Fields) -> "SetProvider":
     return request
 
 
-@operation("definir sso", "sso_set", result=Noted, budget=budgets.WRITE, read=_read_provider, first_level=20)
+@operation("definir sso", "sso_set", result=Noted, budget=budgets.WRITE, read=_read_provider)
 @value
 class SetProvider(Write):
     """A request to set the provider, or without ``issuer`` to remove it. Only for the control socket."""
@@ -181,9 +181,7 @@ class ProviderChecked(Reply):
     problem: Annotated[str, Field("failure", string, "")] = ""
 
 
-@operation(
-    "testar sso", "sso_check", result=ProviderChecked, budget=budgets.LOOKUP, has_steps=True, first_level=20
-)
+@operation("testar sso", "sso_check", result=ProviderChecked, budget=budgets.LOOKUP, has_steps=True)
 @value
 class CheckProvider(Write):
     """A request that the leader fetch an issuer's keys. Repeat it while pending. Control socket only."""
@@ -204,7 +202,7 @@ class UnlinkedAccounts(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("listar sem sso", "sso_unlinked", result=UnlinkedAccounts, budget=budgets.NAMES, first_level=20)
+@operation("listar sem sso", "sso_unlinked", result=UnlinkedAccounts, budget=budgets.NAMES)
 @value
 class ListUnlinked(Query):
     """A request for the accounts without an identity, except administrators, bots and removed users."""
@@ -213,7 +211,7 @@ class ListUnlinked(Query):
     after: Annotated[str | None, Field("desde since", validation.name, None)] = None
 
 
-@operation("liberar sso", "sso_release", result=Noted, budget=budgets.WRITE, first_level=20)
+@operation("liberar sso", "sso_release", result=Noted, budget=budgets.WRITE)
 @value
 class ReleaseIdentity(Write):
     """A request to let the identity of ``which`` get another account, after an unlinking or a removal."""

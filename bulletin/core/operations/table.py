@@ -18,7 +18,7 @@ from bulletin.core.board.results import AtPost, Registered
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Refusal
 from bulletin.core.input_checks.imitations import NameUse, check_names, with_suggestion
-from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import (
     RESULTS,
@@ -244,7 +244,7 @@ def operation(
     described_by: type | None = None,
     summary: str = "",
     has_steps: bool = False,
-    first_level: int = FIRST_LEVEL,
+    first_level: int = SERVED_LEVEL,
     commit_delay: float = 0.0,
     by_webhook: bool = False,
 ) -> Callable[[type[Request]], type[Request]]:

@@ -16,7 +16,7 @@ from bulletin.core.value_class import value
 from bulletin.core.wire.fields import FLAG, Field, list_of
 
 
-@operation("aceitar convite", "accept_invitation", result=Noted, budget=budgets.WRITE, first_level=22)
+@operation("aceitar convite", "accept_invitation", result=Noted, budget=budgets.WRITE)
 @value
 class AcceptInvitation(Write):
     """A request to become a teacher with the key of a teacher's invitation, which this uses up."""
@@ -49,7 +49,7 @@ class TeacherList(Reply):
     more: Annotated[bool, Field("more", FLAG)] = False
 
 
-@operation("listar professores", "teachers", result=TeacherList, budget=budgets.NAMES, first_level=22)
+@operation("listar professores", "teachers", result=TeacherList, budget=budgets.NAMES)
 @value
 class ListTeachers(Query):
     """A request for the teachers and the owners of spaces, after the name ``after``. For administrators."""

@@ -80,7 +80,7 @@ class ListThreads(ChannelQuery):
     by_last_reply: Annotated[bool, Field("por_resposta by_last_reply", is_true, default=False)] = False
 
 
-@operation("listar sem resposta", "unanswered", result=ThreadList, budget=budgets.CANDIDATES, first_level=21)
+@operation("listar sem resposta", "unanswered", result=ThreadList, budget=budgets.CANDIDATES)
 @value
 class ListUnanswered(ChannelQuery):
     """A request for the open threads that wait for the staff, the longest wait first."""
@@ -101,7 +101,7 @@ class ResolveThread(PostMark):
         return [(self.stream, AtPost.of(outcome.answer).seq)]
 
 
-@operation("aceitar", "accept", result=Amended, budget=budgets.WRITE, first_level=21)
+@operation("aceitar", "accept", result=Amended, budget=budgets.WRITE)
 @value
 class AcceptAnswer(ResolveThread):
     """A request to resolve a thread with this reply as its answer, or to take that back and reopen it."""
@@ -110,7 +110,7 @@ class AcceptAnswer(ResolveThread):
         return threads.ACCEPT.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("manter em espera", "keep_waiting", result=Amended, budget=budgets.WRITE, first_level=22)
+@operation("manter em espera", "keep_waiting", result=Amended, budget=budgets.WRITE)
 @value
 class KeepWaiting(ResolveThread):
     """A request to keep the thread of a post open and waiting for a later staff reply, or to undo that."""
@@ -119,7 +119,7 @@ class KeepWaiting(ResolveThread):
         return threads.KEEP_WAITING.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("marcar fio nao lido", "mark_thread_unread", result=Amended, budget=budgets.WRITE, first_level=21)
+@operation("marcar fio nao lido", "mark_thread_unread", result=Amended, budget=budgets.WRITE)
 @value
 class MarkThreadUnread(PostMark):
     """A request to count the thread of a post as one unread post, until the mark is removed."""

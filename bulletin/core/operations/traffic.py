@@ -46,7 +46,6 @@ class BusiestAccounts(Reply):
     budget=budgets.NAMES,
     safe=True,
     has_steps=True,
-    first_level=19,
 )
 @value
 class ListBusiest(Write):

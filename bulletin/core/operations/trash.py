@@ -37,7 +37,7 @@ class TrashWrite(Write):
         return [self.channel]
 
 
-@operation("mover para a lixeira", "trash", result=Noted, budget=budgets.WRITE, first_level=22)
+@operation("mover para a lixeira", "trash", result=Noted, budget=budgets.WRITE)
 @value
 class MoveToTrash(TrashWrite):
     """A request to move a channel or a space to the trash, where it stays for 30 days.
@@ -51,7 +51,7 @@ class MoveToTrash(TrashWrite):
         return trash.TRASH.draft(self.channel, trash.TrashScope(self.whole_space))
 
 
-@operation("restaurar", "restore", result=Noted, budget=budgets.WRITE, first_level=22)
+@operation("restaurar", "restore", result=Noted, budget=budgets.WRITE)
 @value
 class RestoreFromTrash(TrashWrite):
     """A request to restore a channel or a space from the trash."""
@@ -60,7 +60,7 @@ class RestoreFromTrash(TrashWrite):
         return trash.RESTORE.draft(self.channel, None)
 
 
-@operation("apagar da lixeira", "delete_trashed", result=Noted, budget=budgets.ERASURE, first_level=22)
+@operation("apagar da lixeira", "delete_trashed", result=Noted, budget=budgets.ERASURE)
 @value
 class DeleteTrashed(TrashWrite):
     """A request to permanently delete a channel or a space that is in the trash."""
@@ -113,7 +113,7 @@ class TrashList(Reply):
     more: Annotated[bool, Field("more", FLAG)] = False
 
 
-@operation("listar lixeira", "list_trash", result=TrashList, budget=budgets.NAMES, first_level=22)
+@operation("listar lixeira", "list_trash", result=TrashList, budget=budgets.NAMES)
 @value
 class ListTrash(Query):
     """A request for the user's own trashed items, after the name ``after``. Administrators get all."""

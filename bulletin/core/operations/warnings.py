@@ -33,7 +33,6 @@ class WarningList(Reply):
 
 @operation(
     "listar alertas", "warnings", result=WarningList, budget=budgets.LOOKUP, safe=True, has_steps=True,
-    first_level=23,
 )  # fmt: skip
 @value
 class ListWarnings(Write):

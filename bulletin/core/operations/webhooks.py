@@ -107,7 +107,7 @@ class RevokeWebhook(Write):
         return [self.channel]
 
 
-@operation("ver gancho", "check_webhook", result=Noted, budget=budgets.LOOKUP, safe=False, first_level=19)
+@operation("ver gancho", "check_webhook", result=Noted, budget=budgets.LOOKUP, safe=False)
 @value
 class CheckWebhook(Query):
     """A request to check that a key is that of a channel's webhook, or a login's token. It needs no login."""

@@ -7,8 +7,7 @@ inside a row.
 A row is one blob rather than a column per field, because SQLite would alter some values: a float without a
 fraction becomes an integer, and NaN becomes NULL.
 
-Only a row's size bounds its arrays. Versions before 1.2 refuse arrays of more than 500 values, so no command
-may store a longer one below level 22.
+Only a row's size bounds its arrays.
 
 Every decoder raises `RowDamaged` for a wrong checksum, and `RowUnreadable` for contents that it refuses.
 """

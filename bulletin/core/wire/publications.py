@@ -174,8 +174,8 @@ class Published:
     :param id: the id of the request that created it.
     :param message: the text, or None if the client has to fetch the post by its ``seq``.
     :param deleted: whether the post was deleted, in which case the text is a placeholder.
-    :param mentions: the users whom the text mentions by name. It is None in a private message, in a text without
-        ``@``, and from a server of an earlier version.
+    :param mentions: the users whom the text mentions by name. It is None in a private message, and in a text
+        without ``@``.
     :param edited: the time of the last edit, or None.
     :param files: the attachments.
     :param reactions: pairs of an emoji and the users who reacted with it.
@@ -378,7 +378,7 @@ def to_flat_fields(post: Post | Published) -> dict[str, Any]:
 
 
 def _within_limit(text: str) -> str:
-    """Visibly shorten a text that is over the limit, for which older clients would reject the whole reply.
+    """Visibly shorten a text that is over the limit, which clients would reject.
 
     Version 1.1.0 could store one. The excess is in its attachment lines, so the author's words are kept.
     """

@@ -159,7 +159,7 @@ class ServerHealth:
 
 @value
 class RankRequest(ReferenceRequest):
-    """A request to register a server and get its rank. Old clients send only their name.
+    """A request to register a server and get its rank. Third-party servers send only their name.
 
     :param endpoint: the address at which peers reach the server.
     :param member: the random id of its data directory.
@@ -434,7 +434,7 @@ class ReferenceMessage:
 
     :param body: the message, or a refusal. A decoded request has a refusal here if it is invalid, and a
         decoded reply if the reference refused the request.
-    :param nonce: the request's number, which its reply echoes. Old clients send none.
+    :param nonce: the request's number, which its reply echoes. Third-party servers send none.
     :param name: the operation's name, which is needed to encode a refusal.
     """
 

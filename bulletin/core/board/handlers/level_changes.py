@@ -8,11 +8,13 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers.bot_membership import enforce_at_upgrade
 from bulletin.core.board.handlers.read_receipts import update_receipts
-from bulletin.core.board.settings import ANNOUNCEMENTS, RECEIPTS_FROM, RULES
+from bulletin.core.board.settings import ANNOUNCEMENTS
 from bulletin.core.board.staff_posts import RECORDED_FROM_LEVEL, record_current_staff
 from bulletin.core.board.state import BoardState
 from bulletin.core.levels import SUPPORTED_LEVELS
 from bulletin.core.value_class import value
+
+_RECEIPTS_LEVEL: Final = 20
 
 
 @value
@@ -31,7 +33,7 @@ class NewLevel(Payload):
 
 
 def _raise_level(board: BoardState, actor: Actor, _command: Command, new: NewLevel) -> None:
-    if board.level < RULES[RECEIPTS_FROM].first_level <= new.level:
+    if board.level < _RECEIPTS_LEVEL <= new.level:
         update_receipts(board, board.settings.by_subject(ANNOUNCEMENTS))
     if REVISION_OF_LEVEL[board.level] < Gate.BOTS_FOLLOW_OWNERS <= REVISION_OF_LEVEL[new.level]:
         enforce_at_upgrade(board, actor)

@@ -29,20 +29,15 @@ plus its interval between extensions."""
 
 SHARED_LOGIN_SECONDS_MAX: Final = 12 * 3600
 
-EXTENSION_LEVEL: Final = 20
-RENEWAL_LEVEL: Final = 23
-
 GRANTS_REVOKED: Final = "revogar_acessos"
 """The audit log's action, whose value is the number of revoked grants."""
 
 _SECONDS_PER_DAY: Final = 86_400.0
 
 
-def token_expiry(time: float, days: float, *, shared: bool, level: int) -> float:
+def token_expiry(time: float, days: float, *, shared: bool) -> float:
     """Return when a token that is issued at ``time`` expires."""
-    if not shared:
-        return time + days * _SECONDS_PER_DAY
-    return time + (SHARED_LEASE_SECONDS if level >= EXTENSION_LEVEL else SHARED_LOGIN_SECONDS_MAX)
+    return time + (SHARED_LEASE_SECONDS if shared else days * _SECONDS_PER_DAY)
 
 
 def _extend_login(board: BoardState, actor: Actor, command: Command, _payload: None) -> Extended:

@@ -16,7 +16,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Live, anybody, authenticated
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.compact.thread_marks import as_thread_marks
-from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.results import AtPost
 from bulletin.core.board.setting_values import ThreadMark
@@ -58,8 +58,7 @@ def has_list_position(board: BoardState, channel: str) -> bool:
     settings = board.settings
     if settings.get(THREADED, channel):
         return True
-    is_teams_channel = settings.get(PURPOSE) == TEAM and not settings.groups.is_group(channel)
-    return is_teams_channel and REVISION_OF_LEVEL[board.level] >= Gate.TEAM_THREADS
+    return settings.get(PURPOSE) == TEAM and not settings.groups.is_group(channel)
 
 
 def thread_value(settings: BoardSettings, setting: Setting[ThreadMark], user: str, key: str) -> int | None:

@@ -1,7 +1,7 @@
 """Finds the mention that the page puts before a reply, and that clients hide again.
 
 Servers apply the rule whenever they send a post, so clients need neither its parent nor a directory. The
-page's ``mention.js`` applies it to unsent posts, and to those of older servers. Both are tested against
+page's ``mention.js`` applies it to unsent posts. Both are tested against
 ``tests/support/reply_mention_cases.json``.
 
 If the author has typed that mention, the page puts a no-break space after it, and shows it. Servers report

@@ -13,7 +13,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod, invite_hash, secret_hash, token_id
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, is_invited, link_of_login, login_refusal
 from bulletin.core.board.handlers.joining import new_account_refusal
-from bulletin.core.board.handlers.logins import END_LOGINS, RENEWAL_LEVEL, Revocation, token_expiry
+from bulletin.core.board.handlers.logins import END_LOGINS, Revocation, token_expiry
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
@@ -28,10 +28,10 @@ from bulletin.core.operations.replies import LoggedIn, Result
 from bulletin.core.operations.texts import normalize_secret
 from bulletin.core.server.auth.invitation_codes import looks_generated
 from bulletin.core.server.auth.passwords import (
+    ARGON2ID,
     SALT_BYTES,
     SCRYPT,
     device_key_of,
-    function_of_level,
     is_device_key,
     matches_verifier,
     salt_of,
@@ -196,7 +196,7 @@ class PasswordLogins:
                 raise refusal
         verifier, known = settings.get(PASSWORD, user), settings.users.verifier_hash(user)
         new_password, key = login.new or login.password, b""
-        function, rehashed_password = function_of_level(board.level), None
+        rehashed_password = None
         lane = LoginLane.KNOWN_DEVICE if is_local or link_fields else LoginLane.NEW_ACCOUNT
         if is_reset:
             # A user who forgot the password may be locked out by wrong guesses.
@@ -205,21 +205,21 @@ class PasswordLogins:
             device = self._known_device(request, login, board)
             lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
             key, new_password = await self._check_password(request, login, verifier, device, lane)
-            if login.new is None and verifier.startswith(SCRYPT) and function != SCRYPT:
+            if login.new is None and verifier.startswith(SCRYPT):
                 # The password is right. In a crowd's lane, its first key could expire before the second is ready.
                 rehashed_password, lane = login.password, LoginLane.KNOWN_DEVICE
         new_verifier = b""
         if (password := new_password or rehashed_password) is not None:
             # A retried login gets the same salt, and therefore the key that is already cached.
             unique = blake2b(user.encode() + known, key=self._salt_key, digest_size=SALT_BYTES).digest()
-            salt = function + unique
+            salt = ARGON2ID + unique
             # The token derives from the new key, because a retry may find only the new verifier.
             key = await Derive(normalize_secret(password), salt, lane)
             new_verifier = verifier_of(salt, key)
         now = self._now()
         time = self._time.read(now)
         days = login.days or TOKEN_DAYS_DEFAULT
-        expires_at = token_expiry(time, days, shared=login.shared, level=board.level)
+        expires_at = token_expiry(time, days, shared=login.shared)
         token = token_of(key, request.retry_id, login.device, days, time)
         new_token = NewToken(
             known,
@@ -228,7 +228,7 @@ class PasswordLogins:
             login.device,
             expires_at,
             invite_hash_for(login.invite, board),
-            has_fixed_expiry=login.days is not None and board.level >= RENEWAL_LEVEL,
+            has_fixed_expiry=login.days is not None,
             rehashed_verifier=new_verifier if rehashed_password else b"",
             **link_fields,
         )

@@ -25,8 +25,6 @@ _DEVICE_ID_LENGTH: Final = 16
 SCRYPT: Final = b"\1"
 ARGON2ID: Final = b"\2"
 
-ARGON2ID_LEVEL: Final = 24
-
 DeriveKey = Callable[[bytes, bytes, Callable[[bytes | None], object]], object]
 """Takes a password, a salt and a callback. The callback later receives the key, or None if the derivation failed."""
 
@@ -39,11 +37,6 @@ def derive_at_once(password: bytes, salt: bytes, done: Callable[[bytes | None], 
 def stored_forms(secret: str) -> tuple[str, ...]:
     """Return the forms in which a secret may be stored, the normalized one first. Earlier versions did not normalize secrets."""
     return tuple(dict.fromkeys((normalize_secret(secret), secret, unicodedata.normalize("NFD", secret))))
-
-
-def function_of_level(level: int) -> bytes:
-    """Return the first byte of new salts. Below `ARGON2ID_LEVEL`, a server may know only scrypt."""
-    return ARGON2ID if level >= ARGON2ID_LEVEL else SCRYPT
 
 
 def verifier_of(salt: bytes, key: bytes) -> bytes:

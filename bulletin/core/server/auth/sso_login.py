@@ -120,7 +120,7 @@ class SsoLogins:
             unusable_verifier if login.creates or login.key else b"",
             token_id(token),
             login.device,
-            token_expiry(context.time(), provider.login_days, shared=login.shared, level=board.level),
+            token_expiry(context.time(), provider.login_days, shared=login.shared),
             invite_hash_for(login.invite, board),
             link=token_id(login.key) if login.key else "",
             request=bytes.fromhex(token_id(token)) if login.key else b"",

@@ -4,7 +4,6 @@ The messages stay in their receivers' inboxes, because the hash chain covers the
 """
 
 from collections.abc import Container
-from typing import Final
 
 import attrs
 
@@ -13,15 +12,10 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.server.request_steps import Request
 
-_FIRST_LEVEL: Final = 20
-"""It needs that format's index of sent messages."""
-
 
 def has_erased_conversation(board: StateMachine) -> bool:
     # An old board may have a user or a channel with that name.
-    return (
-        board.level >= _FIRST_LEVEL and bool(board.names.erased) and ERASED_NAME not in board.streams.by_name
-    )
+    return bool(board.names.erased) and ERASED_NAME not in board.streams.by_name
 
 
 def erased_receivers(board: StateMachine, request: Request, user: str) -> Container[str]:

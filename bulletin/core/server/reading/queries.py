@@ -28,7 +28,6 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.imports import last_imported_seq
-from bulletin.core.board.handlers.logins import RENEWAL_LEVEL
 from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.handlers.threads import thread_values
@@ -317,7 +316,7 @@ def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope,
         for setting, rule in DECLARED
         if rule.reader is reader and rule.scope in subjects
     }
-    if GROUP_LIMIT in shown:  # Its default depends on the level.
+    if GROUP_LIMIT in shown:  # Its default depends on the revision.
         shown[GROUP_LIMIT] = group_usage(board.streams, board.settings, REVISION_OF_LEVEL[board.level]).limit
     if TEACHER_QUOTA in shown:  # Its default depends on other settings.
         shown[TEACHER_QUOTA] = teacher_quota(board.settings, REVISION_OF_LEVEL[board.level])
@@ -411,7 +410,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
             }
             for id_, token in settings.logins.tokens(user).items()
         }
-        if board.level >= RENEWAL_LEVEL and request.token in shown[TOKEN]:
+        if request.token in shown[TOKEN]:
             shown[TOKEN][request.token]["renew_at"] = settings.logins.renewal_due_at(request.token)
     if request.user == user != "":
         shown |= _settings_for_login(board, user, readable)

@@ -33,9 +33,7 @@ from bulletin.core.board.settings import (
     NOTIFY_NONE,
     READ_GENERATION,
     READ_POSITION,
-    RULES,
     THREAD_READ,
-    WAITING,
     Setting,
 )
 from bulletin.core.board.state_machine import StateMachine
@@ -294,9 +292,9 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         (),
         tuple(states),
         latest,
-        has_generations=board.level >= RULES[READ_GENERATION].first_level,
-        has_questions=board.level >= RULES[MARKED_UNREAD].first_level,
-        has_home=board.level >= RULES[WAITING].first_level,
+        has_generations=True,
+        has_questions=True,
+        has_home=True,
         level=board.level,
     )
 

@@ -2,8 +2,6 @@
 
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import accounts
-from bulletin.core.board.settings import TOKEN
-from bulletin.core.board.settings_store import SettingsStore
 from tests.core.server.auth.sso_case import TERMINAL, SsoTestCase
 from tests.core.server.push.push_case import KEYS, SERVICE
 from tests.support.old_boards import converted

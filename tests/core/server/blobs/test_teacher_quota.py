@@ -1,6 +1,5 @@
 """The teachers' quota, and the warning before a quota ends."""
 
-from bulletin.core.limits import PIECE_BYTES
 from tests.core.server.auth.bot_case import key
 from tests.core.server.case import PHOTO, PLAN
 from tests.core.server.set_up_case import SetUpBoardTestCase

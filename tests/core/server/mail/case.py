@@ -1,6 +1,5 @@
 """A board with e-mail, optional single sign-on, the administrator "root" and the user "ana"."""
 
-from bulletin.core.server import upgrades
 from tests.core.server.auth.sso_case import SsoTestCase
 
 PAGE = "https://board.invalid"

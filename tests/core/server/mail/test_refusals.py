@@ -1,6 +1,11 @@
 """A refused summary is sent later, and only a mailbox that stays closed is suspended."""
 
-from bulletin.core.board.handlers.mail_rounds import ADVANCE_MAIL_ROUND, OPEN_MAIL_ROUND, NewRound, RoundProgress
+from bulletin.core.board.handlers.mail_rounds import (
+    ADVANCE_MAIL_ROUND,
+    OPEN_MAIL_ROUND,
+    NewRound,
+    RoundProgress,
+)
 from bulletin.core.board.settings import MAIL_OWED, MAIL_ROUND
 from bulletin.core.server.mail import marks, strikes
 from bulletin.core.server.mail.gateway import Delivery, Stage, Status
@@ -145,6 +150,10 @@ class RefusalTests(SummaryCase):
 
         apply(OPEN_MAIL_ROUND.draft("", NewRound(delay=60.0)))
         ana, last = (board.streams.by_name[user].number for user in ("ana", "p2"))
-        apply(ADVANCE_MAIL_ROUND.draft("", RoundProgress(self.settings.get(MAIL_ROUND).last, last, [ana], False)))
+        apply(
+            ADVANCE_MAIL_ROUND.draft(
+                "", RoundProgress(self.settings.get(MAIL_ROUND).last, last, [ana], False)
+            )
+        )
         mails = self.mail.take(120)
         self.assertEqual([(mail.content.user, self.quoted([mail])) for mail in mails], [("ana", ["first"])])

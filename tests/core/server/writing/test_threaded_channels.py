@@ -2,7 +2,6 @@
 
 from bulletin.core.board.commands import NO_FINDINGS
 from bulletin.core.board.handlers import threads
-from bulletin.core.server.upgrades import Upgrades
 from bulletin.core.server.writing import post_inspection
 from bulletin.storage.indexes import thread_index
 from tests.core.server.case import AWKWARD_CHANNEL
