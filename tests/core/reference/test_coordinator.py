@@ -5,6 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import codec
 from bulletin.core.errors import Code, Reason
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.reference import coordinator
 from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord
@@ -85,7 +86,8 @@ class BootstrapTests(CoordinatorCase):
         self.assertIsNone(self.stored_document(), "a server counts from its first heartbeat")
         reply = self.heartbeat("c")
         self.assertEqual(reply.document, self.disk.document)
-        self.assertEqual(attrs.evolve(self.stored_document(), cluster=b"C" * 16), document_of("a", "b", "c"))
+        expected = attrs.evolve(document_of("a", "b", "c"), level=NEWEST_LEVEL)
+        self.assertEqual(attrs.evolve(self.stored_document(), cluster=b"C" * 16), expected)
         self.assertIsNone(self.coordinator.status().waiting)
 
     def test_all_servers_get_the_same_bootstrap_document(self):

@@ -438,7 +438,7 @@ class TeamChannelTests(ThreadCase):
         self.change(self.bia, "lido", 5, which="geral")
         self.done("mark_thread_unread", **self.bia, channel="geral", seq=self.passed)
         self.cluster = converted(self.cluster, 24)
-        self.assertEqual(self.state().get("marked_posts"), [2])
+        self.assertEqual((self.state()["marked"], self.state().get("marked_posts")), ([2], None))
 
 
 class PushTests(PushCase):
