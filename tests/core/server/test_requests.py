@@ -11,6 +11,7 @@ from bulletin.core.board.commands import Command, IdScope, OperationId, decode
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.operations.basics import History, ListUsers
 from bulletin.core.operations.replies import LoggedIn
 from bulletin.core.server.auth.login import PasswordLogins
@@ -41,6 +42,7 @@ class RequestsTests(SynchronousTestCase):
         passwords = PasswordLogins(clock, lambda: NOW, b"key", self.requests.command, log.record_lockout)
         passwords.register(self.requests.features)
         self.requests.board = StateMachine.empty(9, 9)
+        self.requests.board.level = NEWEST_LEVEL
         Driver(self.requests.board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
 
     def open(self, service: str, /, left: int = 4000, attempt: int = 1, **data: Any) -> Request:

@@ -13,6 +13,7 @@ import msgpack
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.wire import publications, reference as reference_wire
 from bulletin.core.wire.broker import (
@@ -90,7 +91,7 @@ class ProcessTests(SynchronousTestCase):
         document = request.body.document
         if document is None:
             member = Member(request.body.member, "alfa", request.body.endpoint, 1)
-            document = BootstrapDocument(b"k" * 16, (member,)).encode()
+            document = BootstrapDocument(b"k" * 16, (member,), level=NEWEST_LEVEL).encode()
         reply = ReferenceMessage(RankReply(1, document), Dialect.SERVICE, 1, 1.0, request.nonce)
         self.reference.send_multipart([route, reference_wire.encode(reply)])
 

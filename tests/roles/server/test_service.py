@@ -68,6 +68,7 @@ def document(*members):
     return BootstrapDocument(
         b"k" * 16,
         tuple(Member(member, name, end, rank) for rank, (member, name, end) in enumerate(members, 1)),
+        level=NEWEST_LEVEL,
     )
 
 
