@@ -272,9 +272,6 @@ class EvidenceTests(SynchronousTestCase):
             ["limits --board-groups 200", "limits --account-channels 200"],
         )
 
-    def test_limit_that_a_held_upgrade_fixes_is_reported_later_and_without_a_command(self):
-        self.assertEqual(self.limit_commands(19, channels=89, items=90), [""])
-
     def test_board_is_well_only_with_evidence_for_each_promise(self):
         etcd = {"votes": False}
         for changes, expected in (

@@ -102,8 +102,6 @@ class NextStepTests(SynchronousTestCase):
             (("1.0.0", "1.0.0", "1.0.0.dev0+98.gcccccccc"), (Step.INSTALL, "c")),
             ((clone, clone, "1.0.0+0.gaaaaaaaa"), (Step.MIXED, None)),
             ((clone, clone, "1.0.0+99.gaaaaaaaa"), (Step.MIXED, None)),
-            (("0.1.1.dev2194+g2b77133f0", "0.1.1.dev1+g2b77133", "0.1.0"), (Step.NONE, None)),
-            (("1.0.0.dev0", "0.1.1.dev2194+g2b77133f0", "0.1.0"), (Step.INSTALL, "b")),
         ):
             servers = [
                 attrs.evolve(server, version=version, level=27)

@@ -144,6 +144,21 @@ class OldRuleTests(BoardTestCase):
         demote()
         self.assertEqual(self.ask("space_members", **space)["owners"], ["ana"])
 
+    def test_only_higher_keeps_a_role_only_after_the_conversion(self):
+        place = {"channel": "grupo", "token": self.ana}
+
+        def demote():
+            self.ask("set", **place, setting="papel", which="bia", value="dono")
+            self.ask("set", **place, setting="papel", which="bia", value="membro", only_higher=True)
+
+        self.ask("login", user="bia", password="segredo")
+        self.ask("channel", **place, private=True)
+        demote()
+        self.board = converted(self.board, 24)
+        for role in "membro", "dono":
+            self.assertEqual(self.ask("settings", **place)["settings"]["papel"]["bia"], role)
+            demote()
+
     def test_questions_get_their_new_states_only_after_the_conversion(self):
         ana = {"channel": "duvidas", "token": self.ana}
         self.ask("channel", **ana, threads=True)
