@@ -114,7 +114,9 @@ class UnreadChannels(Reply):
     :param conversations: for a request with ``final``, the user's conversations, in place of ``channels``.
     :param latest: for the same request, an excerpt of the last post of recent private and group
         conversations.
-    :param has_generations: true for that request, like ``has_questions`` and ``has_home``. Clients may check them.
+    :param has_generations: true for a request with ``final``: the board stores the generations of read positions.
+    :param has_questions: likewise: it has ``unanswered``, ``accept`` and ``mark_thread_unread``.
+    :param has_home: likewise: it has ``home`` and ``keep_waiting``.
     :param level: the board's level.
     :param is_incomplete: whether the server's search index was behind, so that counts may be wrong.
     """

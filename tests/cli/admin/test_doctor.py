@@ -261,14 +261,14 @@ class EvidenceTests(SynchronousTestCase):
         findings, unchecked = diagnose(attrs.evolve(healthy, **changes))
         return [each.code for each in findings], len(unchecked)
 
-    def limit_commands(self, level, **percentages):
-        cluster = ClusterView([{"board_level": level}], "tcp://r:5560", CLOCKS, [])
+    def limit_commands(self, **percentages):
+        cluster = ClusterView([{}], "tcp://r:5560", CLOCKS, [])
         limits = {name: (used, 100) for name, used in percentages.items()}
         return [" ".join(each.command) for each in check_room(Evidence(cluster, probe={"limits": limits}))]
 
     def test_nearly_reached_limit_comes_with_the_command_that_raises_it(self):
         self.assertEqual(
-            self.limit_commands(20, users=70, channels=69, groups=70, account_channels=70),
+            self.limit_commands(users=70, channels=69, groups=70, account_channels=70),
             ["limits --board-groups 200", "limits --account-channels 200"],
         )
 
