@@ -886,6 +886,8 @@ class Board(ReportOperations, TrashOperations, BotOperations):
         If the login token was rejected, stop sending it. If the refusal suggests another spelling of a user
         or channel name, use that spelling from now on.
         """
+        if refused.refusal.reason is Reason.REMOVED_FROM_BOARD:
+            return False  # Without the token, the board would not give this reason.
         if refused.refusal.code is Code.NOT_AUTHORIZED and self.link.caller.token is not None:
             self.link.caller.token = None  # if an administrator has freed the name, it needs no token
             self._has_invalid_token = True

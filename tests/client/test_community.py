@@ -59,6 +59,8 @@ class GroupTests(SynchronousTestCase):
         self.assertEqual([person.is_removed for person in await ana.people()], [False, True])
         refused = self.failureResultOf(bia.publish("geral", "oi"), Refused).value
         self.assertIs(refused.refusal.code, Code.USER_REMOVED)
+        refused = self.failureResultOf(bia.channels(), Refused).value
+        self.assertIs(refused.refusal.reason, Reason.REMOVED_FROM_BOARD)
         self.assertEqual((await ana.audit_log())[-1]["ajuste"], "banido")
         await ana.restore_user("bia")
         self.assertEqual([person.is_removed for person in await ana.people()], [False, False])
