@@ -6,7 +6,7 @@ import attrs
 
 from bulletin.client.arguments import PermanentName
 from bulletin.client.connection import Refused
-from bulletin.client.space_names import fetch_space_names
+from bulletin.client.space_names import resolve_path
 from bulletin.client.trash import TrashOperations
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
@@ -70,8 +70,7 @@ class ChannelPaths:
         if isinstance(name, PermanentName) or "/" not in name or self._board.link.caller.token is None:
             return str(name)
         try:
-            names = await fetch_space_names(self._board, name, local=level is ReadLevel.LOCAL)
-            channel = names.resolve(name)
+            channel = await resolve_path(self._board, name, level)
         except UserError as ambiguous:
             refused = Refused(Refusal(Code.INVALID_FIELD, "canal"), "", name)
             refused.args = (_AMBIGUOUS.format(**ambiguous.values),)

@@ -1,7 +1,7 @@
 """Resolves a space's typed name or title, and the paths ``SPACE/TITLE`` that name its channels."""
 
 import re
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 from unicodedata import normalize
 
@@ -174,6 +174,12 @@ class SpaceNames:
                 if (typed := each.typed_space(path)) not in (each.space, each.space_label):
                     yield typed
 
+    def spellings(self, typed: str) -> set[str]:
+        """Return the names under which another channel could pass for this path. Other names have none."""
+        places = [self.channels[name] for name in self._with_path(folded(typed.removeprefix("#")))]
+        paths = {path for each in places for path in (each.path, f"{each.space}/{each.title}")}
+        return paths | {typed, normalize_name(typed.removeprefix("#"))} if paths else paths
+
     def suggest(self, typed: str) -> str | None:
         """Return the path that resembles a mistyped one, or the latest paths that end in a typed title."""
         if "/" in typed:
@@ -208,13 +214,35 @@ async def fetch_space_names(board: TrashOperations, *paths: str, local: bool = F
             names.channels[channel] = SpaceChannel(space, label, page.titles.get(channel, channel))
         if not (page.more and page.names):
             break
-    if (typed := [path for path in paths if "/" in path]) and not local:
+    await _add_other_spaces(board, names, paths, level)
+    return names
+
+
+async def resolve_path(board: TrashOperations, path: str, level: ReadLevel) -> str | None:
+    """Return the channel that a path means, without listing the board's channels.
+
+    :raises UserError: it is ambiguous.
+    """
+    names = SpaceNames()
+    for space in await board.spaces(local=level is ReadLevel.LOCAL):
+        names.add(space)
+    await _add_other_spaces(board, names, [path], level)
+    for name in filter(is_valid_name, sorted(names.spellings(path))):
+        named = await board.ask(ListChannels(level, mine=True, which=name), ChannelNames)
+        names.readable += set(named.names).difference(names.readable, names.managed)
+    return names.resolve(path)
+
+
+async def _add_other_spaces(
+    board: TrashOperations, names: SpaceNames, paths: Sequence[str], level: ReadLevel
+) -> None:
+    """Add what these paths may mean outside the user's own spaces."""
+    if (typed := [path for path in paths if "/" in path]) and level is not ReadLevel.LOCAL:
         await _add_unlisted(board, names, typed)
     for listed in await _look_up(board, names.corrected_spaces(paths), level):
         names.unavailable.update(listed.unavailable)
         for each in listed.spaces:  # An administrator may have typed the exact name of somebody else's.
             names.add(each)
-    return names
 
 
 async def _add_unlisted(board: TrashOperations, names: SpaceNames, paths: list[str]) -> None:

@@ -133,21 +133,22 @@ class SpaceOperations(DirectoryOperations):
         await self.ask(requests.SetRoles(self.user, space, resets=True), replies.RolesChanged)
 
     async def spaces(
-        self, names: Iterable[str] | None = None, *, everything: bool = False
+        self, names: Iterable[str] | None = None, *, everything: bool = False, local: bool = False
     ) -> list[replies.Space]:
         """Return the user's spaces, or those among ``names``. Administrators may name any, or list all."""
         found: list[replies.Space] = []
+        level = ReadLevel.LOCAL if local else _LEVEL
         if names is not None:
             wanted = tuple(sorted({names} if isinstance(names, str) else {*names}))
             for start in range(0, len(wanted), requests.SPACES_PER_PAGE):
                 request = requests.ListSpaces(
-                    _LEVEL, self.user, wanted[start : start + requests.SPACES_PER_PAGE]
+                    level, self.user, wanted[start : start + requests.SPACES_PER_PAGE]
                 )
                 found += (await self.ask(request, replies.SpaceList)).spaces
             return found
         while True:
             request = requests.ListSpaces(
-                _LEVEL, self.user, None, everything, found[-1].name if found else None
+                level, self.user, None, everything, found[-1].name if found else None
             )
             page = await self.ask(request, replies.SpaceList)
             found += page.spaces

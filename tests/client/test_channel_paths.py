@@ -3,6 +3,7 @@
 import inspect
 
 from bulletin.client import Board, Refused, Stream, StreamKind
+from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.table import Write
 from tests.client.bot_case import BotCase, BotLink
 
@@ -89,6 +90,14 @@ class PathTests(BotCase):
         self.assertEqual(self.now(self.ana.publish(PATH, "oi")).stream, self.lab)
         self.core.configure("administrador", True, "ana")
         self.assert_ambiguous(self.ana.trash_channel(PATH))
+
+    def test_name_with_a_slash_does_not_list_the_boards_channels(self):
+        self.now(self.outsider.create("dev/alerts"))
+        self.core.seen.clear()
+        streams = [self.now(self.ana.publish(name, "oi")).stream for name in ("dev/alerts", PATH)]
+        self.assertEqual(streams, ["dev/alerts", self.lab])
+        requests = [each.request for each in self.core.seen]
+        self.assertEqual([each for each in requests if isinstance(each, ListChannels) and not each.which], [])
 
     def test_creating_a_path_makes_no_imitation(self):
         self.assertFalse(self.now(self.ana.create(PATH)))
