@@ -17,7 +17,7 @@ from bulletin.cli.command_job import CommandJob
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser, load_command
 from bulletin.cli.progress import Progress
-from bulletin.cli.start_advice import board_advice, explain_no_answer
+from bulletin.cli.start_advice import AWAITS_SETUP, board_advice, explain_no_answer
 from bulletin.client.api import Board
 from bulletin.client.config import Config
 from bulletin.client.connection import (
@@ -226,6 +226,8 @@ class CommandRunner(CommandJob):
         )
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
+        elif await self._awaits_setup(refused):
+            show.notice(AWAITS_SETUP)
         elif gone:
             show.notice(N_("{space} is in the trash, was deleted, or is closed to you."), space=gone)
         elif refusal.reason is Reason.IN_TRASH:
@@ -246,6 +248,13 @@ class CommandRunner(CommandJob):
             self._show_hint(_PATH_HINT if is_path else HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))
+
+    async def _awaits_setup(self, refused: Refused) -> bool:
+        """Return whether the user was turned away by a board that nobody has set up yet."""
+        if refused.refusal.code in {Code.NOT_AUTHORIZED, Code.WRONG_PASSWORD, Code.WRONG_INVITE}:
+            with suppress(Refused, NoAnswer):  # the explanation is optional
+                return (await self.board.about()).awaits_setup
+        return False
 
     async def _unavailable_space(self, refused: Refused) -> str | None:
         """Return the space with which an unknown path begins, if it is gone or closed to the user."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, cast
 from bulletin.cli.arguments import USER
 from bulletin.cli.output import CommandContext, describe_refusal, format_time
 from bulletin.cli.parser import Argument, command
+from bulletin.cli.start_advice import AWAITS_SETUP
 from bulletin.cli.take_back import review_grants
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
@@ -89,6 +90,8 @@ class LoginPrompt:
                 raise
             if refused.refusal.reason is Reason.SSO_REQUIRED:
                 self._prompter.report_refusal(refused)  # An administrator can still use a password.
+            elif (await self._board.about()).awaits_setup:
+                self._prompter.report_progress(AWAITS_SETUP)  # Earlier accounts can still log in.
             elif not await self._board.has_password():
                 self._prompter.report_progress(N_("This board requires a password. Choose one."))
             result = await self.log_in_with_password(invite=invite)
@@ -126,6 +129,8 @@ class LoginPrompt:
                     prompter.report_refusal(refused)
                     continue
                 prompter.report_error(_NOT_LET_IN_WITH_INVITATION if invite else _NOT_LET_IN)
+                if (await board.about()).awaits_setup:
+                    prompter.report_progress(AWAITS_SETUP)
                 invite = await self._ask_invitation()
                 chosen_password = password if invite and not has_password else ""
                 has_password = invite is None

@@ -1,4 +1,4 @@
-"""Lists the commands that start the missing roles, for users who run the board on their own machine."""
+"""Advice for users who run the board on their own machine: how to start missing roles, or to open it."""
 
 import sys
 from typing import Final
@@ -8,6 +8,11 @@ from bulletin.client.connection import BoardConnection
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.i18n import Language
 from bulletin.runtime.reservations import is_port_free
+
+AWAITS_SETUP: Final = N_(
+    "This board is closed until it is set up. If you started it, open the setup link that it printed. "
+    "For a course, run “bulletin policy open” on its machine instead."
+)
 
 _BROKER_PORT: Final = 5555
 

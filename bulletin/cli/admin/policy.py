@@ -4,23 +4,29 @@ from secrets import token_bytes
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.parser import Argument, command
+from bulletin.cli.start_advice import AWAITS_SETUP
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
+from bulletin.core.operations.people import ShowAbout
+from bulletin.core.operations.people_replies import About
+from bulletin.core.operations.replies import WebhookList
 from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.core.server.auth.invitation_codes import new_invitation_code
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
 
 POLICY_NAMES: Final = {settings.OPEN: "open", settings.ACCOUNTS: "accounts", settings.INVITE_ONLY: "invite"}
-"""The command-line name of each policy, by its name on the wire."""
+"""The command-line name of each policy, by its name on the wire. The strictest comes last."""
 
 _DESCRIPTIONS: Final = {
     settings.OPEN: N_("open: everybody can read and write."),
     settings.ACCOUNTS: N_("accounts: everybody can read. To write, people choose a password first."),
     settings.INVITE_ONLY: N_(
-        "invite: only people with a password can read and write. To choose one, they need the invitation code."
+        "invite: only people with a password can read and write. To choose one, they need an invitation."
     ),
 }
 
@@ -43,14 +49,44 @@ async def policy(admin: Admin, new_policy: str | None, code: str | None) -> None
             ),
             policy=new_policy,
         )
+    before = await _fetch_about(admin)
     if new_policy == POLICY_NAMES[settings.INVITE_ONLY]:
         code = code or new_invitation_code(token_bytes)
         await send_request(admin, SetSetting("", settings.INVITE, "", "", code))
     if new_policy is not None:
         chosen = next(each for each, name in POLICY_NAMES.items() if name == new_policy)
         await send_request(admin, SetSetting("", settings.POLICY, "", "", chosen))
-    current = (await fetch_settings(admin))[settings.POLICY]
-    admin.show.say(_DESCRIPTIONS[current])
+    after = await _fetch_about(admin) if new_policy else before
+    admin.show.say(_DESCRIPTIONS[after.policy])
+    if after.awaits_setup:
+        admin.show.notice(AWAITS_SETUP)
     if code is not None:
         admin.show.say(N_("The invitation code is {code}"), code=code)
-    admin.show.record(policy=POLICY_NAMES[current], **({} if code is None else {"code": code}))
+    admin.show.record(policy=POLICY_NAMES[after.policy], **({} if code is None else {"code": code}))
+    strictness = list(POLICY_NAMES).index
+    if strictness(after.policy) > strictness(before.policy):
+        await _name_webhooks(admin)
+
+
+async def _fetch_about(admin: Admin) -> About:
+    about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
+    assert isinstance(about, About)
+    return about
+
+
+async def _name_webhooks(admin: Admin) -> None:
+    """Name the webhooks from before a stricter policy, since a stranger may have created one."""
+    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", ""))
+    assert isinstance(reply, WebhookList)
+    message = N_(
+        "The webhook {name} in {channel}, by {creator}, can still post. To revoke it, run: {command}"
+    )
+    for hook in reply.webhooks:
+        revoke = admin.command("webhooks", "revoke", hook.id)
+        channel, creator = hook.channel or "-", hook.creator or "-"
+        admin.show.notice(message, name=hook.name, channel=channel, creator=creator, command=revoke)
+    if reply.more:
+        admin.show.notice(
+            N_("There are more webhooks. To list a channel's, run: {command}"),
+            command=admin.command("webhooks", "--channel", "CHANNEL"),
+        )
