@@ -35,7 +35,7 @@ class SettingChange(Payload):
     """The payload of a command that changes a setting (see :mod:`bulletin.core.board.settings`).
 
     :param value: the new value, or None to remove the setting.
-    :param keeps_webhooks: whether the removal of a user leaves the webhooks that they created.
+    :param keeps_webhooks: whether the users whom the change removes or demotes keep their webhooks.
     :param only_higher: whether a stored number or role stays if the new one is lower.
     :param generation: the generation of a read position, or None if the client knows none.
     :param limits: for a removal of expired posts, the ``retention_limits`` under which they expired.

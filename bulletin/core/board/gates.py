@@ -154,4 +154,4 @@ class Gate:
     REMOVED_TOKENS_KEPT: Final = 15
     """A removal from the board stores the ids of the user's tokens."""
     REMOVAL_REVOKES_WEBHOOKS: Final = 15
-    """Removing somebody else from a channel or a space revokes their webhooks there."""
+    """Removing or demoting somebody else, also by moving a channel, revokes their webhooks there."""

@@ -2,6 +2,7 @@
 
 from typing import Annotated
 
+from bulletin.core.board.settings import ROLE, RULES
 from bulletin.core.board.text import validation
 from bulletin.core.operations import budgets
 from bulletin.core.operations.people_replies import objects_field
@@ -43,8 +44,12 @@ class RemovalPreview(Reply):
 @operation("prever remocao", "preview_removal", result=RemovalPreview, budget=budgets.NAMES, first_level=26)
 @value
 class PreviewRemoval(Query):
-    """A request for the effects of removing people from a channel or a space, or from the board if ``channel`` is empty."""
+    """A request for the effects of removing people from a channel or a space, or from the board if ``channel`` is empty.
+
+    :param role: the role that they would get in ``channel`` instead of being removed.
+    """
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, OPTIONAL_CHANNEL]
     members: Annotated[tuple[str, ...], Field("membros members", list_of(validation.name))]
+    role: Annotated[str, Field("papel role", RULES[ROLE].values.check, "")] = ""

@@ -571,13 +571,23 @@ class Accounts:
             ):
                 del self.values[setting, subject, which]
 
-    def revoke_webhooks_after(self, requester: Requester, change: SettingChange, revision: int) -> None:
-        """If a change removes somebody else from a roster, revoke their webhooks in its channels."""
-        removes = change.setting == "papel" and change.value is None and change.which != requester.user
-        if not removes or change.keeps_webhooks or revision < Gate.REMOVAL_REVOKES_WEBHOOKS:
+    def revoke_webhooks_before(self, requester: Requester, change: SettingChange, revision: int) -> None:
+        """Revoke the webhooks of the others whom a new role, or a move into a space, will remove or demote."""
+        if change.keeps_webhooks or revision < Gate.REMOVAL_REVOKES_WEBHOOKS:
             return
+        moves = change.setting == "espaco" and change.value not in (None, change.subject)
         for (channel, id_), creator in self._webhook_creators.items():
-            if creator == change.which and self._source("papel", channel) == change.subject:
+            old = RANKS.get(self.get("papel", channel, creator), 0)
+            if moves and channel == change.subject:
+                loses = RANKS.get(self.get("papel", str(change.value), creator), 0) < old
+            elif (change.setting, change.subject, change.which) == (
+                "papel", self._source("papel", channel), creator,
+            ):  # fmt: skip
+                removes = change.value is None and self.can_manage_webhooks(requester, channel)
+                loses = removes or RANKS.get(str(change.value), 0) < old
+            else:
+                continue
+            if loses and creator != requester.user and creator not in self.administrators:
                 self.values.pop(("gancho", channel, id_), None)
 
     def _revoke_webhooks(self, removal: SettingChange) -> None:

@@ -894,8 +894,8 @@ class BoardModel:
         is_position = change.setting == "lido" and command.revision >= Gate.READ_RECEIPTS
         if is_position and isinstance(change.value, int) and self._gives_receipts(change):
             change = attrs.evolve(change, value=min(change.value, len(self._posts[change.which])))
+        self.accounts.revoke_webhooks_before(requester, change, command.revision)
         self._spaces.set(requester, change, command.time)
-        self.accounts.revoke_webhooks_after(requester, change, command.revision)
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)
         elif change.setting == "removido" and change.value:

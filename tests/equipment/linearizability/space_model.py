@@ -143,8 +143,9 @@ class Spaces:
             return refused
         changed = sum(self.accounts.get("papel", space, user) != role for user, role in roles.items())
         for change in changes:
+            self.accounts.revoke_webhooks_before(requester, change, command.revision)
+        for change in changes:
             self.set(requester, change, command.time)
-            self.accounts.revoke_webhooks_after(requester, change, command.revision)
         return Accepted(changed=changed)
 
     def _change_link(self, requester: Requester, command: Command) -> Code | Accepted:

@@ -1,7 +1,8 @@
 """The audit log, which records what administrators and moderators do. It is stored as a setting."""
 
 from collections import Counter
-from collections.abc import Container, Mapping
+from collections.abc import Container, Iterable, Mapping
+from itertools import islice
 from typing import Final
 
 from bulletin.core.board.actor import Actor
@@ -31,6 +32,9 @@ from bulletin.core.board.text.validation import ERASED_NAME
 AUDIT_LOG_ENTRIES_MAX: Final = 1000
 """Maximum number of entries in each section of the audit log."""
 
+SIDE_EFFECTS_MAX: Final = 100
+"""Maximum number of entries for one command's side effects, so that it can't flush a section."""
+
 _BATCH_INTERVAL_SECONDS_MAX: Final = 60
 
 _COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, SPACE_TITLE, THREADED, TITLE, TOPIC})
@@ -39,12 +43,13 @@ _COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, SPACE_TIT
 
 def audit(
     settings: BoardSettings, actor: Actor, action: str, channel: str, whom: str, value: object,
-    *, previous: object = None, section: str | None = None
+    *, previous: object = None, section: str | None = None, part: str = ""
 ) -> None:  # fmt: skip
     """Add an entry to the audit log, and evict another if its section is full.
 
     :param previous: the value that the action has replaced.
     :param section: the mark of the entry's section, if the action doesn't imply it.
+    :param part: digits that tell a command's entries in one section apart.
     """
     by = _logged_name(actor)
     suffix = (
@@ -55,7 +60,7 @@ def audit(
     entry = AuditEntry(actor.time, by, action, channel, whom, value)
     has_sections = actor.revision >= Gate.AUDIT_SECTIONS
     mark = (section or _section_mark(settings, entry, previous)) if has_sections else ""
-    key = f"{actor.clock:0{CLOCK_DIGITS}x}{mark}{suffix}"
+    key = f"{actor.clock:0{CLOCK_DIGITS}x}{part}{mark}{suffix}"
     if has_sections:
         peers = settings.audit.section_of(key, entry)
         while peers.size >= AUDIT_LOG_ENTRIES_MAX:
@@ -63,6 +68,17 @@ def audit(
     elif len(entries := settings.get_all(AUDIT_LOG)) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
     settings.set(AUDIT_LOG, "", key, entry)
+
+
+def audit_side_effects(
+    settings: BoardSettings, actor: Actor, effects: Iterable[tuple[str, str, str, object]]
+) -> None:
+    """Log what a command did besides its main action. A command may call this only once.
+
+    :param effects: the action, channel, user and value of each entry.
+    """
+    for number, effect in enumerate(islice(effects, SIDE_EFFECTS_MAX)):
+        audit(settings, actor, *effect, part=f"{number:02}")
 
 
 def _next_to_evict(settings: BoardSettings, section: Section, revision: int) -> str:

@@ -20,7 +20,8 @@ from bulletin.core.board.handlers.roles import (
     demote_bots,
     finish_role_change,
     may_assign_role,
-    revoke_webhooks_of_removed,
+    revoke_webhooks,
+    webhooks_lost_with_role,
 )
 from bulletin.core.board.handlers.space_settings import check_room_for_roles
 from bulletin.core.board.settings import ROLE
@@ -65,8 +66,9 @@ def _finish_change(board: BoardState, actor: Actor, change: SettingChange, previ
     channel, user = change.subject, change.which
     finish_role_change(board, actor, channel, user, had_role=previous is not None)
     demote_bots(board.settings, actor, channel, user, previous)
-    if change.value is None and not change.keeps_webhooks:
-        revoke_webhooks_of_removed(board.settings, actor, channel, user)
+    if not change.keeps_webhooks:
+        lost = webhooks_lost_with_role(board.settings, actor, channel, user, previous, change.value)
+        revoke_webhooks(board.settings, actor, lost)
     if board.settings.groups.is_group(channel):
         delete_abandoned(board, actor, [channel])
 

@@ -1,9 +1,10 @@
 """Authorization and effects of role changes, shared by ``set``, batches and join links."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
+from bulletin.core.board.access.audit_log import audit_side_effects
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
-from bulletin.core.board.access.permissions import is_private, rank_of, role_of
+from bulletin.core.board.access.permissions import is_private, may_manage_webhooks, rank_of, role_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
@@ -66,11 +67,43 @@ def webhooks_lost_by(settings: BoardSettings, user: str, channel: str) -> list[t
     ]
 
 
-def revoke_webhooks_of_removed(settings: BoardSettings, actor: Actor, channel: str, user: str) -> None:
-    """Revoke a user's webhooks after somebody else's removal. Having left first doesn't evade it."""
-    if user != actor.user and actor.revision >= Gate.REMOVAL_REVOKES_WEBHOOKS:
-        for place in webhooks_lost_by(settings, user, channel):
-            settings.set(WEBHOOK, *place, None)
+def webhooks_lost_with_role(
+    settings: BoardSettings, actor: Actor, channel: str, user: str, old_role: object, new_role: object
+) -> list[tuple[str, str]]:
+    """Return the webhooks that go when somebody else removes or demotes a user.
+
+    Having left first doesn't evade a removal, if the actor could revoke the webhooks anyway.
+    An administrator keeps hers, since she manages webhooks without any role.
+    """
+    if user == actor.user or actor.revision < Gate.REMOVAL_REVOKES_WEBHOOKS:
+        return []
+    has_left = not (old_role or new_role) and may_manage_webhooks(settings, actor.user, actor.auth, channel)
+    if not (has_left or rank_of(new_role) < rank_of(old_role)):
+        return []
+    kept = settings.webhooks.created_by(user) if settings.users.is_administrator(user) else []
+    return [place for place in webhooks_lost_by(settings, user, channel) if place not in kept]
+
+
+def webhooks_lost_with_roles(
+    settings: BoardSettings, actor: Actor, channel: str, new_roles: Mapping[str, str | None]
+) -> list[tuple[str, str]]:
+    """Return the webhooks that these roles will cost once they are stored."""
+    old_roles = settings.roles.roles_in(channel)
+    return sorted(
+        {
+            place
+            for user, role in new_roles.items()
+            for place in webhooks_lost_with_role(settings, actor, channel, user, old_roles.get(user), role)
+        }
+    )
+
+
+def revoke_webhooks(settings: BoardSettings, actor: Actor, places: Collection[tuple[str, str]]) -> None:
+    """Revoke and audit the webhooks that a change of roles costs."""
+    revoked = [(WEBHOOK, place[0], settings.webhooks.name_of(*place) or "", None) for place in places]
+    for place in places:
+        settings.set(WEBHOOK, *place, None)
+    audit_side_effects(settings, actor, revoked)
 
 
 def demote_bots(settings: BoardSettings, actor: Actor, channel: str, user: str, previous: object) -> None:

@@ -16,7 +16,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, apply_change, on_change
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.handlers.roles import record_access
+from bulletin.core.board.handlers.roles import record_access, revoke_webhooks, webhooks_lost_with_roles
 from bulletin.core.board.settings import (
     APPROVED,
     BARRED,
@@ -129,6 +129,16 @@ def carried_mutes(settings: BoardSettings, channel: str, space: str, time: float
     }
 
 
+def webhooks_lost_by_move(
+    settings: BoardSettings, actor: Actor, channel: str, space: str
+) -> list[tuple[str, str]]:
+    """Return a channel's webhooks whose creators have a lower role, or none, in the space that it moves into."""
+    roles = {user: settings.roles.role_in(space, user) for user in settings.roles.roles_in(channel)}
+    return [
+        place for place in webhooks_lost_with_roles(settings, actor, channel, roles) if place[0] == channel
+    ]
+
+
 def _drop_blockers(settings: BoardSettings, actor: Actor, channel: str) -> None:
     """Remove those who have blocked the actor, with their bots, from a channel's copy of a roster.
 
@@ -158,6 +168,8 @@ def _move_channel(board: BoardState, actor: Actor, change: SettingChange) -> Non
     if space == current:
         return
     check_move(board, actor, channel, space)
+    if space not in ("", channel) and not change.keeps_webhooks:
+        revoke_webhooks(settings, actor, webhooks_lost_by_move(settings, actor, channel, space))
     if current == channel:
         _clear(settings, channel, SPACE_TITLE, SPACE_CREATOR, JOIN_LINK, BARRED)
     elif current:

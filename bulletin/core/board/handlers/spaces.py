@@ -25,7 +25,8 @@ from bulletin.core.board.handlers.roles import (
     is_enrolment,
     may_assign_role,
     record_access,
-    revoke_webhooks_of_removed,
+    revoke_webhooks,
+    webhooks_lost_with_roles,
 )
 from bulletin.core.board.handlers.space_settings import (
     check_not_archived,
@@ -104,7 +105,7 @@ class RosterChange(Payload):
     :param roles: pairs of a user and a role, which is None for a removal.
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
-    :param keeps_webhooks: whether the webhooks of the removed users stay.
+    :param keeps_webhooks: whether the webhooks of the removed and demoted users stay.
     """
 
     roles: Sequence[Any]
@@ -265,10 +266,10 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     previous = {
         user: old for user, role in roles.items() if (old := settings.roles.role_in(space, user)) != role
     }
+    if not change.keeps_webhooks:
+        revoke_webhooks(settings, actor, webhooks_lost_with_roles(settings, actor, space, roles))
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
-        if role is None and not change.keeps_webhooks:
-            revoke_webhooks_of_removed(settings, actor, space, user)
     for user, old_role in previous.items():  # Only now, since the batch may repeat a bot's old role.
         demote_bots(settings, actor, space, user, old_role)
     if change.adopts:

@@ -7,6 +7,7 @@ is most of a large board's log, evicts nothing else.
 from bisect import bisect_left, insort
 from collections import defaultdict
 from collections.abc import Sequence
+from string import digits
 from typing import Final
 
 from bulletin.core.board.setting_values import AuditEntry
@@ -22,7 +23,7 @@ STAFFING: Final = "^"
 """These mark the key of an entry about a channel's setup or members, and about its owners or moderators."""
 
 CLOCK_DIGITS: Final = 14
-"""A key is a hexadecimal clock of this length, followed by the marks that select its section."""
+"""A key is a hexadecimal clock of this length, a side effect's number, and the marks that select its section."""
 
 
 class Section:
@@ -65,7 +66,7 @@ class AuditIndex:
         store.watch(BOT, self._follow_new_owner, replays=False)
 
     def section_of(self, key: str, entry: AuditEntry) -> Section:
-        marks = key[CLOCK_DIGITS:]
+        marks = key[CLOCK_DIGITS:].lstrip(digits)
         return self._sections[marks if entry.by else marks + BY_ADMINISTRATOR]
 
     def _index_entry(self, _subject: str, key: str, old: AuditEntry | None, new: AuditEntry | None) -> None:

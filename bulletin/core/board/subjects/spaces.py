@@ -4,7 +4,15 @@ from collections.abc import Iterable
 from typing import Final
 
 from bulletin.core.board.setting_values import StoredJoinLink
-from bulletin.core.board.settings import ARCHIVED, ISSUED_LINK, JOIN_LINK, SHARED_IN_SPACE, SPACE, SPACE_TITLE
+from bulletin.core.board.settings import (
+    ARCHIVED,
+    BARRED,
+    ISSUED_LINK,
+    JOIN_LINK,
+    SHARED_IN_SPACE,
+    SPACE,
+    SPACE_TITLE,
+)
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.multimap import Multimap
 
@@ -20,11 +28,14 @@ class Spaces:
         self.space_by_link: Final[dict[str, str]] = {}
         """Includes the links that have expired or were revoked."""
         self.links_by_creator: Final[Multimap[str, str]] = Multimap()
+        self.barring: Final[Multimap[str, str]] = Multimap()
+        """By user, the spaces from which somebody else removed them."""
         self.archived: Final[set[str]] = set()
         """All archived channels of the board, including those that are archived only with their space."""
         store.watch(SPACE, self.channels.index_by_value)
         store.watch(SPACE, self._index_channel)
         store.watch(ARCHIVED, lambda channel, *_: self._update_archived([channel, *self.channels[channel]]))
+        store.watch(BARRED, self.barring.index_by_key)
         store.watch(JOIN_LINK, self._index_link)
         store.watch(ISSUED_LINK, self._index_issued_link)
 

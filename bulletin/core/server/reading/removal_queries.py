@@ -1,15 +1,17 @@
 """Resolves the query in :mod:`bulletin.core.operations.removal`."""
 
-from collections.abc import Iterator, Set as AbstractSet
+from collections.abc import Iterable, Iterator, Set as AbstractSet
 from typing import Final
 
 from bulletin.core.board.access.join_links import find_join_link
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
+from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.handlers.roles import may_assign_role, webhooks_lost_by
+from bulletin.core.board.gates import REVISION_OF_LEVEL
+from bulletin.core.board.handlers.roles import may_assign_role, webhooks_lost_by, webhooks_lost_with_roles
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import BARRED, INVITE, INVITE_ONLY, JOIN_LINK, LINK, WEBHOOK
+from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview, UsableInvitation
@@ -26,23 +28,33 @@ def _preview_removal(board: StateMachine, request: Request, query: PreviewRemova
     settings, channel, people = board.settings, query.channel, set(query.members)
     if channel and not board.has_channel(channel):
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
-    if not may_assign_role(
-        settings, Actor(request.user, request.auth_method, request.time, 0), channel, "", None
+    actor, role = asker_of(board, request), query.role or None
+    if not is_moderator(settings, actor.user, actor.auth, channel) or not all(
+        may_assign_role(settings, actor, channel, user, role) for user in people - {actor.user}
     ):
         raise forbidden(request)
     if channel:
-        people.discard(request.user)  # Leaving revokes nothing.
-    places = sorted({place for user in people for place in webhooks_lost_by(settings, user, channel)})
-    webhooks = tuple(_describe_webhook(settings, *place) for place in places[:LISTED_MAX])
+        places = webhooks_lost_with_roles(settings, actor, channel, dict.fromkeys(people, role))
+    else:
+        people = {name for user in people for name in settings.bots.with_bots(user)}
+        places = sorted({place for user in people for place in webhooks_lost_by(settings, user, "")})
+    webhooks = describe_webhooks(settings, places[:LISTED_MAX])
     invitations = [] if channel else list(_usable_invitations(settings, people, request.time))
     has_code = not channel and settings.policy == INVITE_ONLY and settings.get(INVITE) is not None
     more = max(len(places), len(invitations)) > LISTED_MAX
     return RemovalPreview(webhooks, tuple(invitations[:LISTED_MAX]), has_code, more)
 
 
-def _describe_webhook(settings: BoardSettings, channel: str, id_: str) -> Webhook:
-    stored = settings.get_all(WEBHOOK, channel)[id_]
-    return Webhook(id_, channel, stored.name, stored.creator, stored.created_at)
+def asker_of(board: StateMachine, request: Request) -> Actor:
+    """Return the actor that the request's user would be in a command now."""
+    return Actor(request.user, request.auth_method, request.time, 0, REVISION_OF_LEVEL[board.level])
+
+
+def describe_webhooks(settings: BoardSettings, places: Iterable[tuple[str, str]]) -> tuple[Webhook, ...]:
+    found = ((id_, channel, settings.get_all(WEBHOOK, channel)[id_]) for channel, id_ in places)
+    return tuple(
+        Webhook(id_, channel, each.name, each.creator, each.created_at) for id_, channel, each in found
+    )
 
 
 def _usable_invitations(
@@ -62,7 +74,7 @@ def _usable_invitations(
         ):
             yield UsableInvitation(id_, "", "", link.expires_at)
     spaces = {space for user in people for space in settings.roles.rosters[user]}
-    spaces.update(space for space, barred in settings.by_subject(BARRED).items() if barred.keys() & people)
+    spaces.update(space for user in people for space in settings.spaces.barring[user])
     for space in sorted(spaces):
         for id_ in sorted(settings.get_all(JOIN_LINK, space)):
             join = find_join_link(settings, id_, time)

@@ -1,6 +1,7 @@
 """What a removal does to the webhooks of the removed user, and what its preview lists."""
 
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.settings import AUDIT_LOG
 from tests.core.server.set_up_case import SetUpBoardTestCase
 
 BOT_TOKEN = "bib_" + "b" * 32
@@ -71,11 +72,49 @@ class WebhookTests(RemovalCase):
         self.assertEqual(self.revoked(), set())
 
     def test_only_those_who_may_remove_somebody_get_the_preview(self):
-        self.done("set_roles", **self.dora, space="7a", members=["bia"])
+        self.done("set_roles", **self.bia, space="7a", members=["bia"])
         self.refused("sem_permissao", "preview_removal", **self.bia, channel="7a", members=["dora"])
         self.done("set_roles", **self.dora, space="7a", moderators=["bia"])
-        self.assertEqual(self.previewed(self.bia, "dora", channel="7a"), {"provas"})
+        self.refused("sem_permissao", "preview_removal", **self.bia, channel="7a", members=["dora"])
         self.refused("sem_permissao", "preview_removal", **self.dora, channel="clube", members=["bia"])
+
+    def test_a_moderator_revokes_none_of_an_outsider_or_an_administrator(self):
+        self.add_webhook(self.ana, "7a", "direcao")
+        self.done(
+            "set_roles", **self.dora, space="7a", moderators=["bia"], remove=["dora"], keep_webhooks=True
+        )
+        for _ in "outsider", "member":
+            self.assertEqual(self.previewed(self.bia, "ana", "dora", channel="7a"), set())
+            self.done("set_roles", **self.bia, space="7a", remove=["ana", "dora"])
+            self.change(self.bia, "papel", None, channel="7a", which="dora")
+            self.assertEqual(self.revoked(), set())
+            self.done("set_roles", **self.ana, space="7a", members=["ana"])
+
+    def test_each_revocation_is_audited(self):
+        self.change(self.dora, "papel", None, channel="7a", which="bia")
+        entries = self.cluster.leader.replica.board.settings.get_all(AUDIT_LOG).values()
+        removals = {(each.action, each.whom) for each in entries if (each.by, each.value) == ("dora", None)}
+        self.assertEqual(removals, {("papel", "bia"), ("gancho", "avisos"), ("gancho", "notas")})
+
+    def test_a_demotion_revokes_them(self):
+        self.assertEqual(self.previewed(self.dora, "bia", channel="7a", role="dono"), set())
+        self.assertEqual(
+            self.previewed(self.dora, "bia", channel="7a", role="moderador"), {"avisos", "notas"}
+        )
+        self.done("set_roles", **self.dora, space="7a", moderators=["bia"])
+        self.assertEqual(self.revoked(), {"avisos", "notas"})
+        self.change(self.ana, "papel", "membro", channel="clube", which="bia")
+        self.assertEqual(self.revoked(), {"avisos", "notas", "agenda"})
+
+    def test_stepping_down_keeps_them_even_if_a_sync_repeats_the_role(self):
+        self.change(self.bia, "papel", "membro", channel="7a", which="bia")
+        self.done("set_roles", **self.dora, space="7a", members=["bia"])
+        self.assertEqual(self.revoked(), set())
+
+    def test_a_move_revokes_only_those_of_the_moved_channel(self):
+        self.done("create_space", **self.dora, space="7b", members=["bia"])
+        self.change(self.dora, "espaco", "7b", channel=self.channels[1])
+        self.assertEqual(self.revoked(), {"notas"})
 
 
 class InvitationTests(RemovalCase):
