@@ -577,9 +577,9 @@ class Accounts:
             return
         moves = change.setting == "espaco" and change.value not in (None, change.subject)
         for (channel, id_), creator in self._webhook_creators.items():
-            old = RANKS.get(self.get("papel", channel, creator), 0)
+            old = RANKS[self.get("papel", channel, creator)]
             if moves and channel == change.subject:
-                loses = RANKS.get(self.get("papel", str(change.value), creator), 0) < old
+                loses = RANKS[self.get("papel", str(change.value), creator)] < old
             elif (change.setting, change.subject, change.which) == (
                 "papel", self._source("papel", channel), creator,
             ):  # fmt: skip

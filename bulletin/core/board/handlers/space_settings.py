@@ -133,6 +133,8 @@ def webhooks_lost_by_move(
     settings: BoardSettings, actor: Actor, channel: str, space: str
 ) -> list[tuple[str, str]]:
     """Return a channel's webhooks whose creators have a lower role, or none, in the space that it moves into."""
+    if space in ("", channel):
+        return []  # It keeps its roster.
     roles = {user: settings.roles.role_in(space, user) for user in settings.roles.roles_in(channel)}
     return [
         place for place in webhooks_lost_with_roles(settings, actor, channel, roles) if place[0] == channel
@@ -168,8 +170,8 @@ def _move_channel(board: BoardState, actor: Actor, change: SettingChange) -> Non
     if space == current:
         return
     check_move(board, actor, channel, space)
-    if space not in ("", channel) and not change.keeps_webhooks:
-        revoke_webhooks(settings, actor, webhooks_lost_by_move(settings, actor, channel, space))
+    lost = [] if change.keeps_webhooks else webhooks_lost_by_move(settings, actor, channel, space)
+    revoke_webhooks(settings, actor, lost)
     if current == channel:
         _clear(settings, channel, SPACE_TITLE, SPACE_CREATOR, JOIN_LINK, BARRED)
     elif current:

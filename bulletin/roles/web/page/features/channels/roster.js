@@ -205,14 +205,15 @@ export class Roster {
    * @type {(user: string, before: Role, after: Role) => Promise<void>}
    */
   #askToChangeRole = async (user, before, after) => {
-    const { channel, settings } = this.view.source;
+    const { board, source: { channel, settings } } = this.view;
+    const webhooks = webhookOffer(await fetchLostWebhooks(board, user, channel, after), user);
     const promotionHelp = sayOfModeration(after === 'dono' ? 'ownerHelp' : 'moderatorHelp');
     question({
       title: sayOfModeration('roleQuestion', { name: displayName(user), role: say(ROLES[after]) }),
       help: after === 'dono' || before === 'membro' ? promotionHelp : sayOfModeration('demoteHelp'),
-      details: after === 'membro' ? await staffWarning(this.view.board, settings, user) : [],
+      details: [...(after === 'membro' ? await staffWarning(board, settings, user) : []), ...webhooks.details],
       button: sayOfModeration('confirm'),
-      send: () => this.#set(channel, 'papel', user, after),
+      send: () => this.#set(channel, 'papel', user, after, webhooks.fields()),
       focusesCancel: true,
     });
   };

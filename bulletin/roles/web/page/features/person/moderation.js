@@ -55,16 +55,19 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
    * @type {(action: Change, setting: SettingName, value: () => unknown, ...all: HTMLElement[]) => HTMLElement}
    */
   const change = (action, setting, value, ...details) => {
-    const send = async () => {
-      await write('set', { user: board.user, channel: space || channel, setting, which: name, value: value() });
-      toast(say('saved'));
-    };
     const title = say(`${action}Question`, names);
     const changesRole = ['promote', 'demote'].includes(action);
     const help = changesRole ? say(action === 'promote' ? 'moderatorHelp' : 'demoteHelp') : '';
     return button(action, async () => {
-      const shown = action === 'demote' ? await staffWarning(board, settings, name) : details;
-      question({ title, help, details: shown, button: say('confirm'), send });
+      const demotes = action === 'demote';
+      const shown = demotes ? await staffWarning(board, settings, name) : details;
+      const webhooks = webhookOffer(demotes ? await fetchLostWebhooks(board, name, channel, 'membro') : [], name);
+      const send = async () => {
+        await write('set', { user: board.user, channel: space || channel, setting, which: name, value: value(),
+          ...webhooks.fields() });
+        toast(say('saved'));
+      };
+      question({ title, help, details: [...shown, ...webhooks.details], button: say('confirm'), send });
     });
   };
   const remove = async () => {

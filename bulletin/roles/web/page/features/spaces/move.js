@@ -6,6 +6,7 @@ import { element } from '../../basics/dom.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
 import { readable } from '../../model/names/readable.js';
+import { webhookOffer } from '../../widgets/lost-webhooks.js';
 import { question, reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
@@ -15,8 +16,8 @@ import { say } from './sentences.js';
  */
 export function askToMove(board, channel) {
   const [name, space] = [board.title(`#${channel}`), board.spaces.get(channel)];
-  const move = (/** @type {string | null} */ value) =>
-    write('set', { user: board.user, channel, setting: 'espaco', value });
+  const move = (/** @type {string | null} */ value, more = {}) =>
+    write('set', { user: board.user, channel, setting: 'espaco', value, ...more });
   if (!space) return askToMoveIn(board, channel, move);
   const title = say('moveOutQuestion', { name, space: board.spaceTitle(space) });
   question({ title, help: say('moveOutHelp'), button: say('move'), send: () => move(null) });
@@ -34,7 +35,7 @@ const describe = (effects) => /** @type {const} */ (['lose', 'gain', 'muted'])
 /**
  * @param {import('../../state/store.js').Store} board
  * @param {string} channel
- * @param {(space: string) => Promise<unknown>} move
+ * @param {(space: string, more: {keep_webhooks: boolean}) => Promise<unknown>} move
  */
 function askToMoveIn(board, channel, move) {
   const select = element('select', { id: 'move-space', required: true, 'aria-label': say('chooseSpace') },
@@ -57,11 +58,17 @@ function askToMoveIn(board, channel, move) {
       element('option', { value: name }, readable(title || name))));
     if (!owned.length) box.textContent = say('noSpaces');
   };
+  let offer = webhookOffer([]);
   const preview = async () => {
     const space = select.value;
-    const { gain = [], lose = [], muted = [] } = await read('check_move', { channel, space });
+    const { gain = [], lose = [], muted = [], webhooks = [] } = await read('check_move', { channel, space });
     await loadNames([...gain, ...lose, ...muted]);
-    if (space === select.value) box.replaceChildren(...describe({ gain, lose, muted }));
+    const fresh = webhookOffer(webhooks);
+    const nodes = [...describe({ gain, lose, muted }), ...fresh.details];
+    // The same preview stays, with its tick.
+    if (space !== select.value || nodes.map((node) => node.textContent).join('') === box.textContent) return;
+    offer = fresh;
+    box.replaceChildren(...nodes);
   };
   select.onchange = () => {
     box.replaceChildren();
@@ -72,7 +79,7 @@ function askToMoveIn(board, channel, move) {
     const [space, seen] = [select.value, box.textContent];
     await preview();
     if (space !== select.value || seen !== box.textContent) throw new Refused({ description: say('review') });
-    await move(space);
+    await move(space, offer.fields());
   };
   const title = say('moveInQuestion', { name: board.title(`#${channel}`) });
   question({ title, help: say('moveInHelp'), details: [select, box], button: say('move'), send });
