@@ -118,6 +118,16 @@ class RemovalTests(ClosedBoardCase):
                 WebRole.write(self.page, "login", user="bia maria", password=PASSWORD, invite=old)
             refused.exception.close()
 
+    def test_a_demotion_names_her_webhooks(self):
+        head = self.head
+        head.menu_entry("#open-people").click()
+        click(head, "#tab-classes", "#class-rows button", "#space-members select [value=membro]")
+        wait_for_text(head, "#removed-webhooks", "notas")
+        self.check_screen(head, "demote")
+        click(head, CONFIRM)
+        head.wait_until_gone("#removed-webhooks")
+        self.assertEqual(self.webhooks(), [])
+
     def test_removal_from_a_class_names_her_webhooks_and_replaces_its_link(self):
         head, before = self.head, self.link_ids(space="7A")
         head.menu_entry("#open-people").click()

@@ -6,7 +6,7 @@ from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations.people_replies import objects_field
-from bulletin.core.operations.replies import Reply
+from bulletin.core.operations.replies import Reply, Webhook
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import FLAG, Field, Integer, OneOf, Real, list_of, of_type
 
@@ -123,8 +123,12 @@ class SpaceMembers(Reply):
 
 @value
 class MovePreview(Reply):
-    """The users who would gain and lose access to a channel, and those whose mute would extend to the space."""
+    """The users who would gain and lose access to a channel, and those whose mute would extend to the space.
+
+    :param webhooks: those that the move would revoke.
+    """
 
     gain: Annotated[tuple[str, ...], Field("ganham gain", _NAMES)]
     lose: Annotated[tuple[str, ...], Field("perdem lose", _NAMES)]
     muted: Annotated[tuple[str, ...], Field("silenciados muted", _NAMES, ())] = ()
+    webhooks: Annotated[tuple[Webhook, ...], objects_field("webhooks", Webhook, default=())] = ()

@@ -195,7 +195,7 @@ class SetRoles(Write):
 
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
-    :param keeps_webhooks: whether the webhooks that the removed users have created in the space stay.
+    :param keeps_webhooks: whether the webhooks that the removed and demoted users have created in the space stay.
     """
 
     user: Annotated[str, OPTIONAL_USER]

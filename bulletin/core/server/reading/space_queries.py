@@ -7,11 +7,15 @@ from unicodedata import combining, normalize
 
 from bulletin.core.board.access import contact
 from bulletin.core.board.access.permissions import has_admin_rights, role_of
-from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.gates import REVISION_OF_LEVEL
-from bulletin.core.board.handlers.space_settings import carried_mutes, check_move, check_space
+from bulletin.core.board.handlers.space_settings import (
+    carried_mutes,
+    check_move,
+    check_space,
+    webhooks_lost_by_move,
+)
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     APPROVED,
@@ -45,6 +49,7 @@ from bulletin.core.operations.spaces import (
 )
 from bulletin.core.server.reading import staffing
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
+from bulletin.core.server.reading.removal_queries import asker_of, describe_webhooks
 from bulletin.core.server.request_steps import Request
 
 TEACHERS_NAMED_MAX: Final = 10
@@ -161,7 +166,7 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
     settings.trash.check_not_hidden(channel, "canal")
     if role_of(settings, request.user, request.auth_method, channel) != OWNER:
         raise forbidden(request)
-    actor = Actor(request.user, request.auth_method, request.time, 0)
+    actor = asker_of(board, request)
     if query.space != settings.spaces.space_of(channel):
         check_move(board, actor, channel, query.space)
     if refusal := check_moved_title(board, request.user, channel, query.space):
@@ -169,4 +174,9 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
     before, after = settings.roles.roles_in(channel).keys(), settings.roles.roles_in(query.space).keys()
     lost = before - after  # without those whom a block leaves behind, since blocks are secret
     muted = carried_mutes(settings, channel, query.space, request.time)
-    return MovePreview(*(_alphabetical(settings, users) for users in (after - before, lost, muted)))
+    return MovePreview(
+        _alphabetical(settings, after - before),
+        _alphabetical(settings, lost),
+        _alphabetical(settings, muted),
+        describe_webhooks(settings, webhooks_lost_by_move(settings, actor, channel, query.space)),
+    )

@@ -113,8 +113,23 @@ class WebhookTests(RemovalCase):
 
     def test_a_move_revokes_only_those_of_the_moved_channel(self):
         self.done("create_space", **self.dora, space="7b", members=["bia"])
+        self.change(self.dora, "titulo", "Notas", channel=self.channels[1])
+        preview = self.done("check_move", **self.dora, channel=self.channels[1], space="7b")
+        self.assertEqual([webhook["name"] for webhook in preview["webhooks"]], ["notas"])
         self.change(self.dora, "espaco", "7b", channel=self.channels[1])
         self.assertEqual(self.revoked(), {"notas"})
+
+    def test_a_move_keeps_those_of_the_spaces_owners(self):
+        self.change(self.bia, "privado", True, channel="clube")
+        self.change(self.ana, "espaco", "7a", channel="clube")
+        self.change(self.ana, "espaco", None, channel="clube")
+        self.assertEqual(self.revoked(), set())
+
+    def test_a_demotion_and_a_move_keep_them_on_request(self):
+        self.change(self.dora, "papel", "membro", channel="7a", which="bia", keep_webhooks=True)
+        self.change(self.bia, "privado", True, channel="clube")
+        self.change(self.ana, "espaco", "7a", channel="clube", keep_webhooks=True)
+        self.assertEqual(self.revoked(), set())
 
 
 class InvitationTests(RemovalCase):

@@ -561,7 +561,8 @@ declare namespace Requests {
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
     & May<'canal' | 'channel' | 'name', string>
-    & Must<'membros' | 'members', string[]>;
+    & Must<'membros' | 'members', string[]>
+    & May<'papel' | 'role', SettingValues['papel']>;
   type Publish =
     & May<'user', string>
     & Must<'canal' | 'channel' | 'name', string>
@@ -1221,6 +1222,7 @@ declare namespace Replies {
     lose: string[];
     silenciados?: string[];
     muted?: string[];
+    webhooks?: Webhook[];
   }
   interface Noted {
   }
