@@ -36,6 +36,17 @@ VERSIONS = (
 """``deec4b4c`` has format 8, with attachments."""
 
 
+def _protect_inboxes(recorded):
+    """Expect a refusal for an inbox without a password, unless the board is open. Before 2.0, anybody read it."""
+    views = recorded["views"]
+    if views["ana"]["settings"]["ajustes"]["politica"] == "aberto":
+        return
+    unprotected = [name for name, seen in views[""]["inboxes"].items() if isinstance(seen, list)]
+    for viewer, view in views.items():
+        refusal = view["inboxes"]["bia" if viewer == "ana" else "ana"]
+        view["inboxes"].update(dict.fromkeys(unprotected, refusal))
+
+
 class StoredTests(SynchronousTestCase):
     timeout = 300
     maxDiff = None
@@ -54,6 +65,7 @@ class StoredTests(SynchronousTestCase):
         self.assertEqual(seen.keys(), recorded.keys())
         for user, attempts in seen["passwords"].items():
             del recorded["passwords"][user][len(attempts) :]  # older recordings made more attempts
+        _protect_inboxes(recorded)
         for part, before in recorded.items():
             self.assertEqual(without_new_fields(seen[part], before), before, part)
 
