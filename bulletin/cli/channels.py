@@ -105,7 +105,7 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
     ),
     CHANNEL,
     Argument(N_("COMMAND"), "words", optional=True, many=True),
-    options=(YES, ONLY, moderation.DELETE_RECENT),
+    options=(YES, ONLY, members.KEEP_WEBHOOKS, moderation.DELETE_RECENT),
     actions=moderation.CHANNEL_ACTIONS,
 )
 async def channel(
@@ -115,6 +115,7 @@ async def channel(
     *,
     yes: bool,
     only: Mapping[str, set[str]] | None,
+    keep_webhooks: bool,
     delete_recent: bool,
 ) -> None:
     change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
@@ -125,7 +126,10 @@ async def channel(
         await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)
         return
     if change:
-        await moderation.apply_subcommand(client, channel, change, values, users, GroupChoice(only or {}))
+        choice = GroupChoice(only or {})
+        await moderation.apply_subcommand(
+            client, channel, change, values, users, choice, keep_webhooks=keep_webhooks
+        )
         if author:
             await moderation.delete_recent(client, author)
     try:

@@ -18,7 +18,7 @@ from bulletin.client.space_names import folded
 from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
-from bulletin.core.board.settings import MEMBER, MODERATOR, ROLE
+from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER, ROLE
 from bulletin.core.class_lists.groups import Group
 from bulletin.core.class_lists.rows import numbered_lines
 from bulletin.core.class_lists.table import SEPARATOR, ColumnUse
@@ -35,7 +35,7 @@ from bulletin.runtime.option_types import FLAG, Option
 PROBLEMS_SHOWN_MAX: Final = 20
 
 KEEP_WEBHOOKS: Final = Option(
-    "keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")
+    "keep-webhooks", FLAG, N_("keep the webhooks of those who are removed or demoted")
 )
 
 
@@ -215,25 +215,28 @@ async def set_roles(
 
 async def _set_role(host: CommandContext, change: SetSetting) -> None:
     """Change one role, and name the webhooks that this revokes."""
-    revokes = change.value is None and not change.keeps_webhooks
-    webhooks = await lost_webhooks(host.board, change.channel, [change.which]) if revokes else []
+    keeps = change.keeps_webhooks or change.only_higher
+    webhooks = [] if keeps else await lost_webhooks(host.board, change.channel, [change.which], change.value)
     await host.board.ask(change, Noted)
     report_revoked(host.show, webhooks)
 
 
-async def lost_webhooks(board: Board, channel: str, removed: Sequence[str]) -> list[Webhook]:
-    """Return the webhooks that a removal would revoke. A single name may be spelled as it was typed."""
+async def lost_webhooks(board: Board, channel: str, users: Sequence[str], role: Value) -> list[Webhook]:
+    """Return the webhooks that a new role, or None, would revoke. A single name may be spelled as typed."""
+    if role == OWNER or not users:
+        return []
     try:
-        person = await board.person(removed[0]) if len(removed) == 1 else None
-        return await board.webhooks_revoked_by_removal(channel, *([person.name] if person else removed))
+        person = await board.person(users[0]) if len(users) == 1 else None
+        names = [person.name] if person else users
+        return await board.webhooks_revoked_by_removal(channel, *names, role=str(role) if role else None)
     except Refused as refused:
         if refused.refusal.retry_after is not None:
             raise
-        return []  # The user only leaves, or the removal is refused too, and says why.
+        return []  # The user only leaves, or the change is refused too, and says why.
 
 
 def report_revoked(show: Printer, webhooks: Sequence[Webhook], *, dry_run: bool = False) -> None:
-    """Name the webhooks that a removal has revoked, or would revoke."""
+    """Name the webhooks that a change has revoked, or would revoke."""
     message = (
         N_("This would revoke the webhook {name} in {channel}, which {creator} created.")
         if dry_run

@@ -7,7 +7,7 @@ from typing import Any, Final, cast, get_args
 
 from bulletin.cli.lists.groups import GroupChoice
 from bulletin.cli.lists.options import ONLY
-from bulletin.cli.members import reporting_demoted_bots, resolve_people, set_roles
+from bulletin.cli.members import KEEP_WEBHOOKS, reporting_demoted_bots, resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import YES, Action, CommandParser
 from bulletin.client.api import Board
@@ -112,8 +112,10 @@ _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 _OPTIONS_BY_SUBCOMMAND: Final = {
     **dict.fromkeys(("trash", "delete"), (YES.name,)),
-    **dict.fromkeys(("member", "moderator", "owner"), (ONLY.name,)),
-    **dict.fromkeys(("mute", "ban", "remove"), (DELETE_RECENT.name,)),
+    **dict.fromkeys(("member", "moderator"), (ONLY.name, KEEP_WEBHOOKS.name)),
+    "owner": (ONLY.name,),
+    **dict.fromkeys(("mute", "ban"), (DELETE_RECENT.name,)),
+    "remove": (DELETE_RECENT.name, KEEP_WEBHOOKS.name),
 }
 CHANNEL_ACTIONS: Final = tuple(
     Action(name, summary, arguments, _OPTIONS_BY_SUBCOMMAND.get(name, ()))

@@ -49,7 +49,9 @@ class CommunityOperations(ABC):
     async def settings(self, channel: str = "", *, mine: bool = False) -> dict[str, Any]: ...
 
     @abstractmethod
-    async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None: ...
+    async def set(
+        self, setting: str, value: Value, *, channel: str = "", which: str = "", keep_webhooks: bool = False
+    ) -> None: ...
 
     # The board and its people
 

@@ -106,7 +106,7 @@ class SpaceOperations(DirectoryOperations):
 
         :param roles: ``owner``, ``moderator`` or ``member`` for each user, or None to remove them.
         :param adopt: whether this user, an administrator, is recorded as the space's creator.
-        :param keep_webhooks: whether the removed users' webhooks stay; see `webhooks_revoked_by_removal`.
+        :param keep_webhooks: whether removed and demoted users' webhooks stay; see `webhooks_revoked_by_removal`.
         """
         total = replies.RolesChanged(0)
         for batch in _role_batches(await self._resolve_users(roles), self.user):
@@ -115,12 +115,17 @@ class SpaceOperations(DirectoryOperations):
             total = replies.RolesChanged(total.changed + result.changed, total.left_out + result.left_out)
         return total
 
-    async def webhooks_revoked_by_removal(self, channel: str, *users: str) -> list[Webhook]:
-        """Return the webhooks that removing these users from a channel or a space would revoke."""
+    async def webhooks_revoked_by_removal(
+        self, channel: str, *users: str, role: str | None = None
+    ) -> list[Webhook]:
+        """Return the webhooks that removing these users from a channel or a space would revoke.
+
+        :param role: the role that they would get instead, to ask about a demotion.
+        """
         found: list[Webhook] = []
         for start in range(0, len(users) or 1, requests.ROLES_PER_REQUEST_MAX):
             batch = users[start : start + requests.ROLES_PER_REQUEST_MAX]
-            request = PreviewRemoval(_LEVEL, self.user, channel, batch)
+            request = PreviewRemoval(_LEVEL, self.user, channel, batch, str(wire_value(ROLE, role) or ""))
             try:
                 found += (await self.ask(request, RemovalPreview)).webhooks
             except Refused as refused:
@@ -169,9 +174,12 @@ class SpaceOperations(DirectoryOperations):
         """Return who would gain and lose access if a private channel moved into a space."""
         return await self.ask(requests.CheckMove(_LEVEL, self.user, channel, space), replies.MovePreview)
 
-    async def move_channel(self, channel: str, space: str | None) -> None:
-        """Move a private channel into a space. With None it moves out, and keeps a copy of the roster."""
-        await self.set(SPACE, space, channel=channel)
+    async def move_channel(self, channel: str, space: str | None, *, keep_webhooks: bool = False) -> None:
+        """Move a private channel into a space. With None it moves out, and keeps a copy of the roster.
+
+        :param keep_webhooks: whether the webhooks that `check_move` lists stay.
+        """
+        await self.set(SPACE, space, channel=channel, keep_webhooks=keep_webhooks)
 
     async def rename_space(self, space: str, title: str | None) -> None:
         """Choose the title that is shown in place of a space's name, or remove it."""

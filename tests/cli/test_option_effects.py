@@ -49,16 +49,18 @@ users [--local]
 create [--private] [--announcements] [--threads] novo
 channel [--yes] extra delete
 channel [--only role=aluno] extra member -
+channel [--keep-webhooks] 7A remove bia
 space list [--all]
 space remove [--dry-run] [--keep-webhooks] 7A bia
 space deny-invites [--dry-run] bia
-space member [--dry-run] [--only role=aluno] 7A -
-space moderator [--dry-run] [--only role=aluno] 7A -
+space member [--keep-webhooks] [--dry-run] [--only role=aluno] 7A -
+space moderator [--keep-webhooks] [--dry-run] [--only role=aluno] 7A -
 space owner [--dry-run] [--only role=aluno] 7A -
 space allow-invites [--dry-run] [--only role=aluno] -
 space link [--days 2] [--replace] 7A
 space add-channel [--announcements] [--threads] 7A novo
 space move-in [--dry-run] [--yes] 7A extra
+space move-in --yes [--keep-webhooks] 7A extra
 space archive [--dry-run] [--yes] '7*'
 space unarchive [--dry-run] [--yes] '9*'
 space keep-days [--dry-run] [--yes] 7A 30
@@ -68,6 +70,7 @@ space restore [--dry-run] [--yes] '6*'
 space delete [--dry-run] [--yes] 7A
 space sync [--columns space=next] [--map aluno=owner] [--only role=aluno] [--dry-run] [--yes] people.csv
 space sync [--reset] [--remove-missing] [--teachers] people.csv
+space sync --yes [--keep-webhooks] people.csv
 trash restore [--dry-run] [--yes] '6*'
 trash delete [--dry-run] [--yes] 6A
 logout [--everywhere]

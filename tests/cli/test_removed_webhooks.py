@@ -1,5 +1,8 @@
-"""The commands that remove somebody name the webhooks that this revokes."""
+"""The commands that remove or demote somebody name the webhooks that this revokes."""
 
+from bulletin.core.board.settings import ADMINISTRATOR
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.removal import PreviewRemoval
 from tests.cli.conversation_case import ConversationTestCase
 
 
@@ -33,3 +36,46 @@ class RemovedWebhookTests(ConversationTestCase):
     def test_leaving_and_the_option_keep_them(self):
         self.check("channel clube remove bia", user="bia", named=[], remaining=["notas", "agenda"])
         self.check("space remove 7A bia --keep-webhooks", named=[], remaining=["notas", "agenda"])
+        self.check("channel clube remove bia --keep-webhooks", named=[], remaining=["notas", "agenda"])
+
+    def test_demotion_names_and_revokes(self):
+        self.check("space member 7A bia --dry-run", named=["notas"], remaining=["notas", "agenda"])
+        self.check("space member 7A bia --yes", named=["notas"], remaining=["agenda"])
+        self.check("channel clube moderator bia --yes", named=["agenda"], remaining=[])
+
+    def test_demotion_with_the_option_keeps_them(self):
+        for line in "space moderator 7A bia", "space member 7A bia", "channel clube member bia":
+            self.check(f"{line} --keep-webhooks", named=[], remaining=["notas", "agenda"])
+
+    def test_list_that_demotes_nobody_names_none(self):
+        for line in "space member 7A bia caio", "channel clube member bia caio":
+            self.check(line, named=[], remaining=["notas", "agenda"])
+
+    def test_move_names_and_revokes(self):
+        self.run_as("ana", "space remove 7A bia --keep-webhooks")
+        self.check("space move-in 7A clube --dry-run", named=["agenda"], remaining=["notas", "agenda"])
+        self.check("space move-in 7A clube --yes", named=["agenda"], remaining=["notas"])
+
+    def test_move_with_the_option_keeps_them(self):
+        self.run_as("ana", "space remove 7A bia --keep-webhooks")
+        self.check("space move-in 7A clube --yes --keep-webhooks", named=[], remaining=["notas", "agenda"])
+
+    def sync(self, options, row, **expected):
+        self.board.configure(ADMINISTRATOR, True, "ana")
+        self.set_stdin(f"space,user,role\n7A,ana,owner\n{row}\n")
+        self.check(f"space sync {options} -", **expected)
+
+    def test_sync_names_what_a_demotion_revokes(self):
+        self.sync("--dry-run", "7A,bia,member", named=["notas"], remaining=["notas", "agenda"])
+        self.sync("--yes", "7A,bia,member", named=["notas"], remaining=["agenda"])
+
+    def test_sync_keeps_them_with_the_option_and_names_what_a_removal_revokes(self):
+        self.sync("--yes --keep-webhooks", "7A,bia,member", named=[], remaining=["notas", "agenda"])
+        self.sync("--yes --remove-missing", "", named=["notas"], remaining=["agenda"])
+
+    def test_commands_work_on_a_board_without_the_preview(self):
+        refusal = Refusal(Code.UNKNOWN_OPERATION)
+        self.board.refuses = lambda request: refusal if isinstance(request, PreviewRemoval) else None
+        self.sync("--dry-run", "7A,bia,member", named=[], remaining=["notas", "agenda"])
+        for line in "space moderator 7A bia", "space remove 7A bia", "channel clube remove bia":
+            self.run_as("ana", line)

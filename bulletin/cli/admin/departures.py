@@ -2,11 +2,14 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Final
 
+from bulletin import invocation
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
+    UnsupportedError,
     fetch_accounts,
     fetch_administrators,
     fetch_people_pages,
@@ -21,6 +24,7 @@ from bulletin.cli.lists.files import read_list_file
 from bulletin.cli.lists.leavers import read_leavers
 from bulletin.cli.lists.options import Words
 from bulletin.cli.lists.preview import describe_columns, notify_of_encodings
+from bulletin.cli.members import report_revoked
 from bulletin.cli.output import name_list
 from bulletin.cli.progress import with_progress
 from bulletin.core.board.settings import BANNED
@@ -28,11 +32,15 @@ from bulletin.core.class_lists.headings import Column
 from bulletin.core.errors import N_
 from bulletin.core.operations.accounts import Account
 from bulletin.core.operations.erasure import EraseUser, ListUserPosts
+from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
+from bulletin.core.operations.replies import Webhook
 from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.storage.offline.offline_reader import find_server_directories
+from bulletin.system import SYSTEM
 
 _REMOVAL: Final = N_("This ends the logins, roles and bots of these people ({number}). Their posts stay.")
 _ERASURE: Final = N_(
@@ -90,9 +98,48 @@ async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, 
         await warn_before_revocation(admin.show, partial(send_request, admin), [name])
 
 
+async def _preview_removal(admin: Admin, names: Sequence[str]) -> RemovalPreview:
+    with suppress(UnsupportedError):  # Level 25 has no preview.
+        reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names)))
+        assert isinstance(reply, RemovalPreview)
+        return reply
+    return RemovalPreview(())
+
+
+async def _lost_webhooks(admin: Admin, names: Sequence[str]) -> list[Webhook]:
+    found: list[Webhook] = []
+    for start in range(0, len(names), ROLES_PER_REQUEST_MAX):
+        found += (await _preview_removal(admin, names[start : start + ROLES_PER_REQUEST_MAX])).webhooks
+    return list(dict.fromkeys(found))
+
+
+async def remove_user(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
+    """Remove one person. Name the webhooks that this revokes, and the invitations that it leaves usable."""
+    preview = await _preview_removal(admin, [name])
+    await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
+    report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
+    _warn_of_invitations(admin, preview)
+
+
+def _warn_of_invitations(admin: Admin, preview: RemovalPreview) -> None:
+    if preview.has_code:
+        message = N_(
+            "They could still use the invitation code with another account. To replace it, run: {command}"
+        )
+        admin.show.notice(message, command=admin.command("policy", "invite"))
+    for id_ in (each.id for each in preview.invitations if not each.space):
+        message = N_("They could still use an invitation with another account. To revoke it, run: {command}")
+        admin.show.notice(message, command=admin.command("invite", "--revoke", id_))
+    for space in dict.fromkeys(each.space for each in preview.invitations if each.space):
+        message = N_("They could still use a link with another account. To replace the links, run: {command}")
+        replace = invocation.command(invocation.CLIENT, "space", "link", "--replace", SYSTEM.quote(space))
+        admin.show.notice(message, command=replace)
+
+
 async def erase_user(admin: Admin, name: str, *, yes: bool, discards_evidence: bool) -> None:
     await fetch_posts(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name))  # refuses an unknown name first
     await warn_of_lost_roles(admin, [name])
+    report_revoked(admin.show, await _lost_webhooks(admin, [name]), dry_run=True)
     warning = N_(
         "This permanently deletes the account {name} with all its posts, sent messages, attachments, "
         "reactions, votes, bots and settings."
@@ -178,6 +225,8 @@ async def remove_or_erase_listed(
     # Staff are always doubtful. If a second question follows, the warning about their roles belongs there.
     if not doubtful or dry_run:
         await warn_of_lost_roles(admin, planned)
+    if erases or not keep_webhooks:
+        report_revoked(show, await _lost_webhooks(admin, list(planned)), dry_run=True)
     _say_spared(admin, spared)
     if doubtful:
         show.notice(_SECOND_QUESTION_FOLLOWS, number=len(doubtful), users=name_list(doubtful))
@@ -223,8 +272,10 @@ def _say_spared(admin: Admin, names: Sequence[str]) -> None:
 
 async def _remove_listed(admin: Admin, chosen: Mapping[str, Account], *, keep_webhooks: bool) -> None:
     show, remaining = admin.show, [name for name in chosen if not chosen[name].person.is_removed]
+    webhooks = [] if keep_webhooks else await _lost_webhooks(admin, remaining)
     for name in with_progress(show, N_("Removing"), remaining):
         await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
+    report_revoked(show, webhooks)
     show.say(N_("People removed: {number}"), number=len(chosen))
     show.record(type="removed", users=list(chosen))
 

@@ -8,7 +8,6 @@ from typing import Any, Final
 from bulletin.cli.admin import departures
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
-    UnsupportedError,
     fetch_people_pages,
     fetch_settings,
     send_request,
@@ -16,7 +15,7 @@ from bulletin.cli.admin.control_client import (
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import export_user
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
-from bulletin.cli.members import KEEP_WEBHOOKS, report_revoked
+from bulletin.cli.members import KEEP_WEBHOOKS
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Action, Argument, command
@@ -29,7 +28,6 @@ from bulletin.core.limits import TOKEN_DAYS_MAX
 from bulletin.core.operations.basics import Login, PasswordLogin
 from bulletin.core.operations.people import DeleteRecent, ShowAbout
 from bulletin.core.operations.people_replies import About, Person, PostsDeleted
-from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
 from bulletin.core.operations.replies import LoggedIn, Webhook, WebhookList
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
@@ -51,7 +49,6 @@ _SETTING_BY_ACTION: Final[dict[str, str]] = {
     "admin": settings.ADMINISTRATOR,
     "teacher": settings.MAY_INVITE,
     "mute": settings.MUTED,
-    "remove": settings.BANNED,
     "restore": settings.BANNED,
     "name": settings.DISPLAY_NAME,
 }
@@ -260,9 +257,10 @@ async def _apply_action(
             template = N_("{name} has no password, so anybody can use the name. First run: {command}")
             raise UserError(template, name=name, command=admin.command("users", name, "password"))
     if action is not None:
-        revoked = await _webhooks_created_by(admin, name) if action == "remove" and not keep_webhooks else ()
-        await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value, keep_webhooks))
-        report_revoked(admin.show, revoked)
+        if action == "remove":
+            await departures.remove_user(admin, name, keep_webhooks=keep_webhooks)
+        else:
+            await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value))
         user = await _fetch_user(admin, name)
     if action == "teacher":
         admin.show.say(
@@ -299,15 +297,6 @@ async def _set_random_password(admin: Admin, name: str) -> None:
             "through the provider, and enter this password."
         )
         admin.show.notice(message, name=name)
-
-
-async def _webhooks_created_by(admin: Admin, name: str) -> tuple[Webhook, ...]:
-    try:
-        reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", (name,)))
-    except UnsupportedError:  # below level 26
-        return ()
-    assert isinstance(reply, RemovalPreview)
-    return reply.webhooks
 
 
 async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:

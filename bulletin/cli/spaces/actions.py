@@ -129,7 +129,7 @@ async def set_roles(
     users = await users_to_change(client, space, role, words, people)
     if role in (None, MEMBER):
         await warn_before_leaving_staff(show, board, space, users)
-    webhooks = await lost_webhooks(board, space, users) if role is None and not keep_webhooks else []
+    webhooks = [] if keep_webhooks else await lost_webhooks(board, space, users, role)
     if dry_run:
         current = (await board.space_members(space)).roles
         changing = [user for user in users if current.get(user) != role]
@@ -215,18 +215,23 @@ async def add_channel(
     client.show.record(space=space, channel=channel)
 
 
-async def move_in(client: CommandRunner, space: str, channel: str, *, yes: bool, dry_run: bool) -> None:
+async def move_in(
+    client: CommandRunner, space: str, channel: str, *, yes: bool, dry_run: bool, keep_webhooks: bool
+) -> None:
     effect = await client.board.check_move(channel, space)
     _show_people(client, N_("These will gain access, also to the earlier posts: {users}"), effect.gain)
     _show_people(client, N_("These will lose access: {users}"), effect.lose)
     _show_people(client, N_("These will be muted in the whole space: {users}"), effect.muted)
+    webhooks = () if keep_webhooks else effect.webhooks
+    report_revoked(client.show, webhooks, dry_run=True)
     client.show.record(type="plan", gain=effect.gain, lose=effect.lose, muted=effect.muted)
     if dry_run:
         client.show.say(N_("Nothing was changed."))
         return
     if not yes:
         await client.confirm(N_("Move {channel} into {space}? [y/N]"), channel=channel, space=space)
-    await client.board.move_channel(channel, space)
+    await client.board.move_channel(channel, space, keep_webhooks=keep_webhooks)
+    report_revoked(client.show, webhooks)
     await show_space(client, space)
 
 
@@ -276,5 +281,12 @@ async def sync(
     if remove_missing and remove_left:
         raise UsageError(N_("choose either --remove-missing or --remove-left"))
     words = flags.pop("map")
-    job = Sync(client, adopts=adopt, resets=reset, removal=removal, appoints_teachers=flags.pop("teachers"))
+    job = Sync(
+        client,
+        adopts=adopt,
+        resets=reset,
+        removal=removal,
+        appoints_teachers=flags.pop("teachers"),
+        keeps_webhooks=flags.pop("keep_webhooks"),
+    )
     return await job.run(file, words=words, **flags)

@@ -24,10 +24,15 @@ _NUMBER: Final = Argument(N_("NUMBER"), "number")
 _ADDING: Final = DRY_RUN, ONLY
 
 _ROSTER_CHANGES: Final = (
-    ("member", MEMBER, N_("add users as members")),
-    ("moderator", MODERATOR, N_("appoint moderators, who can also add and remove members")),
-    ("owner", OWNER, N_("appoint owners")),
-    ("remove", None, N_("remove users; give your own name to leave")),
+    ("member", MEMBER, N_("add users as members"), (*_ADDING, KEEP_WEBHOOKS)),
+    (
+        "moderator",
+        MODERATOR,
+        N_("appoint moderators, who can also add and remove members"),
+        (*_ADDING, KEEP_WEBHOOKS),
+    ),
+    ("owner", OWNER, N_("appoint owners"), _ADDING),
+    ("remove", None, N_("remove users; give your own name to leave"), (DRY_RUN, KEEP_WEBHOOKS)),
 )
 
 _SUBCOMMANDS: Final = (
@@ -51,9 +56,9 @@ _SUBCOMMANDS: Final = (
             summary,
             _SPACE,
             _USERS,
-            options=_ADDING if role else (DRY_RUN, KEEP_WEBHOOKS),
+            options=options,
         )
-        for name, role, summary in _ROSTER_CHANGES
+        for name, role, summary, options in _ROSTER_CHANGES
     ),
     subcommand(
         "link",
@@ -85,7 +90,7 @@ _SUBCOMMANDS: Final = (
         N_("give a private channel the space's roster"),
         _SPACE,
         CHANNEL,
-        options=(DRY_RUN, YES),
+        options=(DRY_RUN, KEEP_WEBHOOKS, YES),
     ),
     subcommand("move-out", actions.move_out, N_("take a channel out; it keeps the roster"), CHANNEL),
     subcommand("rename", actions.rename, N_("change the space's title"), _SPACE, _TITLE),
@@ -199,6 +204,7 @@ _SUBCOMMANDS: Final = (
             ),
             Option("remove-left", FLAG, N_("remove only the ordinary members who the file says have left")),
             Option("teachers", FLAG, N_("make the file's owners teachers, who may also invite new people")),
+            KEEP_WEBHOOKS,
             DRY_RUN,
             YES,
         ),

@@ -17,6 +17,7 @@ from bulletin.cli.lists.exports import read_enrolments
 from bulletin.cli.lists.groups import GroupChoice, review_groups
 from bulletin.cli.lists.options import Words, as_argument
 from bulletin.cli.lists.preview import notify_of_encodings
+from bulletin.cli.members import report_revoked
 from bulletin.cli.output import describe_refusal, name_list
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.cli.progress import with_progress
@@ -39,6 +40,7 @@ from bulletin.core.board.settings import (
     CONTACT_EVERYBODY,
     CONTACT_RULE,
     MEMBER,
+    MODERATOR,
     PURPOSE,
     PURPOSES_WITH_TEACHERS,
 )
@@ -77,6 +79,7 @@ class Sync:
     resets: bool
     removal: Removal
     appoints_teachers: bool
+    keeps_webhooks: bool
     refused: int = 0
     _appointed: set[str] = attrs.Factory(set)
 
@@ -201,10 +204,15 @@ class Sync:
             return "archived"
         if plan.adopts and not self.adopts:
             return "foreign"
-        roster = await self.client.board.space_members(space.name)
+        board = self.client.board
+        roster = await board.space_members(space.name)
         plan.compare(accounts, roster.roles, roster.bots, self.removal)
         plan.resets = self.resets
         plan.readmitted = sorted(plan.added.keys() & roster.removed)
+        for role in () if self.keeps_webhooks else (None, MEMBER, MODERATOR):
+            if users := plan.lowered_to(role):
+                found = await board.webhooks_revoked_by_removal(space.name, *users, role=role)
+                plan.lost_webhooks += [each for each in found if each not in plan.lost_webhooks]  # a bot's
         return ""
 
     async def _apply(self, plans: Sequence[SpacePlan]) -> None:
@@ -240,7 +248,10 @@ class Sync:
         if plan.title:
             await self._set_title(plan.name, plan.title)
         if plan.title or not plan.creates:
-            await board.set_roles(plan.name, plan.changes, adopt=plan.adopts)
+            await board.set_roles(
+                plan.name, plan.changes, adopt=plan.adopts, keep_webhooks=self.keeps_webhooks
+            )
+            report_revoked(self.client.show, plan.lost_webhooks)
         if plan.resets:
             await board.reset_space(plan.name)
         for user in sorted(set(plan.teachers) - self._appointed):

@@ -15,6 +15,7 @@ from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.class_lists.status import Status
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.replies import Webhook
 from bulletin.core.operations.space_replies import Space
 from bulletin.core.operations.spaces import CreateSpace
 from bulletin.core.utf8 import shorten
@@ -178,6 +179,7 @@ class SpacePlan:
     :param skipped: the reason for each listed user who can't be enrolled.
     :param readmitted: those among the added users who were once removed from the space.
     :param resets: whether to remove the mutes, the retention limits and non-owners' webhooks.
+    :param lost_webhooks: the webhooks that the removals and demotions revoke.
     """
 
     name: str
@@ -200,6 +202,7 @@ class SpacePlan:
     creates: bool = False
     adopts: bool = False
     resets: bool = False
+    lost_webhooks: list[Webhook] = attrs.Factory(list)
 
     def compare(
         self, accounts: Accounts, current: Mapping[str, str], bots: Collection[str], removal: Removal
@@ -267,6 +270,11 @@ class SpacePlan:
     @property
     def has_work(self) -> bool:
         return bool(self.creates or self.title or self.adopts or self.resets or self.changes or self.teachers)
+
+    def lowered_to(self, role: str | None) -> list[str]:
+        """Return who is demoted to a role, or with None who is removed."""
+        lowered = (user for user, new in self.changes.items() if new == role)
+        return [user for user in lowered if rank_of(role) < rank_of(self.current.get(user))]
 
     @property
     def listed_owners(self) -> list[str]:

@@ -7,6 +7,7 @@ from typing import Final
 from bulletin.cli.lists.enrolments import Cause, Doubt, Enrolment, Enrolments
 from bulletin.cli.lists.options import as_argument
 from bulletin.cli.lists.preview import describe_columns
+from bulletin.cli.members import report_revoked
 from bulletin.cli.output import Printer, name_list, shown_name
 from bulletin.cli.signs_of_use import (
     SignsOfUse,
@@ -72,6 +73,7 @@ def show_preview(show: Printer, enrolments: Enrolments, plans: Sequence[SpacePla
     pending = [(plan, _signs_of_use(plan)) for plan in plans if plan.has_work]
     for plan, signs in sorted(pending, key=lambda each: not each[1].doubts):
         _show_plan(show, plan, signs)
+        report_revoked(show, plan.lost_webhooks, dry_run=True)
     say_doubtful(show, [plan.name for plan, signs in pending if signs.doubts])
     _show_skipped_users(show, plans)
     _show_inactive_rows(show, enrolments.rows)
@@ -105,7 +107,7 @@ def _describe_space(show: Printer, plan: SpacePlan) -> Iterator[str]:
     if plan.resets:
         yield show.translate(N_("remove its mutes, its retention limits and the webhooks of non-owners"))
     elif plan.adopts:
-        yield show.translate(N_("keep any mutes, retention limits and webhooks (see --reset)"))
+        yield show.translate(N_("keep any mutes, retention limits and remaining webhooks (see --reset)"))
 
 
 def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""What ``policy`` and ``user remove`` say about the ways in that remain."""
+"""What ``policy`` and ``user … remove`` say about the ways in that remain."""
 
 from tests.cli.admin.case import AdminCase
 
@@ -22,3 +22,28 @@ class AccessAdviceTests(AdminCase):
         self.cluster.leader.replica.board.settings.set("politica", "", "", "convite")
         self.assertIn("policy open", self.run_command("policy"))
         self.assertNotIn("policy open", self.run_command("policy", "invite"))
+
+    def test_removal_says_how_to_end_each_invitation(self):
+        teacher = self.account("prof")
+        for line in "policy invite", "users prof teacher":
+            self.run_command(*line.split())
+        (link,) = self.records("invite")
+        self.done("create_space", space="7A", members=["eva"], **teacher)
+        self.done("create_link", kind="join", space="7A", key="bib_" + "j" * 32, **teacher)
+        printed = self.run_command("users", "eva", "remove")
+        self.assert_names(
+            printed, "spy", "policy invite", f"invite --revoke {link['id']}", "space link --replace 7A"
+        )
+
+    def remove_listed(self, *options):
+        file = self.data / "left.txt"
+        file.write_text("eva\n")
+        printed = self.run_command("users", "--names-from", str(file), "remove", *options)
+        return "spy" in printed, len(self.records("webhooks"))
+
+    def test_list_names_the_webhooks_that_it_revokes(self):
+        self.assertEqual(self.remove_listed("--dry-run"), (True, 1))
+        self.assertEqual(self.remove_listed("--yes"), (True, 0))
+
+    def test_list_keeps_them_with_the_option(self):
+        self.assertEqual(self.remove_listed("--yes", "--keep-webhooks"), (False, 1))
