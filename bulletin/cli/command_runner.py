@@ -220,6 +220,13 @@ class CommandRunner(CommandJob):
         retry_command = None if id_ is None else command_with_id(self.options, id_)
         explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
         show.refused(refusal, with_culprit(refused, explanation), id_)
+        await self._advise(refused, gone, suggestion)
+        if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
+            show.notice(N_("To use the name as you typed it, add --exact."))
+
+    async def _advise(self, refused: Refused, gone: str | None, suggestion: str | None) -> None:
+        """Print what to do after a refusal."""
+        show, refusal = self.show, refused.refusal
         has_advice = (
             refusal.code in {Code.NO_SERVERS, Code.UNKNOWN_OPERATION, Code.NO_SUCH_USER}
             and refusal.reason is not None
@@ -246,8 +253,6 @@ class CommandRunner(CommandJob):
         elif suggestion is None and refusal.code in HINTS and not has_advice:
             is_path = refusal.code is Code.NO_SUCH_CHANNEL and "/" in (refused.name or "")
             self._show_hint(_PATH_HINT if is_path else HINTS[refusal.code], refused)
-        if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
-            show.notice(N_("To use the name as you typed it, add --exact."))
 
     async def _awaits_setup(self, refused: Refused) -> bool:
         """Return whether the user was turned away by a board that nobody has set up yet."""

@@ -225,8 +225,8 @@ async def remove_or_erase_listed(
     # Staff are always doubtful. If a second question follows, the warning about their roles belongs there.
     if not doubtful or dry_run:
         await warn_of_lost_roles(admin, planned)
-    if erases or not keep_webhooks:
-        report_revoked(show, await _lost_webhooks(admin, list(planned)), dry_run=True)
+    losing = list(planned) if erases or not keep_webhooks else []
+    report_revoked(show, await _lost_webhooks(admin, losing), dry_run=True)
     _say_spared(admin, spared)
     if doubtful:
         show.notice(_SECOND_QUESTION_FOLLOWS, number=len(doubtful), users=name_list(doubtful))
