@@ -540,7 +540,7 @@ class SyncTests(SpaceCase):
                 do("create_webhook", name=name, key="bib_" + (name + space) * 5, **login)
             do("set", setting="guardar_posts", value=1, **caio)
             do("set", setting="silenciado", which="bia", value=3600, **caio)
-            self.assertFalse(self.sync(f"{space},caio,member", "--yes --adopt")[0]["reset"])
+            self.assertFalse(self.sync(f"{space},caio,member", "--yes --adopt --keep-webhooks")[0]["reset"])
             self.sync(f"{space},caio,member", options)
             audited = [
                 [entry.action, entry.channel] for entry in self.board.settings.get_all(AUDIT_LOG).values()
