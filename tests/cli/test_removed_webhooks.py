@@ -1,8 +1,6 @@
 """The commands that remove or demote somebody name the webhooks that this revokes."""
 
 from bulletin.core.board.settings import ADMINISTRATOR
-from bulletin.core.errors import Code, Refusal
-from bulletin.core.operations.removal import PreviewRemoval
 from tests.cli.conversation_case import ConversationTestCase
 
 
@@ -73,9 +71,12 @@ class RemovedWebhookTests(ConversationTestCase):
         self.sync("--yes --keep-webhooks", "7A,bia,member", named=[], remaining=["notas", "agenda"])
         self.sync("--yes --remove-missing", "", named=["notas"], remaining=["agenda"])
 
-    def test_commands_work_on_a_board_without_the_preview(self):
-        refusal = Refusal(Code.UNKNOWN_OPERATION)
-        self.board.refuses = lambda request: refusal if isinstance(request, PreviewRemoval) else None
-        self.sync("--dry-run", "7A,bia,member", named=[], remaining=["notas", "agenda"])
-        for line in "space moderator 7A bia", "space remove 7A bia", "channel clube remove bia":
-            self.run_as("ana", line)
+    def test_commands_work_and_revoke_nothing_while_an_upgrade_is_held(self):
+        self.patch(self.board.leader.replica.board, "level", 25)
+        kept = {"named": [], "remaining": ["notas", "agenda"]}
+        self.sync("--yes", "7A,bia,moderator", **kept)
+        for line in (
+            *("space member 7A bia", "channel clube moderator bia", "channel clube remove bia"),
+            *("space move-in 7A clube --yes", "space remove 7A bia"),
+        ):
+            self.check(line, **kept)

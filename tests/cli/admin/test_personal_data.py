@@ -236,16 +236,16 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
                 raise UserError("interrupted")
 
         self.before_request = interrupt
-        for requests in range(5, 30):
+        for requests in range(6, 30):
             left = requests
             if self.run_command("users", NAME, "erase", "--yes") == 0:
                 break
-            if requests == 5:
+            if requests == 6:
                 self.refused("usuario_removido", "login", user=NAME)  # the erasure has begun
                 for server in self.cluster.servers:
                     server.kill()
                 self.cluster.form()
-        self.assertGreater(requests, 7)
+        self.assertGreater(requests, 8)
         self.assert_nothing_is_left()
 
     def test_nothing_is_erased_without_a_confirmation_or_under_a_similar_name(self):
