@@ -260,6 +260,13 @@ class Reason(Enum):
         "removido_do_mural",
         N_("You were removed from this board. If that is a mistake, ask an administrator to restore you."),
     )
+    NAME_NEEDS_RESET_LINK = (
+        "nome_pede_link",
+        N_(
+            "This name is in use, but has no password. If it is yours, ask an administrator for a reset link. "
+            "Otherwise choose another name."
+        ),
+    )
     NOT_LET_IN = (
         "nome_ou_senha",
         N_(

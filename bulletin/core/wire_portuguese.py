@@ -173,6 +173,7 @@ WIRE_PORTUGUESE: Final = {
     'This list has reached its limit of 1,000 names. Remove one first.': 'Esta lista atingiu o limite de 1.000 nomes. Remova um antes.',
     'This login attempt has expired, was already used, or began elsewhere. Log in again.': 'Esta tentativa de login expirou, já foi usada ou começou em outro lugar. Entre de novo.',
     'This login is dated before your logout or new password. Log in again; if that fails, wait 5 min.': 'Este login data de antes de você sair ou trocar a senha. Entre de novo; se falhar, espere 5 min.',
+    'This name is in use, but has no password. If it is yours, ask an administrator for a reset link. Otherwise choose another name.': 'Este nome está em uso, mas não tem senha. Se ele é seu, peça a um administrador um link de redefinição de senha. Senão, escolha outro nome.',
     'This name is reserved. Choose another one.': 'Este nome é reservado. Escolha outro.',
     'This name is taken by an account that was removed from the board. If you are new here, choose another name: add a middle name, for example.': 'Este nome pertence a uma conta removida do mural. Se é a sua primeira vez, escolha outro nome: acrescente um sobrenome, por exemplo.',
     'This poll accepts only one answer. Choose one option.': 'Esta enquete aceita só uma resposta. Escolha uma opção.',

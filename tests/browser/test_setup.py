@@ -76,6 +76,19 @@ class SetupTests(SchoolCase):
         self.check_screen(self.head, "needs-review")
         self.assert_whole_school()
 
+    def test_a_strangers_account_is_removed_unless_the_board_was_used(self):
+        self.write("eva", "channel", channel="avisos")
+        self.fill_in("equipe")
+        wait_for_text(self.head, "#earlier-accounts", "eva")
+        self.head.find("#remove-accounts:checked")
+        self.check_screen(self.head, "setup-with-accounts")
+        self.write("eva", "publish", channel="avisos", message="oi")
+        self.head.driver.get("about:blank")
+        self.fill_in("equipe")
+        click(self.head, "#remove-accounts:not(:checked)", "#setup > button")
+        self.head.wait_for_channels()
+        self.assertEqual(self.write("root", "settings")["settings"]["banido"], ["eva"])
+
     def test_an_open_board_keeps_its_webhooks(self):
         self.fill_in("equipe")
         click(self.head, "#setup summary", "#setup [value=aberto]")

@@ -153,5 +153,7 @@ class Gate:
     """Unless the policy is open, a name without a password gets no messages, and its inbox is protected."""
     REMOVED_TOKENS_KEPT: Final = 15
     """A removal from the board stores the ids of the user's tokens."""
+    FIRST_SETUP_TAKES_OVER: Final = 15
+    """The first setup demotes its channel's owners and moderators, and can remove the earlier accounts."""
     REMOVAL_REVOKES_WEBHOOKS: Final = 15
     """Removing or demoting somebody else, also by moving a channel, revokes their webhooks there."""

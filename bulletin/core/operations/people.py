@@ -163,6 +163,8 @@ class CreateLink(Write):
     :param space: the space that a join link joins.
     :param replaces: whether that space's other links are revoked.
     :param for_teacher: whether an invitation makes one person a teacher; see ``accept_invitation``.
+    :param like: the id of a link of that space, whose creator, and so whose powers, the new link gets. Only
+        administrators may send it.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -173,6 +175,10 @@ class CreateLink(Write):
     space: Annotated[str, _SPACE] = ""
     replaces: Annotated[bool, Field("substitui replace", is_true, default=False)] = False
     for_teacher: Annotated[bool, Field("professor teacher", is_true, default=False)] = False
+    like: Annotated[str, Field("como like", validation.name, "")] = ""
+
+    def first_level(self) -> int:
+        return 26 if self.like else self.operation.first_level
 
     def result(self, _answer: Answer, _board: BoardState) -> Reply:
         return LinkCreated(token_id(self.key))
@@ -180,7 +186,7 @@ class CreateLink(Write):
     def draft(self) -> Draft:
         user, days = self.which if self.kind is LinkKind.RESET else "", self.days or DEFAULT_DAYS[self.kind]
         if self.kind is LinkKind.JOIN:
-            change = joining.JoinLinkChange(token_id(self.key), days, self.replaces)
+            change = joining.JoinLinkChange(token_id(self.key), days, self.replaces, self.like)
             return joining.CHANGE_JOIN_LINK.draft(self.space, change)
         return accounts.CHANGE_LINK.draft(
             "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days, self.for_teacher)
@@ -252,6 +258,9 @@ class ResetPassword(LinkLogin):
 WHOLE_SETUP_LEVEL: Final = 26
 """From this level, the setup's one command also stores further settings, and revokes webhooks."""
 
+SETUP_REMOVALS_MAX: Final = 1000
+"""Bounds the work of that command."""
+
 
 def _flag(names: str) -> Field:
     return Field(names, is_true, default=False)
@@ -267,6 +276,8 @@ class SetUp(LinkLogin):
     :param purpose: like the next fields, the value of a setting. An omitted one stays as it is.
     :param announcements: whether ``channel`` is only for announcements.
     :param revokes_webhooks: whether all existing webhooks and legacy tokens are revoked.
+    :param removed_accounts: how many of the accounts and bots that ``check_link`` counts are removed, oldest
+        first. The founder's stay. Only a board without an administrator removes any.
     """
 
     board_name: Annotated[str, Field("nome board_name", RULES[BOARD_NAME].values.check)]
@@ -287,6 +298,9 @@ class SetUp(LinkLogin):
     members_pin_and_call: Annotated[bool, _flag("fixar_e_chamar members_pin_and_call")] = False
     announcements: Annotated[bool, _flag("anuncios announcements")] = False
     revokes_webhooks: Annotated[bool, _flag("revogar_ganchos revoke_webhooks")] = False
+    removed_accounts: Annotated[
+        int | None, number_field("remover_contas remove_accounts", 1, SETUP_REMOVALS_MAX)
+    ] = None
 
     def further_settings(self) -> tuple[tuple[str, object], ...]:
         """Return the chosen settings from ``purpose`` on, each with its value."""
@@ -302,7 +316,7 @@ class SetUp(LinkLogin):
         return tuple((str(setting), chosen) for setting, chosen in values.items() if chosen)
 
     def first_level(self) -> int:
-        is_extended = self.further_settings() or self.revokes_webhooks
+        is_extended = self.further_settings() or self.revokes_webhooks or self.removed_accounts
         return WHOLE_SETUP_LEVEL if is_extended else self.operation.first_level
 
     def names(self) -> Sequence[NameUse]:

@@ -504,6 +504,10 @@ class Accounts:
             self.values["senha", user, ""] = new_token.rehashed_verifier
         return None
 
+    def demote_for_first_setup(self, channel: str, revision: int) -> None:
+        if revision >= Gate.FIRST_SETUP_TAKES_OVER and not self.administrators:
+            self.values |= {("papel", channel, user): "membro" for user in self.of("papel", channel)}
+
     def store_setup_choices(self, setup: NewToken, channel: str) -> None:
         """Store a setup's further settings, and revoke the webhooks if it says so."""
         for setting, value in setup.setup_settings:

@@ -397,6 +397,7 @@ class BoardModel:
             if len(setup) > 3:
                 accounts.values["criar_canais", "", ""] = setup[3]
             self._register(channel, StreamKind.CHANNEL)
+            accounts.demote_for_first_setup(channel, command.revision)
             accounts.values |= {
                 ("nome", "", ""): name,
                 ("politica", "", ""): policy,

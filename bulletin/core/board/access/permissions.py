@@ -209,6 +209,7 @@ def is_free_name(settings: BoardSettings, name: str) -> bool:
 
 
 def _is_inbox_protected(settings: BoardSettings, user: str) -> bool:
+    """Reads have no revision, so this has no gate. `command_checks` makes up for that in older commands."""
     return settings.policy != OPEN or not is_free_name(settings, user)
 
 

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.audit_log import audit, audit_side_effects
 from bulletin.core.board.access.contact import approve_if_teacher, check_policy_fits
 from bulletin.core.board.access.identities import (
     UNUSABLE_VERIFIER_PREFIX,
@@ -40,6 +40,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bots import revoke_tokens
 from bulletin.core.board.handlers.email_addresses import pause_mail
 from bulletin.core.board.handlers.joining import admit, check_admission, new_account_refusal
+from bulletin.core.board.handlers.setup_choices import apply_changes, chosen_settings, takeover
 from bulletin.core.board.handlers.webhooks import revoke_all_webhooks
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.results import Registered
@@ -65,14 +66,13 @@ from bulletin.core.board.settings import (
     PRIVATE,
     PUSH,
     ROLE,
-    RULES,
     SET_UP,
     TEACHER_LINK,
     THREADED,
     TOKEN,
     USER_SHARE,
     VALUES_PER_SETTING_MAX,
-    any_setting,
+    WEBHOOK,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -156,6 +156,7 @@ class NewToken(Payload):
     :param rehashed_verifier: a stronger verifier of the unchanged password, or empty. It revokes nothing.
     :param setup_settings: pairs of a setting and its value, for the board or its first channel. The setup stores them.
     :param revokes_webhooks: whether the setup revokes all webhooks and legacy tokens.
+    :param removed_accounts: how many of the oldest `earlier_accounts` the first setup removes.
     """
 
     checked_verifier_hash: bytes
@@ -171,6 +172,7 @@ class NewToken(Payload):
     rehashed_verifier: bytes = b""
     setup_settings: Sequence[Any] = ()
     revokes_webhooks: bool = False
+    removed_accounts: int = 0
 
 
 def _check_user_name(board: BoardState, actor: Actor, _command: Command, _new_token: object) -> None:
@@ -369,12 +371,13 @@ def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Registere
     settings.set(POLICY, "", "", policy)
     if channel_policy:
         settings.set(CHANNEL_POLICY, "", "", channel_policy[0])
-    for setting, stored in chosen.items():
-        settings.set(any_setting(setting), channel if RULES[setting].of_channel else "", "", stored)
-    if ANNOUNCEMENTS in chosen:
-        settings.discard(THREADED, channel)
-    if new_token.revokes_webhooks:
-        revoke_all_webhooks(settings)
+    changes = chosen_settings(channel, chosen)
+    if founder.revision >= Gate.FIRST_SETUP_TAKES_OVER and not settings.get_all(ADMINISTRATOR):
+        changes += takeover(board, founder.user, channel, new_token.removed_accounts)
+    revoked = revoke_all_webhooks(settings) if new_token.revokes_webhooks else []
+    apply_changes(board, founder, changes)
+    effects = [(each.setting, each.subject, each.which, each.value) for each in changes]
+    audit_side_effects(settings, founder, [*effects, *((WEBHOOK, *webhook, None) for webhook in revoked)])
     settings.set(ADMINISTRATOR, "", founder.user, True)
     settings.set(ROLE, channel, founder.user, OWNER)
     audit(settings, founder, SET_UP, channel, founder.user, policy)

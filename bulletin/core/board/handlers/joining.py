@@ -5,7 +5,7 @@ from typing import Final
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.join_links import JoinLink, find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind
-from bulletin.core.board.access.permissions import is_moderator
+from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import check_list_length
@@ -36,11 +36,14 @@ class JoinLinkChange(Payload):
 
     :param id: the :func:`token_id` of the link's key.
     :param replaces: whether the space's other links are revoked.
+    :param like: the id of a link whose creator the new one gets, so that an administrator's replacement for a
+        teacher's link can do no more than that one.
     """
 
     id: str
     days: int = 0
     replaces: bool = False
+    like: str = ""
 
 
 def _change_link(board: BoardState, actor: Actor, command: Command, change: JoinLinkChange) -> None:
@@ -55,11 +58,23 @@ def _change_link(board: BoardState, actor: Actor, command: Command, change: Join
     audit(settings, actor, LINK, space, "", LinkKind.JOIN.value if change.days else None, section=ENROLMENT)
 
 
+def _creator_of(settings: BoardSettings, actor: Actor, space: str, change: JoinLinkChange) -> str:
+    if not change.like:
+        return "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
+    if not has_admin_rights(settings, actor.user, actor.auth):
+        raise Refusal(Code.FORBIDDEN, "como")
+    original = settings.get(JOIN_LINK, space, change.like)
+    if original is None:
+        raise Refusal(Code.INVALID_LINK, "como")
+    return original.creator
+
+
 def _create_link(settings: BoardSettings, actor: Actor, space: str, change: JoinLinkChange) -> None:
     check_not_archived(settings, space)
     is_foreign = settings.spaces.space_by_link.get(change.id, space) != space
     if is_foreign or change.id in settings.get_all(JOIN_LINK, space):
         raise Refusal(Code.INVALID_LINK, "chave")
+    creator = _creator_of(settings, actor, space, change)
     links = join_links(settings, space)
     obsolete = [link for link in links if change.replaces or link.expires_at <= actor.time]
     if len(links) - len(obsolete) >= SPACE_LINKS_MAX:
@@ -68,7 +83,6 @@ def _create_link(settings: BoardSettings, actor: Actor, space: str, change: Join
     for link in obsolete:
         link.revoke(settings)
     settings.set(ISSUED_LINK, space, change.id, True)
-    creator = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
     JoinLink(space, change.id, creator, actor.time + change.days * _SECONDS_PER_DAY).store(settings)
 
 
@@ -83,9 +97,9 @@ def new_account_refusal(board: BoardState, link: JoinLink, user: str) -> Refusal
     settings = board.settings
     if not link.creates_accounts(settings):
         return Refusal(Code.WRONG_INVITE, "user", Reason.LINK_NEEDS_ACCOUNT)
-    # Claiming an existing name opens its inbox, like a reset link.
+    # Whoever claims an existing name becomes the author of its posts.
     if settings.policy == INVITE_ONLY and board.has_user(user) and not link.is_by_administrator(settings):
-        return Refusal(Code.NAME_IN_USE, "user")
+        return Refusal(Code.NAME_IN_USE, "user", Reason.NAME_NEEDS_RESET_LINK)
     return None
 
 

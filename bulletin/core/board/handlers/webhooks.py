@@ -100,14 +100,18 @@ def revoke_webhooks_of(settings: BoardSettings, creator: str) -> None:
         settings.set(WEBHOOK, channel, id_, None)
 
 
-def revoke_all_webhooks(settings: BoardSettings) -> None:
-    """Revoke every webhook and legacy token."""
+def revoke_all_webhooks(settings: BoardSettings) -> list[tuple[str, str]]:
+    """Revoke every webhook and legacy token, and return the channel and name of each."""
+    revoked = []
     for channel in sorted(settings.by_subject(WEBHOOK)):
-        for id_ in sorted(settings.get_all(WEBHOOK, channel)):
+        for id_, webhook in sorted(settings.get_all(WEBHOOK, channel).items()):
             settings.set(WEBHOOK, channel, id_, None)
+            revoked.append((channel, webhook.name))
     for user in sorted(settings.by_subject(TOKEN)):
         for id_ in sorted(filter(settings.logins.legacy_webhook_user, settings.get_all(TOKEN, user))):
             settings.set(TOKEN, user, id_, None)
+            revoked.append(("", user))
+    return revoked
 
 
 on_change(RATE_EXEMPT, ChangeRule(takes_webhooks=lambda revision: revision >= Gate.WEBHOOKS_EXEMPTED))

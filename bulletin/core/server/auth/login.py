@@ -27,6 +27,7 @@ from bulletin.core.operations.people import LinkLogin, ResetPassword, SetUp
 from bulletin.core.operations.replies import LoggedIn, Result
 from bulletin.core.operations.texts import normalize_secret
 from bulletin.core.server.auth.invitation_codes import looks_generated
+from bulletin.core.server.auth.name_claims import check_claim
 from bulletin.core.server.auth.passwords import (
     ARGON2ID,
     SALT_BYTES,
@@ -46,6 +47,9 @@ from bulletin.core.server.request_steps import CATCH_UP, Derive, LoginLane, Prop
 
 FAILED_INVITATIONS_MAX: Final = 100
 """A chosen invitation code is locked after this many wrong ones. A lecture hall's typing errors must not lock it."""
+
+_NOT_PROVEN: Final = (Code.WRONG_PASSWORD, Code.TOO_MANY_TRIES)
+"""These refusals depend on the account. Any other says that the server can't check a password now."""
 
 
 class PasswordLogins:
@@ -96,12 +100,15 @@ class PasswordLogins:
         """Refuse unless the account exists and has this password. This issues no token."""
         # A separate count, so that visitors' guesses can't lock the only way in.
         count = "sso" if is_sso_required(board.settings, login.user) else ""
-        refusal = await self._password_refusal(request, login, board, count)
-        if refusal is not None:
-            is_discreet = board.settings.policy == INVITE_ONLY and not self._known_device(
+        try:
+            await self._require_password(request, login, board, count)
+        except Refusal as refusal:
+            is_stranger = board.settings.policy == INVITE_ONLY and not self._known_device(
                 request, login, board
             )
-            raise Refusal(Code.WRONG_PASSWORD, reason=Reason.NOT_LET_IN) if is_discreet else refusal
+            if is_stranger and refusal.code in _NOT_PROVEN:
+                raise Refusal(Code.WRONG_PASSWORD, reason=Reason.NOT_LET_IN) from None
+            raise
 
     async def end_logins(self, context: RequestContext, operation: EndLogins) -> Result:
         """End the other logins. Unlinking needs the password, or a login left open could lock its user out."""
@@ -131,34 +138,39 @@ class PasswordLogins:
         if board.settings.policy != INVITE_ONLY:
             return
         uninvited = self.check_invitation(request, "", login.invite, board)
-        if uninvited and await self._password_refusal(request, _for_meant_account(request, login), board):
+        if uninvited and not await self._has_right_password(
+            request, _for_meant_account(request, login), board
+        ):
             raise uninvited if login.invite else Refusal(Code.WRONG_PASSWORD, reason=Reason.NOT_LET_IN)
 
-    async def _password_refusal(
+    async def _require_password(
         self, request: Request, login: PasswordLogin, board: StateMachine, count: str = ""
-    ) -> Refusal | None:
-        """Return a refusal unless a login has its account's password. Raise one if the server can't tell now.
+    ) -> None:
+        """Refuse unless a login has its account's password.
 
         :param count: names the count of guesses that applies to an unknown device.
         """
         verifier = board.settings.get(PASSWORD, login.user)
         if verifier is None or login.password is None or board.settings.bots.owner_of(login.user):
-            return Refusal(Code.WRONG_PASSWORD)
+            raise Refusal(Code.WRONG_PASSWORD)
         device = self._known_device(request, login, board)
         lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
+        await self._check_password(request, login, verifier, device or count, lane)
+
+    async def _has_right_password(self, request: Request, login: PasswordLogin, board: StateMachine) -> bool:
         try:
-            await self._check_password(request, login, verifier, device or count, lane)
+            await self._require_password(request, login, board)
         except Refusal as refusal:
-            if refusal.code not in (Code.WRONG_PASSWORD, Code.TOO_MANY_TRIES):
+            if refusal.code not in _NOT_PROVEN:
                 raise
-            return refusal.as_value()
-        return None
+            return False
+        return True
 
     async def _tell_of_removal(self, request: Request, login: PasswordLogin, board: StateMachine) -> None:
         """Refuse with the reason if a login has a removed user's password. Anybody else may be a namesake."""
         meant = _for_meant_account(request, login)
         is_removed = board.settings.users.is_banned(meant.user)
-        if is_removed and await self._password_refusal(request, meant, board) is None:
+        if is_removed and await self._has_right_password(request, meant, board):
             raise Refusal(Code.USER_REMOVED, "user", Reason.REMOVED_FROM_BOARD)
 
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
@@ -176,6 +188,7 @@ class PasswordLogins:
             fields["setup"] = (operation.board_name, operation.policy, operation.channel, *optional)
             fields["setup_settings"] = operation.further_settings()
             fields["revokes_webhooks"] = operation.revokes_webhooks
+            fields["removed_accounts"] = operation.removed_accounts or 0
         actor = Actor(operation.user, request.auth_method, self._time.read(self._now()), 0)
         link = link_of_login(board.settings, actor, NewToken(b"", b"", "", "", 0.0, "", **fields))
         return fields, link is not None and not isinstance(operation, SetUp)
@@ -194,6 +207,8 @@ class PasswordLogins:
             if refusal is not None:
                 await self._tell_of_removal(request, login, board)
                 raise refusal
+        if needs_invitation:
+            await check_claim(board, user)
         verifier, known = settings.get(PASSWORD, user), settings.users.verifier_hash(user)
         new_password, key = login.new or login.password, b""
         rehashed_password = None

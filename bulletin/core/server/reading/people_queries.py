@@ -1,5 +1,6 @@
 """Resolves the queries in :mod:`bulletin.core.operations.people`."""
 
+from itertools import chain
 from typing import Final
 
 from bulletin.core.board.access.identities import is_sso_only
@@ -9,6 +10,7 @@ from bulletin.core.board.access.mailed_links import find_mailed_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
 from bulletin.core.board.access.quotas import bytes_used
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers.setup_choices import earlier_accounts
 from bulletin.core.board.handlers.space_settings import check_space
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
@@ -51,6 +53,8 @@ PEOPLE_BYTES_PER_PAGE: Final = 64 * KIB
 PEOPLE_PER_PAGE: Final = 1000
 ACCOUNTS_PER_PAGE: Final = 200
 
+ACCOUNTS_NAMED_MAX: Final = 20
+
 
 @resolves(ShowAbout, Askers.ANYBODY)
 def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
@@ -82,12 +86,25 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
     if link is None:
         raise Refusal(Code.INVALID_LINK, "chave")
     if link.kind == LinkKind.SETUP:
-        webhooks, takes_settings = webhooks_in(settings, "").webhooks, board.level >= WHOLE_SETUP_LEVEL
-        return LinkChecked(
-            LinkKind.SETUP, "", link.expires_at, webhooks=webhooks, takes_settings=takes_settings
-        )
+        return _describe_setup(board, link.expires_at)
     return LinkChecked(
         LinkKind(link.kind), link.user, link.expires_at, for_teacher=is_for_teacher(settings, id_)
+    )
+
+
+def _describe_setup(board: StateMachine, expires_at: float) -> LinkChecked:
+    is_first = not board.settings.get_all(ADMINISTRATOR)
+    accounts = earlier_accounts(board) if is_first else []
+    heads = chain(board.heads(StreamKind.CHANNEL), board.heads(StreamKind.INBOX))
+    return LinkChecked(
+        LinkKind.SETUP,
+        "",
+        expires_at,
+        webhooks=webhooks_in(board.settings, "").webhooks,
+        takes_settings=board.level >= WHOLE_SETUP_LEVEL,
+        accounts=tuple(accounts[:ACCOUNTS_NAMED_MAX]),
+        account_count=len(accounts),
+        has_posts=is_first and any(head.seq for head in heads),
     )
 
 

@@ -278,7 +278,7 @@ class Reads:
         if isinstance(reading.query, ListUserPosts | ListLeftPosts):
             return authors_page(self._board, reading.query, page)
         if build_reply := REPLY_BUILDERS.get(type(page)):
-            return build_reply(self._board, reading.request, page)
+            return page if reading.trusted else build_reply(self._board, reading.request, page)
         if isinstance(page, PostCounts):
             return count_reply(self._board, reading.request, page)
         if isinstance(page, UnreadPage):

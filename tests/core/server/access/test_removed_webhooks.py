@@ -158,3 +158,14 @@ class InvitationTests(RemovalCase):
             listed = {each["id"] for each in reply["invitations"]}
             self.assertEqual((listed, reply.get("has_code", False)), expected)
         self.assertEqual(self.previewed(self.ana, "bia"), {"avisos", "notas", "agenda"})
+
+    def test_an_administrators_replacement_is_no_stronger_than_the_teachers_link(self):
+        self.change(self.ana, "convida", True, which="dora")
+        self.change(self.ana, "politica", "convite")
+        old = self.link(self.dora, "a", kind="join", space="7a")
+        replacement = {"kind": "join", "space": "7a", "replace": True, "like": old}
+        self.refused("sem_permissao", "create_link", **self.bia, key="b" * 22, **replacement)
+        self.link(self.ana, "b", **replacement)
+        self.refused("link_invalido", "create_link", **self.ana, key="c" * 22, **replacement)
+        self.refused("nome_em_uso", "login", user="caio", password="uma senha", invite="b" * 22)
+        self.done("login", user="eva", password="uma senha", invite="b" * 22)

@@ -15,6 +15,57 @@ CHOICES = SETUP | SCHOOL | {"policy": "convite", "announcements": True, "revoke_
 HOOK = {"user": "spam", "token": "bib_" + "k" * 32, "channel": "geral", "message": "oi"}
 
 
+class EarlierAccountTests(AccountsTestCase):
+    """Before the setup, ``eva`` has created the channel avisos and a bot, and the founder an account."""
+
+    def setUp(self):
+        super().setUp()
+        self.eva = {"user": "eva", "token": self.token("eva")}
+        self.bot = {"token": "bib_" + "b" * 32}
+        self.done("channel", **self.eva, channel="avisos")
+        self.done("add_bot", **self.eva, name="robo", key=self.bot["token"])
+        self.done("set", **self.eva, setting="papel", channel="avisos", which="robo", value="moderador")
+        self.administer("create_link", kind="setup", key=SETUP_KEY)
+
+    def set_up(self, **fields):
+        return self.done("setup", **CHOICES | {"channel": "avisos"} | fields)["token"]
+
+    def has_access(self, who):
+        return "erro" not in self.ask("settings", **who, channel="avisos")
+
+    def test_the_link_names_them_and_tells_whether_the_board_was_used(self):
+        checked = self.done("check_link", key=SETUP_KEY)
+        self.assertEqual(checked["accounts"][-2:], ["eva", "robo"])
+        self.assertEqual(
+            (checked["account_count"], checked.get("has_posts")), (len(checked["accounts"]), None)
+        )
+        self.done("publish", **self.eva, channel="avisos", message="oi")
+        self.assertTrue(self.done("check_link", key=SETUP_KEY)["has_posts"])
+
+    def test_it_removes_those_counted_except_the_founder(self):
+        self.done("login", user="ana", password=SETUP["password"])
+        count = self.done("check_link", key=SETUP_KEY)["account_count"]
+        latecomer = {"token": self.token("dora")}
+        founder = {"token": self.set_up(remove_accounts=count)}
+        access = [self.has_access(who) for who in (self.eva, self.bot, latecomer, founder)]
+        self.assertEqual(access, [False, False, True, True])
+
+    def test_the_adopted_channel_loses_its_staff(self):
+        roles = self.done("settings", token=self.set_up(), channel="avisos")["settings"]["papel"]
+        self.assertEqual(roles, {"ana": "dono", "eva": "membro", "robo": "membro"})
+        self.refused("sem_permissao", "publish", **self.eva, channel="avisos", message="oi")
+
+    def test_a_later_setup_removes_and_demotes_nobody(self):
+        self.administer("set", setting="administrador", which="eva", value=True)
+        self.administer("create_link", kind="setup", key=OTHER_KEY)
+        self.assertNotIn("accounts", self.done("check_link", key=OTHER_KEY))
+        token = self.set_up(key=OTHER_KEY, remove_accounts=10)
+        self.assertEqual(
+            self.done("settings", token=token, channel="avisos")["settings"]["papel"]["eva"], "dono"
+        )
+        self.assertTrue(self.has_access(self.eva))
+
+
 class WholeSetupTests(AccountsTestCase):
     def setUp(self):
         super().setUp()
@@ -57,6 +108,13 @@ class WholeSetupTests(AccountsTestCase):
         listed = self.done("check_link", key=SETUP_KEY)["webhooks"]
         self.assertEqual([webhook["name"] for webhook in listed], ["spam", "bia"])
         self.assertNotIn("webhooks", self.done("check_link", key=OTHER_KEY))
+
+    def test_its_settings_and_revocations_are_audited(self):
+        token = self.done("setup", **CHOICES)["token"]
+        entries = self.done("settings", token=token, log=True)["settings"]["registro"]
+        logged = {(each["ajuste"], each["qual"]) for each in entries if each["user"] == "ana"}
+        expected = {(setting, "") for setting in (*SCHOOL, "anuncios")}
+        self.assertEqual(logged, expected | {("configurar", "ana"), ("gancho", "spam"), ("gancho", "bia")})
 
     def test_a_held_level_takes_only_the_plain_setup(self):
         self.assertTrue(self.done("check_link", key=SETUP_KEY)["takes_settings"])

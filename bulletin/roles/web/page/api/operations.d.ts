@@ -269,6 +269,7 @@ declare namespace Requests {
     & May<'espaco' | 'space', string>
     & May<'substitui' | 'replace', boolean>
     & May<'professor' | 'teacher', boolean>
+    & May<'como' | 'like', string>
     & May<'id', string>;
   type CreateSpace =
     & May<'user', string>
@@ -719,6 +720,7 @@ declare namespace Requests {
     & May<'fixar_e_chamar' | 'members_pin_and_call', boolean>
     & May<'anuncios' | 'announcements', boolean>
     & May<'revogar_ganchos' | 'revoke_webhooks', boolean>
+    & May<'remover_contas' | 'remove_accounts', number>
     & May<'id', string>;
   type SpaceChannel =
     & Must<'titulo' | 'title', string>
@@ -1156,6 +1158,9 @@ declare namespace Replies {
     mailed?: boolean;
     webhooks?: Webhook[];
     takes_settings?: boolean;
+    accounts?: string[];
+    account_count?: number;
+    has_posts?: boolean;
   }
   interface LinkCreated {
     link: string;
@@ -2024,6 +2029,7 @@ type ErrorReason =
   | 'titulo_em_uso'
   | 'nome_de_removido'
   | 'removido_do_mural'
+  | 'nome_pede_link'
   | 'nome_ou_senha'
   | 'removido_do_espaco'
   | 'link_sem_contas'

@@ -39,6 +39,9 @@ export const REQUEST_BYTES_MAX = 1048576;
 export const TEACHER_QUOTA_BYTES = 17179869184;
 export const USER_QUOTA_BYTES = 1073741824;
 
+// core/operations/people.py
+export const SETUP_REMOVALS_MAX = 1000;
+
 // core/operations/reports.py
 export const REASON_BYTES_MAX = 1000;
 

@@ -32,7 +32,8 @@ const DAYS_MAX = 365;
 async function replace(admin, { space, links }) {
   const seconds = Math.max(...links.map(({ expires }) => expires)) - Date.now() / 1000;
   const days = links.length ? Math.min(DAYS_MAX, Math.max(1, Math.ceil(seconds / DAY_SECONDS))) : undefined;
-  if (space) return (await createLink(admin, { kind: 'join', space, days, replace: true })).url;
+  // As the administrator's own, the new link would be able to do more than a teacher's.
+  if (space) return (await createLink(admin, { kind: 'join', space, days, replace: true, like: links[0].id })).url;
   for (const { id } of links) {
     await write('revoke_link', { user: admin.user, link: id }).catch((error) => {
       if (!(error instanceof Refused && error.code === 'link_invalido')) throw error; // else it is gone already

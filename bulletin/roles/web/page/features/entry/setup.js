@@ -12,6 +12,7 @@ import { reason } from '../../widgets/question.js';
 import { purposeChoice } from '../purpose/choice.js';
 import { say as sayPurpose } from '../purpose/sentences.js';
 import { teacherList } from '../purpose/teacher-list.js';
+import { earlierAccounts } from './earlier-accounts.js';
 import { earlierWebhooks } from './earlier-webhooks.js';
 import { boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice } from './fields.js';
 import { blame, redeem, showScreen } from './screens.js';
@@ -81,7 +82,8 @@ const explain = (id, title, help) =>
  * @param {Replies.LinkChecked} checked
  * @param {string} knownUser Who is logged in in this browser, if anybody.
  */
-export async function setUp({ key }, { webhooks = [], takes_settings: takesSettings }, knownUser) {
+export async function setUp({ key }, checked, knownUser) {
+  const { webhooks = [], takes_settings: takesSettings } = checked;
   const about = await insist(() => read('about'));
   // A later setup link only lets a locked-out administrator back in.
   const isFirst = !about.has_administrator;
@@ -98,6 +100,7 @@ export async function setUp({ key }, { webhooks = [], takes_settings: takesSetti
     if (purpose === 'escola') policies.querySelector('[value=convite]').checked = true;
   }, true);
   const earlier = earlierWebhooks(webhooks);
+  const accounts = earlierAccounts(checked);
   const revokes = () => isFirst && earlier.revokes();
   /**
    * The purpose is last, so that the board's settings propose the rest again if single steps are interrupted.
@@ -118,7 +121,8 @@ export async function setUp({ key }, { webhooks = [], takes_settings: takesSetti
     if (objection(password.value) && !(await hasPassword(user))) {
       throw blame(password, objection(password.value));
     }
-    const further = takesSettings && { ...Object.fromEntries(furtherSettings()), revoke_webhooks: revokes() };
+    const further = takesSettings
+      && { ...Object.fromEntries(furtherSettings()), revoke_webhooks: revokes(), ...accounts.fields() };
     try {
       await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(),
         ...Object.fromEntries(answers), ...further, channel, conferir: true });
@@ -147,6 +151,7 @@ export async function setUp({ key }, { webhooks = [], takes_settings: takesSetti
     const chosenPolicy = policies.querySelector(':checked').value;
     const joiners = `${say('whoMayJoin')} ${say(chosenPolicy)}.`;
     earlier.follow(chosenPolicy);
+    accounts.follow(chosenPolicy);
     const number = accepted.size;
     outline.textContent = number ? `${joiners} ${say('proposed', { number })}` : joiners;
     // Under a contact rule, pupils create no channels, whatever this field says.
@@ -154,7 +159,8 @@ export async function setUp({ key }, { webhooks = [], takes_settings: takesSetti
   };
   purposes.onchange = more.onchange = showChoices;
   showChoices();
-  const fields = [labelled(say('boardName'), board), founder, ...(isFirst ? [purposes, earlier.field] : []), more];
+  const fields = [labelled(say('boardName'), board), founder,
+    ...(isFirst ? [purposes, accounts.field, earlier.field] : []), more];
   const texts = { title: say('setupTitle'), help: say('setupHelp'), action: say('setUp') };
   const user = await showScreen({ id: 'setup', ...texts, fields, mayCancel: Boolean(knownUser), submit });
   try {
