@@ -1,5 +1,7 @@
 """The setup of a board that strangers have used before."""
 
+from urllib.error import HTTPError
+
 from tests.browser.driver import WebRole
 from tests.browser.gestures import PASSWORD, click, fill
 from tests.browser.page_contents import wait_for_text
@@ -70,6 +72,7 @@ class SetupTests(SchoolCase):
         self.write("bia", "login")
         self.write("eva", "channel", channel="secreto", private=True)
         self.write("eva", "set", channel="secreto", setting="papel", which="bia", value="membro")
+        self.write("eva", "publish", channel="secreto", message="oi")
         self.fill_in("escola")
         click(self.head, "#setup > button")
         self.head.find("#needs-review")
@@ -87,7 +90,9 @@ class SetupTests(SchoolCase):
         self.fill_in("equipe")
         click(self.head, "#remove-accounts:not(:checked)", "#setup > button")
         self.head.wait_for_channels()
-        self.assertEqual(self.write("root", "settings")["settings"]["banido"], ["eva"])
+        with self.assertRaises(HTTPError) as refused:
+            self.write("eva", "publish", channel="avisos", message="oi")
+        refused.exception.close()
 
     def test_an_open_board_keeps_its_webhooks(self):
         self.fill_in("equipe")

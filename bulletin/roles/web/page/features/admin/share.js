@@ -18,7 +18,7 @@ const daysBehind = new Map();
  * Creates a link. The board stores only its key's hash, so the URL can't be shown again later.
  * @param {{user: string}} author
  * @param {{kind: 'invite' | 'reset' | 'join', which?: string, days?: number, space?: string,
- *   replace?: boolean, teacher?: boolean}} fields
+ *   replace?: boolean, like?: string, teacher?: boolean}} fields
  * @returns {Promise<{id: string, url: string}>}
  */
 export async function createLink(author, fields) {
