@@ -15,6 +15,8 @@ from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations import basics as requests, files, replies, request_codec
+from bulletin.core.operations.channel_replies import UnreadChannels
+from bulletin.core.operations.channels import CountUnread
 from bulletin.core.operations.directory import FindPeople, PeopleFound, Profile
 from bulletin.core.operations.replies import (
     ChannelCreated,
@@ -110,6 +112,8 @@ class FakeBoard:
                     return Refusal(Code.NO_SUCH_FILE, "arquivo")
                 size, pieces = self.files[file]
                 return FileRead("olá.png", "image/png", size, tuple(pieces[since : since + 2]), more=False)
+            case CountUnread():
+                return UnreadChannels((), ())
             case Refusal():
                 return request
             case _:
