@@ -112,6 +112,7 @@ services:
         echo "The board's page is at $${BULLETIN_ADDRESS:-http://127.0.0.1:5559/}"
         echo "To get the setup link, run this in another terminal:"
         echo "docker compose exec servidor bulletin --data /var/lib/bulletin setup"
+        echo "A board that other machines reach is closed until then. For a course, end that line with 'policy open'."
         exec twistd -n --pidfile= "$$@"
       - sh
     command:

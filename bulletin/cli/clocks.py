@@ -67,7 +67,7 @@ def _default_reference(client: CommandRunner) -> str:
 
 
 def _local_keys(reference: str) -> CurveKeys | None:
-    """Return the keys of the board that ``bulletin start`` runs at this endpoint, from a folder here."""
+    """Return the keys of the board that ``bulletin start`` runs at this endpoint, if they can be found."""
     if sys.platform != "linux" or not is_loopback(reference):
         return None
     from bulletin.roles.supervisor.local_keys import find_local_keys  # noqa: PLC0415 - needs Linux

@@ -105,6 +105,7 @@ class ServiceTests(SynchronousTestCase):
             origins.OriginCheck.return_value,
             tls=None,
             reference="tcp://r:4",
+            reference_keys=None,
             sso_secret="s",
             file_cache_mib=5,
             makes_previews=False,

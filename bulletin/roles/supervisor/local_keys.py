@@ -2,6 +2,7 @@
 
 import os
 from pathlib import Path
+from typing import Final
 
 from bulletin.roles.machine.topology import Port
 from bulletin.roles.supervisor.layout import INTERNAL_KEYS_FILE, KEYS_FILE, LAYOUT_FILE, load_layout
@@ -9,13 +10,15 @@ from bulletin.runtime.key_options import read_key_file
 from bulletin.storage.offline.offline_reader import is_in_use
 from bulletin.transport.curve import CurveKeys
 
+SYSTEMD_DATA: Final = Path("/var/lib/bulletin/board")
+
 
 def find_local_keys(reference_port: int) -> CurveKeys | None:
-    """Return the keys of the board below the working directory whose reference runs on this port."""
-    for key_file in (*Path().glob(f"*/{KEYS_FILE}"), *Path().glob(f"*/{INTERNAL_KEYS_FILE}")):
-        directory = key_file.parent
+    """Return the keys of the board whose reference runs on this port, if its data is here or systemd's."""
+    for directory in (*Path().glob("*/"), SYSTEMD_DATA):
         if os.access(directory / LAYOUT_FILE, os.R_OK) and (layout := load_layout(directory)):
             _, base_port = layout
             if base_port + Port.REFERENCE == reference_port and is_in_use(directory):
-                return read_key_file(key_file)
+                files = directory / KEYS_FILE, directory / INTERNAL_KEYS_FILE
+                return next((read_key_file(file) for file in files if file.exists()), None)
     return None

@@ -24,7 +24,7 @@ def check_exposure(cluster: ClusterView) -> Iterator[Finding]:
     if any(state.get("lacks_keys") for state in cluster.local_servers):
         template = N_(
             "The board has no keys, so any machine that reaches its internal ports can join it and read "
-            "everything. Stop the whole board, and start every service with --keys FILE. Create that file "
-            "with: {command}"
+            "everything. Once no upgrade is in progress, give it keys, as the manual describes under "
+            "'Encryption'."
         )
-        yield Finding("no_keys", "board", template, command=("keys", "FILE"))
+        yield Finding("no_keys", "board", template)
