@@ -128,6 +128,20 @@ class RemovalTests(ClosedBoardCase):
         head.wait_until_gone("#removed-webhooks")
         self.assertEqual(self.webhooks(), [])
 
+    def test_a_move_names_her_webhooks_and_keeps_them_on_request(self):
+        head = self.head
+        self.write("root", "create_space", space="7B")
+        self.write("bia", "channel", channel="lab", private=True, threads=True)
+        self.write("bia", "create_webhook", channel="lab", name="sensor", key="bib_" + "s" * 32)
+        self.write("bia", "set", channel="lab", setting="papel", which="root", value="dono")
+        click(head, "#channels a:has([data-kind='threads private'])", "#settings-open")
+        click(head, "#settings-move", "#move-space [value='7B']")
+        wait_for_text(head, "#removed-webhooks", "sensor")
+        self.check_screen(head, "move-with-webhooks")
+        click(head, "#keep-webhooks", CONFIRM)
+        head.wait_until_gone("#removed-webhooks")
+        self.assertEqual(sorted(self.webhooks()), ["notas", "sensor"])
+
     def test_removal_from_a_class_names_her_webhooks_and_replaces_its_link(self):
         head, before = self.head, self.link_ids(space="7A")
         head.menu_entry("#open-people").click()

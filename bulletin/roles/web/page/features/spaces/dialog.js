@@ -136,7 +136,11 @@ export class SpaceDialog extends TabbedDialog {
     const send = async () => {
       await write('set', { user, channel: space, setting: 'papel', which, value: null, ...webhooks.fields() });
       if (!replaces.checked) return this.reload();
-      const link = await createLink(this, { kind: 'join', space, replace: true });
+      // As an administrator's own, the new link would be able to do more than a teacher's.
+      const keepsCreator = board.settings.administrador && board.supports('preview_removal');
+      const old = keepsCreator ? (await read('links', { space })).links : [];
+      const like = (old.find((each) => each.creates_accounts) ?? old[0])?.id;
+      const link = await createLink(this, { kind: 'join', space, replace: true, like });
       replaces.closest('dialog')?.close();
       this.#switchTo(space, 'links');
       const view = this.#linksTab();
