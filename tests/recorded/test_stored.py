@@ -47,17 +47,6 @@ def _protect_inboxes(recorded):
         view["inboxes"].update(dict.fromkeys(unprotected, refusal))
 
 
-def protect_inboxes(views):
-    """Unless the policy is open, a name without a password has an inbox as private as anybody's.
-
-    Up to format 25, everybody could read it. The recordings of open boards check the contents of such inboxes.
-    """
-    if views[""]["settings"]["ajustes"]["politica"] != "aberto":
-        unprotected = [name for name, seqs in views[""]["inboxes"].items() if isinstance(seqs, list)]
-        for view in views.values():
-            view["inboxes"] |= dict.fromkeys(unprotected, view["inboxes"]["julia"])
-
-
 class StoredTests(SynchronousTestCase):
     timeout = 300
     maxDiff = None
@@ -77,7 +66,6 @@ class StoredTests(SynchronousTestCase):
         for user, attempts in seen["passwords"].items():
             del recorded["passwords"][user][len(attempts) :]  # older recordings made more attempts
         _protect_inboxes(recorded)
-        protect_inboxes(recorded["views"])
         for part, before in recorded.items():
             self.assertEqual(without_new_fields(seen[part], before), before, part)
 
