@@ -19,7 +19,7 @@ from chardet import EncodingEra
 from chardet.registry import get_candidates
 
 import bulletin
-from bulletin.runtime.text_input import NARROW, PLAIN_POSTS, WORLDWIDE, decode
+from bulletin.runtime.text_input import EXPORTS, HTTP_POSTS, NARROW, PLAIN_POSTS, decode
 
 SENTENCE_WORDS_MIN = 4
 
@@ -33,8 +33,9 @@ LISTS = {
     "and 1251": (*NARROW, "cp1251"),
     "chardet's web": ["cp1252", *era(EncodingEra.MODERN_WEB)],
     "all of chardet": ["cp1252", *era(EncodingEra.ALL)],
-    "worldwide": WORLDWIDE,
-    "and DOS, Mac": PLAIN_POSTS,
+    "HTTP": HTTP_POSTS,
+    "exports": EXPORTS,
+    "standard input": PLAIN_POSTS,
 }
 DECODERS = {name: partial(decode, code_pages=pages) for name, pages in LISTS.items()}
 

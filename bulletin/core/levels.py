@@ -19,4 +19,4 @@ A board below it replays its log and raises itself. Only the state machine and t
 NEWEST_LEVEL: Final = 26
 """The highest level that this program supports. Raise it once per release."""
 
-SUPPORTED_LEVELS: Final = range(FIRST_LEVEL, NEWEST_LEVEL + 1)
+REPLAYABLE_LEVELS: Final = range(FIRST_LEVEL, NEWEST_LEVEL + 1)

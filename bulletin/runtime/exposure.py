@@ -28,7 +28,12 @@ def is_exposed(options: Mapping[str, Any], endpoints: Iterable[str]) -> bool:
     """Return whether other machines can reach a role that listens on these endpoints."""
     if options["reached-at"]:
         return not is_loopback_host(options["reached-at"])
-    return bool(options.get("address")) or any(map(is_on_network, endpoints))
+    return is_behind_proxy(options) or any(map(is_on_network, endpoints))
+
+
+def is_behind_proxy(options: Mapping[str, Any]) -> bool:
+    """Return whether browsers reach the web role by a public name, although it may listen on loopback."""
+    return bool(options.get("address") or options.get("hostnames"))
 
 
 def announce_exposure(internal_endpoints: Iterable[str]) -> None:

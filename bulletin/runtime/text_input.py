@@ -30,16 +30,21 @@ NARROW: Final = ("cp1252",)
 SPREADSHEETS: Final = (*NARROW, "cp850", "mac_roman")
 """The code pages in which a Western spreadsheet saves CSV: for Windows, DOS and the Mac."""
 
-WORLDWIDE: Final = (
+HTTP_POSTS: Final = (
     *NARROW,
-    *("cp1250", "iso8859-2", "cp1254", "cp1257"),  # Central European, Turkish, Baltic
     *("cp1251", "koi8-r", "cp866"),  # Cyrillic
-    *("cp1253", "cp1255", "cp1256", "cp874"),  # Greek, Hebrew, Arabic, Thai
     *("cp932", "euc-jp", "gb18030", "big5", "cp949"),  # Japanese, Chinese, Korean
 )
-"""The code pages for posts within JSON, forms and exports, whose ASCII would make DOS and Mac look likely."""
+"""The code pages for a post in a request. Others would garble short Portuguese, so a request must declare them."""
 
-PLAIN_POSTS: Final = (*WORLDWIDE, *SPREADSHEETS)
+EXPORTS: Final = (
+    *HTTP_POSTS,
+    *("cp1250", "iso8859-2", "cp1254", "cp1257"),  # Central European, Turkish, Baltic
+    *("cp1253", "cp1255", "cp1256", "cp874"),  # Greek, Hebrew, Arabic, Thai
+)
+"""The code pages for another chat's export, whose ASCII would make DOS and Mac look likely."""
+
+PLAIN_POSTS: Final = (*EXPORTS, *SPREADSHEETS)
 """The code pages for a post with nothing around it."""
 
 SENTENCE_BYTES_MIN: Final = 16

@@ -72,23 +72,19 @@ class SetupTests(SchoolCase):
         self.write("bia", "login")
         self.write("eva", "channel", channel="secreto", private=True)
         self.write("eva", "set", channel="secreto", setting="papel", which="bia", value="membro")
-        self.write("eva", "publish", channel="secreto", message="oi")
         self.fill_in("escola")
-        click(self.head, "#setup > button")
+        click(self.head, "#keep-accounts", "#setup > button")
         self.head.find("#needs-review")
         self.check_screen(self.head, "needs-review")
         self.assert_whole_school()
 
-    def test_a_strangers_account_is_removed_unless_the_board_was_used(self):
+    def test_a_strangers_account_is_removed_only_by_choice(self):
         self.write("eva", "channel", channel="avisos")
         self.fill_in("equipe")
         wait_for_text(self.head, "#earlier-accounts", "eva")
-        self.head.find("#remove-accounts:checked")
+        self.head.find("#setup:invalid")
         self.check_screen(self.head, "setup-with-accounts")
-        self.write("eva", "publish", channel="avisos", message="oi")
-        self.head.driver.get("about:blank")
-        self.fill_in("equipe")
-        click(self.head, "#remove-accounts:not(:checked)", "#setup > button")
+        click(self.head, "#remove-accounts", "#setup > button")
         self.head.wait_for_channels()
         with self.assertRaises(HTTPError) as refused:
             self.write("eva", "publish", channel="avisos", message="oi")

@@ -154,7 +154,6 @@ class LinkChecked(Reply):
     :param webhooks: for a setup link, the board's webhooks and legacy tokens.
     :param takes_settings: whether the setup takes further settings. It doesn't while an upgrade is held.
     :param accounts: for the first setup, the oldest names of the ``account_count`` accounts and bots.
-    :param has_posts: for the first setup, whether anybody has posted or sent a private message.
     """
 
     kind: Annotated[LinkKind, _KIND]
@@ -168,7 +167,6 @@ class LinkChecked(Reply):
     takes_settings: Annotated[bool, Field("takes_settings", FLAG, default=False)] = False
     accounts: Annotated[tuple[str, ...], Field("accounts", list_of(validation.name), ())] = ()
     account_count: Annotated[int, Field("account_count", Integer(0, CLOCK_MAX), 0)] = 0
-    has_posts: Annotated[bool, Field("has_posts", FLAG, default=False)] = False
 
 
 @value

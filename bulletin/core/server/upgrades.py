@@ -67,7 +67,10 @@ class Upgrades:
         return request
 
     def is_conversion_blocked(self, replica: Replica, now: Instant) -> bool:
-        """Return whether a running server would fail on the conversion. It should lead, since it can still serve."""
+        """Return whether a running server would fail on the conversion.
+
+        That older server should lead, since it can still serve.
+        """
         return self._needs_conversion(replica) and not all(
             _supports(server, SERVED_LEVEL) for server in self._running(now)
         )

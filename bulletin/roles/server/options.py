@@ -336,9 +336,10 @@ class Options(ProgramOptions):
     def _judge_exposure(self) -> None:
         """Derive whether other machines can use the board (``exposed``), and join it (``lacks-keys``)."""
         self["exposed"] = exposure.is_exposed(self, self["listen"]) or self.is_exposure_announced()
-        # With --reached-at, as in Compose, the server listens on a network of the board's own.
-        on_network = any(map(is_on_network, self["listen"])) and not self["reached-at"]
-        self["lacks-keys"] = on_network and self["keys"] is None
+        # Compose has a pool that clients reach elsewhere, and a network that only the board is on.
+        is_contained = self["data-pool"] and self["reached-at"]
+        on_network = any(map(is_on_network, self["listen"]))
+        self["lacks-keys"] = on_network and self["keys"] is None and not is_contained
 
     def release(self) -> None:
         """Release the pool's directory and the port."""

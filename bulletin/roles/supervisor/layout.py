@@ -13,6 +13,7 @@ from bulletin.core.server.config import JOIN_ONLY
 from bulletin.roles.machine.topology import DEFAULT_BASE_PORT, Machine, Port, server_name
 from bulletin.roles.machine.topology_file import TOPOLOGY_FILE, read_if_present
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.exposure import is_behind_proxy
 from bulletin.runtime.key_options import NO_KEYS
 from bulletin.storage.disk.filesystem import replace_durably
 from bulletin.storage.offline.siblings import find_board_id
@@ -129,7 +130,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     keys = {"keys": NO_KEYS if options["keys"] is None else str(options["keys"].file)}
     encrypts_clients = for_clients(options["keys"]) is not None
     # The laboratory is a lesson, which students join without an invitation.
-    is_exposed = (options["open"] or options.get("address")) and not options.get("laboratory")
+    is_exposed = (options["open"] or is_behind_proxy(options)) and not options.get("laboratory")
     reach = {"reached-at": "*" if is_exposed else HOST}
     common = keys if machine is None else keys | {"machines": str(data / TOPOLOGY_FILE)}
     is_alone = machine is None and not options.get("files") and options["log"] is None

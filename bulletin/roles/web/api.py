@@ -36,7 +36,7 @@ from bulletin.roles.web.cookies import (
 )
 from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.runtime.text_input import NARROW, WORLDWIDE, has_invalid_bytes, normalize_text
+from bulletin.runtime.text_input import HTTP_POSTS, NARROW, has_invalid_bytes, normalize_text
 
 _FORM_START: Final = re.compile(r"[\w.-]+=")
 """Matches the start of a URL-encoded form."""
@@ -162,7 +162,7 @@ def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
         if "part" in fields or "parte" in fields:
             return fields | {"dados": request.content.read()}
     has_post = any(attribute in _POST_FIELDS for attribute, _ in OPERATIONS_BY_NAME[name].fields)
-    code_pages = WORLDWIDE if has_post else NARROW
+    code_pages = HTTP_POSTS if has_post else NARROW
     (body,) = _decode_all([request.content.read()], request.content_type, code_pages)
     text = normalize_text(body).strip()
     if _FORM_START.match(text):

@@ -115,7 +115,7 @@ class OptionsTests(SynchronousTestCase):
         for words, expected in (
             ("", False),
             ("--listen=10.0.0.2", True),
-            ("--listen=10.0.0.2 --reached-at=127.0.0.1", False),
+            ("--listen=10.0.0.2 --reached-at=10.0.0.1", True),
             (f"--listen=10.0.0.2 --keys={keys}", False),
         ):
             self.assertEqual(self.parse("--name=alfa", *words.split())["lacks-keys"], expected, words)

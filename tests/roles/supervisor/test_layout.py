@@ -109,7 +109,7 @@ class LayoutTests(SynchronousTestCase):
         )
 
     def test_servers_learn_that_others_reach_the_board_unless_it_is_a_laboratory(self):
-        for options in ({"open": True}, {"address": "https://board.example.org"}):
+        for options in ({"open": True}, {"address": "https://board.example.org"}, {"hostnames": ("board",)}):
             for laboratory, host in ((False, "*"), (True, "127.0.0.1")):
                 roles = roles_of(**options, laboratory=laboratory)
                 for name in ("server1", "broker", "proxy", "web"):

@@ -4,7 +4,7 @@ from typing import Final
 
 from bulletin.cli.archive import Archive
 from bulletin.core.limits import KIB
-from bulletin.runtime.text_input import WORLDWIDE, detect_encoding
+from bulletin.runtime.text_input import EXPORTS, detect_encoding
 
 _BLOCK_BYTES: Final = 32 * KIB
 
@@ -15,4 +15,4 @@ def file_encoding(archive: Archive, path: str) -> str:
         block = file.read(_BLOCK_BYTES)
         while (following := file.read(_BLOCK_BYTES)) and block.isascii():
             block = following
-    return detect_encoding(block + following, WORLDWIDE)
+    return detect_encoding(block + following, EXPORTS)

@@ -39,7 +39,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MIB
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.mrkdwn import with_double_tildes, without_language_labels
-from bulletin.runtime.text_input import WORLDWIDE, decode, normalize_text
+from bulletin.runtime.text_input import EXPORTS, decode, normalize_text
 
 CHAT_BYTES_MAX: Final = 10**9
 _ENTRY_BYTES_MAX: Final = 2 * MIB
@@ -99,7 +99,7 @@ def find_chat(archive: Archive) -> str | None:
 
 def _begins_like_a_chat(archive: Archive, path: str) -> bool:
     with archive.open(path) as file:
-        start = decode(file.read(16 * KIB), WORLDWIDE, "replace")
+        start = decode(file.read(16 * KIB), EXPORTS, "replace")
     return any(map(_header, start.split("\n")[:_FIRST_MESSAGE_LINE_MAX]))
 
 

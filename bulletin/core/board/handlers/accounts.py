@@ -364,6 +364,10 @@ def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Registere
     check_access_policy(settings.logins.provider, policy)
     chosen = dict(new_token.setup_settings)
     check_policy_fits(chosen.get(CONTACT_RULE, settings.contact_restriction), policy)
+    changes = chosen_settings(channel, chosen)
+    if founder.revision >= Gate.FIRST_SETUP_TAKES_OVER and not settings.get_all(ADMINISTRATOR):
+        # The founder's new password must not count as an earlier account.
+        changes += takeover(board, founder.user, channel, new_token.removed_accounts)
     _issue_token(settings, founder, new_token)
     existed = board.create_stream(StreamKind.INBOX, founder.user, founder.position)
     board.create_stream(StreamKind.CHANNEL, channel, founder.position)
@@ -371,9 +375,6 @@ def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Registere
     settings.set(POLICY, "", "", policy)
     if channel_policy:
         settings.set(CHANNEL_POLICY, "", "", channel_policy[0])
-    changes = chosen_settings(channel, chosen)
-    if founder.revision >= Gate.FIRST_SETUP_TAKES_OVER and not settings.get_all(ADMINISTRATOR):
-        changes += takeover(board, founder.user, channel, new_token.removed_accounts)
     revoked = revoke_all_webhooks(settings) if new_token.revokes_webhooks else []
     apply_changes(board, founder, changes)
     effects = [(each.setting, each.subject, each.which, each.value) for each in changes]

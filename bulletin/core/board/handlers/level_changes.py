@@ -11,7 +11,7 @@ from bulletin.core.board.handlers.read_receipts import update_receipts
 from bulletin.core.board.settings import ANNOUNCEMENTS
 from bulletin.core.board.staff_posts import RECORDED_FROM_LEVEL, record_current_staff
 from bulletin.core.board.state import BoardState
-from bulletin.core.levels import SUPPORTED_LEVELS
+from bulletin.core.levels import REPLAYABLE_LEVELS
 from bulletin.core.value_class import value
 
 _RECEIPTS_LEVEL: Final = 20
@@ -27,7 +27,7 @@ class NewLevel(Payload):
     def unpack(cls, data: bytes) -> Self:
         """Decode the payload, and raise ``ValueError`` if this version doesn't support the level."""
         new = super().unpack(data)
-        if type(new.level) is not int or new.level not in SUPPORTED_LEVELS:
+        if type(new.level) is not int or new.level not in REPLAYABLE_LEVELS:
             raise ValueError(f"unsupported level {new.level!r}")
         return new
 

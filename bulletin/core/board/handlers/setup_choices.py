@@ -40,7 +40,7 @@ def takeover(board: BoardState, founder: str, channel: str, removed_count: int) 
     return [
         # The setup has a choice of its own for webhooks.
         *(SettingChange(ROLE, channel, user, MEMBER, keeps_webhooks=True) for user in demoted),
-        *(SettingChange(BANNED, "", user, True) for user in removed),
+        *(SettingChange(BANNED, "", user, True, keeps_webhooks=True) for user in removed),
     ]
 
 

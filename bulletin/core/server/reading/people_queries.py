@@ -1,6 +1,5 @@
 """Resolves the queries in :mod:`bulletin.core.operations.people`."""
 
-from itertools import chain
 from typing import Final
 
 from bulletin.core.board.access.identities import is_sso_only
@@ -95,7 +94,6 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
 def _describe_setup(board: StateMachine, expires_at: float) -> LinkChecked:
     is_first = not board.settings.get_all(ADMINISTRATOR)
     accounts = earlier_accounts(board) if is_first else []
-    heads = chain(board.heads(StreamKind.CHANNEL), board.heads(StreamKind.INBOX))
     return LinkChecked(
         LinkKind.SETUP,
         "",
@@ -104,7 +102,6 @@ def _describe_setup(board: StateMachine, expires_at: float) -> LinkChecked:
         takes_settings=board.level >= WHOLE_SETUP_LEVEL,
         accounts=tuple(accounts[:ACCOUNTS_NAMED_MAX]),
         account_count=len(accounts),
-        has_posts=is_first and any(head.seq for head in heads),
     )
 
 

@@ -8,7 +8,7 @@ from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.roles.web.charsets import request_encoding
-from bulletin.runtime.text_input import WORLDWIDE
+from bulletin.runtime.text_input import HTTP_POSTS
 
 NESTING_MAX: Final = 32
 """The maximum JSON nesting depth. A rich text list in a table in an attachment has 15 levels."""
@@ -57,5 +57,5 @@ def _payload_part(body: bytes, content_type: str) -> tuple[bytes, str]:
 
 
 def _decode(data: bytes, content_type: str) -> str:
-    # A stray byte in a log is no reason to lose an alert.
-    return data.decode(request_encoding(data, content_type, WORLDWIDE), "replace")
+    # In a body that declares UTF-8, a stray byte from a log is no reason to lose an alert.
+    return data.decode(request_encoding(data, content_type, HTTP_POSTS), "replace")

@@ -33,14 +33,16 @@ class EarlierAccountTests(AccountsTestCase):
     def has_access(self, who):
         return "erro" not in self.ask("settings", **who, channel="avisos")
 
-    def test_the_link_names_them_and_tells_whether_the_board_was_used(self):
+    def test_the_link_names_them(self):
         checked = self.done("check_link", key=SETUP_KEY)
         self.assertEqual(checked["accounts"][-2:], ["eva", "robo"])
-        self.assertEqual(
-            (checked["account_count"], checked.get("has_posts")), (len(checked["accounts"]), None)
-        )
-        self.done("publish", **self.eva, channel="avisos", message="oi")
-        self.assertTrue(self.done("check_link", key=SETUP_KEY)["has_posts"])
+        self.assertEqual(checked["account_count"], len(checked["accounts"]))
+
+    def test_a_founders_older_name_without_a_password_spares_nobody(self):
+        self.done("login", user="zoe")
+        latest = {"token": self.token("dora")}
+        self.set_up(user="zoe", remove_accounts=self.done("check_link", key=SETUP_KEY)["account_count"])
+        self.assertFalse(self.has_access(latest))
 
     def test_it_removes_those_counted_except_the_founder(self):
         self.done("login", user="ana", password=SETUP["password"])

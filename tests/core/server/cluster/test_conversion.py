@@ -2,7 +2,7 @@
 
 import msgpack
 
-from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL, SUPPORTED_LEVELS
+from bulletin.core.levels import NEWEST_LEVEL, REPLAYABLE_LEVELS, SERVED_LEVEL
 from bulletin.core.server.status import CONVERSION_NEEDS_QUORUM, CONVERTING
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import MemoryCluster
@@ -50,7 +50,7 @@ class OldBoardCase(BoardTestCase):
 
 class ConversionCases:
     def test_complete_board_of_any_old_level_gets_the_newest(self):
-        for level in range(SUPPORTED_LEVELS.start, SERVED_LEVEL):
+        for level in range(REPLAYABLE_LEVELS.start, SERVED_LEVEL):
             self.stop_at(level)
             self.board.start()
             self.assert_served_at(NEWEST_LEVEL)

@@ -1160,7 +1160,6 @@ declare namespace Replies {
     takes_settings?: boolean;
     accounts?: string[];
     account_count?: number;
-    has_posts?: boolean;
   }
   interface LinkCreated {
     link: string;

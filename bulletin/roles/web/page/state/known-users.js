@@ -1,5 +1,5 @@
 // @ts-check
-// Who uses the board in this browser, and which board that is. Tabs of earlier versions read the same keys.
+// Who uses the board in this browser, and which board that is.
 
 import { local, session } from '../basics/storage.js';
 

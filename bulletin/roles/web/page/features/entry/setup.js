@@ -113,6 +113,7 @@ export async function setUp({ key }, checked, knownUser) {
   const submit = async (form) => {
     const answers = new FormData(form);
     answers.delete('purpose');
+    answers.delete('earlier_accounts');
     if (answers.get('policy') === 'aberto' && choice.accepted().has('contato')) {
       throw new Refused({ description: sayPurpose('needsPasswords') });
     }
