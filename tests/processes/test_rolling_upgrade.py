@@ -45,6 +45,8 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 LOG_ADDITIONS = {
     "1.setup_settings": "`SetUp` needs level 26 for it",
     "1.revokes_webhooks": "`SetUp` needs level 26 for it",
+    "1.removed_accounts": "`SetUp` needs level 26 for it",
+    "30.like": "`CreateLink` needs level 26 for it",
     "29.keeps_webhooks": "`SetRoles` needs level 26 for it",
 }
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
