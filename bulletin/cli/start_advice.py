@@ -11,7 +11,7 @@ from bulletin.runtime.reservations import is_port_free
 
 AWAITS_SETUP: Final = N_(
     "This board is closed until it is set up. If you started it, open the setup link that it printed. "
-    "For a course, run “bulletin policy open” on its machine instead."
+    "For a course, run the command 'policy open' on its machine instead."
 )
 
 _BROKER_PORT: Final = 5555
