@@ -50,7 +50,8 @@ class UnclaimedInboxTests(SetUpBoardTestCase):
         for policy in "convite", "contas":
             self.change(self.ana, "politica", policy)
             self.refused("sem_senha", "message", **self.ana, to="caio", message="oi")
-        self.token("caio")
+        self.done("create_link", **self.ana, kind="reset", which="caio", key="r" * 32)
+        self.done("reset_password", user="caio", key="r" * 32, password="uma senha")
         self.done("message", **self.ana, to="caio", message="oi")
 
     def test_a_held_level_accepts_messages_and_protects_them(self):
