@@ -12,7 +12,7 @@ gc.set_threshold(100_000, 50, 50)
 # Scenarios and benchmarks import this package too, without trial.
 if trial := sys.modules.get("twisted.trial._synctest"):
     # Before each test, trial resets every module's cache of warnings. Its change of the filters does that too.
-    trial._setWarningRegistryToNone = lambda _modules: None
+    trial._setWarningRegistryToNone = lambda _modules: None  # type: ignore[attr-defined]
     # Trial leaves the checkout, but subprocesses import the test equipment. With -j, trial does this itself.
     os.environ.setdefault("PYTHONPATH", str(Path(__file__).parents[1]))
     import_module("tests.support.message_check").check_messages()
