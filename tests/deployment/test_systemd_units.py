@@ -155,6 +155,12 @@ class SystemdUnitTests(SynchronousTestCase):
         self.wait_for_restart("bulletin-server@one")
         self.assertIn("Fatal Python error: Aborted", self.sh("journalctl --unit bulletin-server@one"))
 
+        # Another sandbox's role closes the board when it serves other machines.
+        policy = "/opt/bulletin/venv/bin/bulletin --data /var/lib/bulletin/servers/node-3 --json policy"
+        self.sh(with_retries(f"{policy} | grep -q open"))
+        self.sh("echo 'BULLETIN_LISTEN=*:5559' >> /etc/bulletin/web.env && systemctl restart bulletin-web")
+        self.sh(with_retries(f"{policy} | grep -q invite"))
+
         self.sh("systemctl stop 'bulletin*'")
         for unit in (*UNITS, "bulletin-push"):
             self.assertEqual(
