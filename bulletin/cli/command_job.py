@@ -1,4 +1,4 @@
-"""What ``--yes`` means: it confirms a command's action, and gives Enter's answer to every further question."""
+"""Asks a command's questions. ``--yes`` confirms its action, and gives the default answer to the others."""
 
 from bulletin.cli.foreground_job import Job
 from bulletin.cli.parser import YES, CommandParser

@@ -136,7 +136,7 @@ class Log(Protocol):
 
     @property
     def leaderless_reason(self) -> Reason | None:
-        """What to blame while there is no leader, or None if elections depend only on the servers."""
+        """The reason to report while there is no leader, or None if elections depend only on the servers."""
 
     @property
     def needs_snapshot(self) -> bool:

@@ -1,4 +1,4 @@
-"""What the setup stores and clears away, besides making its founder an administrator."""
+"""Applies the setup's choices: its settings, and the demotion and removal of earlier accounts."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -1,4 +1,4 @@
-"""Keeps whoever sets a name's first password from reading somebody else's private messages."""
+"""Refuses the first password of a name that has private messages, except by a reset or setup link."""
 
 from typing import Final
 
