@@ -21,7 +21,7 @@ from bulletin.core.board.commands import Findings
 from bulletin.core.board.gates import REVISION, Gate
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ForUser, UnreadChannel, UnreadState
-from bulletin.core.board.text.mentions import find_mentions
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.server.reading.channel_queries import COUNTED_MAX
 from bulletin.storage.indexes import search

@@ -8,12 +8,12 @@ from pathlib import Path
 from bulletin.cli.output import Console
 from bulletin.core.board.content.attachments import split_pieces
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.operations import basics as requests, files, replies, request_codec
 from bulletin.core.operations.channel_replies import UnreadChannels
 from bulletin.core.operations.channels import CountUnread

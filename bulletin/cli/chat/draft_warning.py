@@ -6,8 +6,8 @@ from bulletin.cli.chat.renderer import Row, Style
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.post_warnings import ALL_DENIED
 from bulletin.client.connection import NoAnswer, Refused
-from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.names import has_everyone_word
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.runtime.escape import escape_controls
 
 

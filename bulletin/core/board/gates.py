@@ -157,3 +157,5 @@ class Gate:
     """The first setup demotes its channel's owners and moderators, and can remove the earlier accounts."""
     REMOVAL_REVOKES_WEBHOOKS: Final = 15
     """Removing or demoting somebody else, also by moving a channel, revokes their webhooks there."""
+    MENTIONS_FOLLOW_LINKS: Final = 15
+    """For mentions, a link ends where the page ends it, and not only at the next space."""

@@ -8,6 +8,7 @@ Every step takes linear time. ::
     emphasis, links     find the marks of emphasis; where a URL begins and ends
     formulas, tables    find TeX formulas; find tables
     direction           finds the direction of a text
+    mentions            finds the mentions outside code and links
     captions            separates the lines that are added for attachments
     plain, names        drops all marks; shows names where there is only plain text
 

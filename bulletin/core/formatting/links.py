@@ -158,7 +158,9 @@ def host_of(url: str) -> str | None:
 
 
 def _is_decodable(host: str) -> bool:
-    """Check an IPv6 address, or the Punycode in a name, as the page's browser does."""
+    """Check an IPv6 address, or the Punycode and the accents in a name, as the page's browser does."""
+    if any(unicodedata.category(part[0])[0] == "M" for part in host.split(".") if part):
+        return False
     try:
         if host.startswith("["):
             IPv6Address(host[1:-1])

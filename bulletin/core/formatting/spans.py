@@ -15,6 +15,7 @@ from bulletin.core.formatting.links import (
     host_of,
     is_honest_label,
     label_start,
+    may_have_url,
     url_at,
     url_starts,
     with_scheme,
@@ -63,6 +64,19 @@ def spans(block: Block) -> list[Span]:
 def link_targets(text: str) -> Iterator[str]:
     """Return the URLs to which a post's text links. Blocks and emphasis don't matter, and are slow to parse."""
     return (span.href for span in _with_code(text, keeps_marks=True) if span.href)
+
+
+def prose_pieces(text: str) -> Iterator[tuple[int, int]]:
+    """Yield the start and the end of each piece of a text that is neither code nor a link, and has an ``@``."""
+    end, italic = 0, False
+    for match in (*_CODE.finditer(text), None):
+        prose = text[end : match.start() if match else None]
+        for span in _with_links(prose, italic=italic) if may_have_url(prose) else [Span(prose)]:
+            start, end = end, end + len(span.text)
+            if not span.href and "@" in span.text:
+                yield start, end
+        if match:
+            end, italic = match.end(), ends_in_italics(prose, italic=italic)
 
 
 def _with_formulas(found: Iterable[Span]) -> Iterator[Span]:

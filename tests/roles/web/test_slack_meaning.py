@@ -6,9 +6,9 @@ from urllib.parse import unquote
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.formatting.blocks import Kind, blocks
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.formatting.spans import spans
 from bulletin.roles.web.slack.message import webhook_text
 

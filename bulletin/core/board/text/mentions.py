@@ -4,18 +4,19 @@ A mention is ``@`` followed by a user's name or display name in any case, outsid
 not be part of a longer word, such as ``x@bia`` or ``@bia.doces``. Names may contain spaces, so the longest one wins.
 ``@all``, ``@todos``, ``@channel`` and ``@here`` mention everyone, unless that is the name of a user who was not removed.
 
-The server that proposes a post or an edit applies the rule, and the result is stored with the post.
+The server that proposes a post or an edit applies the rule, and the result is stored with the post. It begins in
+``core/formatting/mentions.py``, which knows where code and links are.
 
-Both implementations are tested against ``tests/support/mention_cases.json``.
+Both implementations are tested against ``tests/support/mention_cases.json``, and against each other with
+random texts.
 """
 
 import re
 from collections.abc import Callable, Iterator
 from itertools import islice, pairwise
 from typing import Final
-from unicodedata import category
+from unicodedata import category, is_normalized
 
-from bulletin.core.board.text.indentation import LINE_BREAK, mask_indented_code
 from bulletin.core.board.text.names import EVERYONE_NAMES, NameIndex
 from bulletin.core.board.text.validation import compose_start
 from bulletin.core.limits import MENTIONS_MAX, NAME_BYTES_MAX
@@ -24,7 +25,7 @@ from bulletin.core.value_class import value
 UNSPACED: Final = re.compile(r"[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]")
 """Matches Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name, code or emphasis."""
 
-_CODE_OR_LINK: Final = re.compile(
+_CODE_OR_WHOLE_LINK: Final = re.compile(
     rf"(`{{3,9}}).+?\1|`(?<!(?!{UNSPACED.pattern})[^\W_]`)(?<!``)[^`\s](?:[^`\n]*[^`\s])?`(?!`)"
     r"|(?:https?://|(?<![a-z0-9_])www\.)[^\s<>\"]+",
     re.DOTALL | re.IGNORECASE,
@@ -34,10 +35,9 @@ _LEGACY_CODE_OR_LINK: Final = re.compile(
     r"|\b(?:https?://|www\.)[^\s<>\"]+",
     re.DOTALL | re.IGNORECASE | re.MULTILINE,
 )
-_QUOTE_OR_BARE_LINK: Final = re.compile(
-    r"(?<![^\n])> .*|(?<![\w.@-])(?=[\w.-]++[:/])[\w.-]+\.[a-zA-Z]{2,}+(?::[0-9]++)?/[^\s<>\"]*"
-)
-"""Matches a quoted line, or a link without a scheme, such as ``youtube.com/@channel``."""
+_QUOTED_LINE: Final = re.compile(r"^> .*", re.MULTILINE)
+_PATH: Final = re.compile(r"(?<![\w.@-])(?=[\w.-]++[:/])[\w.-]+\.[a-zA-Z]{2,}+(?::[0-9]++)?/[^\s<>\"]*")
+"""Matches an address that is not shown as a link, such as ``mastodon.social/@bia``."""
 
 AT_SIGN: Final = re.compile(rf"@(?:(?<![^\W_]@)|(?<={UNSPACED.pattern}@))")
 _NAME_END: Final = re.compile(r"(?!(?:[.-]|_*+|@[\w-]++\.)[^\W_])")
@@ -69,21 +69,28 @@ class Mentions:
         return tuple(sorted(self.users)[:MENTIONS_MAX])
 
 
-def find_mentions(text: str, names: NameIndex) -> Mentions:
-    """Return whom a text mentions."""
-    prose = mask_indented_code(LINE_BREAK.sub("\n", text))
-    prose = _QUOTE_OR_BARE_LINK.sub(lambda match: match[0].replace("@", "#"), prose)
-    prose = _CODE_OR_LINK.sub("\n", prose)
-    found = _find(prose, names)
-    # Some programs write accents as separate characters.
-    normalized = "@".join(map(compose_start, prose.split("@", MENTIONS_MAX))) if found.unknown else prose
-    composed = found if normalized == prose else _find(normalized, names)
-    return composed if composed.users >= found.users else found
+def mask_quotes(text: str) -> str:
+    """Replace each ``@`` in a text's quoted lines."""
+    return _QUOTED_LINE.sub(_masked, text)
+
+
+def without_whole_links(text: str) -> str:
+    """Remove a text's code and links as before revision 15, when a link went on to the next space."""
+    return _CODE_OR_WHOLE_LINK.sub("\n", _PATH.sub(_masked, text))
+
+
+def find_in_prose(prose: str, names: NameIndex) -> Mentions:
+    """Return whom a text mentions that has no code, links or quoted lines."""
+    return _find(_PATH.sub(_masked, prose) if "/" in prose else prose, names)
 
 
 def find_legacy_mentions(text: str, names: NameIndex) -> Mentions:
     """Return whom a text mentioned before revision 3. The result must never change, since old posts depend on it."""
     return _find(_LEGACY_CODE_OR_LINK.sub("\n", text), names, is_legacy=True)
+
+
+def _masked(match: re.Match[str]) -> str:
+    return match[0].replace("@", "#")
 
 
 def _is_name_end(text: str, end: int) -> bool:
@@ -120,6 +127,10 @@ def _first_word(text: str) -> str:
 def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
     at_signs = _LEGACY_AT_SIGN if is_legacy else AT_SIGN
     is_name_end: Callable[[str, int], object] = _LEGACY_NAME_END.match if is_legacy else _is_name_end
+
+    def name_ends(text: str) -> list[int]:
+        return [end for end in names.name_lengths(text[:NAME_BYTES_MAX]) if is_name_end(text, end)]
+
     users: set[str] = set()
     unknown: dict[str, None] = {}
     everyone, consumed = False, 0
@@ -127,8 +138,13 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
         start = at_sign.end()
         if start < consumed:  # this @ is part of the previous name
             continue
-        rest = prose[start : start + NAME_BYTES_MAX + _LOOKAHEAD]
-        ends = [end for end in names.name_lengths(rest[:NAME_BYTES_MAX]) if is_name_end(rest, end)]
+        typed = prose[start : start + NAME_BYTES_MAX + _LOOKAHEAD]
+        # Some programs write accents as separate characters.
+        rest = typed if is_legacy else compose_start(typed)
+        ends = name_ends(rest)
+        if rest != typed and not ends:  # an old name may be stored like that
+            ends = [end for end in name_ends(typed) if not is_normalized("NFC", typed[:end])]
+            rest = typed if ends else rest
         for end in ends:
             called = names.called(rest[:end])
             if called or rest[:end].lower() in EVERYONE_NAMES:

@@ -15,8 +15,8 @@ from bulletin.core.board.reading.selections import (
 )
 from bulletin.core.board.staff_posts import staff_history
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.channel_replies import MentionReport
 from bulletin.core.operations.channels import (

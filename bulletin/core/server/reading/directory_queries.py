@@ -13,11 +13,11 @@ from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
 from bulletin.core.board.settings import ADMINISTRATOR, MAY_INVITE, PASSWORD, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.class_lists.reader import Entry
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.directory import (
     CLASS_LIST_BYTES_MAX,

@@ -16,7 +16,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import OPEN
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.text.mentions import find_mentions
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.operations.table import Write
 from bulletin.core.server.request_steps import Request
 
@@ -43,12 +43,14 @@ def inspect_text(
         findings = attrs.evolve(findings, content=content_hash(command), copy=copy)
         command = attrs.evolve(command, message=_OMITTED_TEXT, findings=findings.pack())
     elif "@" in message:
-        findings = _with_mentions(board, request, draft, findings)
+        findings = _with_mentions(board, request, draft, findings, command.revision)
         command = attrs.evolve(command, findings=b"" if findings is NO_FINDINGS else findings.pack())
     return command
 
 
-def _with_mentions(board: StateMachine, request: Request, draft: Draft, findings: Findings) -> Findings:
+def _with_mentions(
+    board: StateMachine, request: Request, draft: Draft, findings: Findings, revision: int
+) -> Findings:
     """Add whom a command's text mentions, if it is for a channel.
 
     A stranger's command will be refused, so its text gets no processor time.
@@ -59,7 +61,7 @@ def _with_mentions(board: StateMachine, request: Request, draft: Draft, findings
     )
     if is_stranger or not draft.rule.has_mentions or stream_kind_of(draft.payload) is StreamKind.INBOX:
         return findings
-    found = find_mentions(draft.message, board.names)
+    found = find_mentions(draft.message, board.names, revision)
     return attrs.evolve(findings, mentions=found.stored, mentions_all=found.everyone)
 
 

@@ -12,10 +12,11 @@ from itertools import starmap
 from typing import Final
 
 from bulletin.core.board.text.indentation import LIST_MARK
-from bulletin.core.board.text.mentions import AT_SIGN, UNSPACED, find_mentions
+from bulletin.core.board.text.mentions import AT_SIGN, UNSPACED
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.formatting.emphasis import WORD, ends_in_italics
 from bulletin.core.formatting.links import url_at, url_starts
+from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.limits import MENTIONS_MAX
 
 URL, MENTION, CODE, FENCED, END, _QUIET_AT = "\x01\x02\x03\x04\x05\x06"

@@ -4,9 +4,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.text.claimed_names import ClaimedNames
-from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import WordIndex
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.formatting.mentions import find_mentions
 
 
 class SharedNameTests(SynchronousTestCase):

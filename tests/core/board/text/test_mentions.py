@@ -5,8 +5,9 @@ from unittest import mock
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.text.mentions import find_legacy_mentions, find_mentions
+from bulletin.core.board.text.mentions import find_legacy_mentions
 from bulletin.core.board.text.names import NameIndex, has_everyone_word
+from bulletin.core.formatting.mentions import find_mentions
 from tests.support.mention_cases import CASES
 
 

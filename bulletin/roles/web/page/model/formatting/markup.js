@@ -175,6 +175,20 @@ const withoutAtSigns = (text) => text.replaceAll('@', '#');
 /** A text of the same length, with no @ in a link such as youtube.com/@channel. */
 const outsideBareLinks = (text) => (text.includes('/') ? text.replace(new RegExp(BARE_LINK, 'gu'), withoutAtSigns) : text);
 
+const NAME_WINDOW = 97; // characters: the @, the longest name, and enough to see whether its word goes on
+
+/** The name with which a text begins, and how many characters that mention takes. Some programs write accents as separate characters. */
+function nameAt(typed, mention) {
+  const [all, name] = typed.normalize().match(mention) ?? [];
+  if (!all) {
+    const [stored = '', old] = typed.match(mention) ?? []; // an old name may be stored like that
+    return stored === stored.normalize() ? { name: '', length: 0 } : { name: old, length: stored.length };
+  }
+  let length = 1;
+  while (length < typed.length && typed.slice(0, length).normalize() !== all) length += 1;
+  return { name, length };
+}
+
 /** Returns a function that splits a text, with {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
 function compileMentions(me, people, withAll, others) {
   const theirs = others.filter((user) => user !== me).flatMap(namesOf);
@@ -187,15 +201,20 @@ function compileMentions(me, people, withAll, others) {
   const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => continues(name, own)) && !addsOnlyPunctuation(name));
   const pattern = (name) => escaped(name) + (UNSPACED.test(name.at(-1)) ? `(?!${UNSPACED.source})` : '');
   const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(pattern).join('|');
-  const mention = new RegExp(`@(${names})(?:(?=${UNSPACED.source})|${NAME_END})`, 'giu');
+  const mention = new RegExp(`^@(${names})(?:(?=${UNSPACED.source})|${NAME_END})`, 'iu');
   const inWord = new RegExp(IN_WORD, 'u'); // older Safaris have no lookbehind
   return (text) => {
     const result = [];
     let end = 0;
-    for (const { 0: all, 1: name, index } of outsideBareLinks(text).matchAll(mention)) {
-      if (!mine.includes(folded(name)) || inWord.test(text.substring(index - 2, index))) continue;
-      result.push(...plainly(text.slice(end, index)), { text: `@${name}`, [own.map(folded).includes(folded(name)) ? 'mention' : 'named']: true });
-      end = index + all.length;
+    let looked = 0;
+    const prose = outsideBareLinks(text);
+    for (const { index } of prose.matchAll(/@/g)) {
+      if (index < looked || inWord.test(text.substring(index - 2, index))) continue;
+      const { name, length } = nameAt(prose.slice(index, index + NAME_WINDOW), mention);
+      looked = index + length;
+      if (!mine.includes(folded(name))) continue;
+      result.push(...plainly(text.slice(end, index)), { text: text.slice(index, looked), [own.map(folded).includes(folded(name)) ? 'mention' : 'named']: true });
+      end = looked;
     }
     return [...result, ...plainly(text.slice(end))];
   };
