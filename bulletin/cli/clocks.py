@@ -56,7 +56,7 @@ TEXT_COLUMNS: Final = 3
 COLUMN_GAP: Final = "  "
 
 
-def _default_reference(client: CommandRunner) -> str:
+def default_reference(client: CommandRunner) -> str:
     broker = client.options["broker"][0]
     if client.link.settings.uses_web:
         url = f"{broker}/cluster"
@@ -66,7 +66,7 @@ def _default_reference(client: CommandRunner) -> str:
     return endpoint_at_offset(broker, REFERENCE_PORT_OFFSET, "--reference")
 
 
-def _local_keys(reference: str) -> CurveKeys | None:
+def local_keys(reference: str) -> CurveKeys | None:
     """Return the keys of the board that ``bulletin start`` runs at this endpoint, if they can be found."""
     if sys.platform != "linux" or not is_loopback(reference):
         return None
@@ -103,7 +103,7 @@ async def clocks(
         raise UsageError(N_("use either --once or --watch, not both"))
     client.run_until_interrupted()
     show, timeout = client.show, client.options["timeout"]
-    endpoint = reference or _default_reference(client)
+    endpoint = reference or default_reference(client)
     repeat = watch or (show.console.out.isatty() and not once and not show.json)
     answer: Deferred[ClocksReply] = Deferred()
 
@@ -111,7 +111,7 @@ async def clocks(
         if isinstance(body, ClocksReply) and not answer.called:
             answer.callback(body)
 
-    keys = keys or _local_keys(endpoint)
+    keys = keys or local_keys(endpoint)
     connection = ReferenceConnection(client, endpoint, client.link.clock, on_reply, 1, keys)
     latest, replied_at = None, client.now().monotonic
     lines_drawn = 0

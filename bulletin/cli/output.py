@@ -191,6 +191,18 @@ class Printer:
         """
         self.line(self.translate(template, **values))
 
+    def table(self, headings: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
+        """Print a table with aligned columns.
+
+        :param headings: the column headings, marked for translation.
+        """
+        import wcwidth  # noqa: PLC0415 - slow to import, and most commands print no table
+
+        table = [[*map(self.language.translate, headings)], *rows]
+        widths = [max(map(wcwidth.wcswidth, column)) for column in zip(*table, strict=True)]
+        for row in table:
+            self.line(escape_controls("  ".join(map(wcwidth.ljust, row, widths)).rstrip()))
+
     def record(self, **fields: Any) -> None:
         """Print an object, in JSON mode only."""
         if self.json:

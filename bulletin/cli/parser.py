@@ -94,7 +94,6 @@ class Command:
     :param short: its name as a subcommand of ``bulletin``, if that differs.
     :param portuguese: its Portuguese name in the chat session, without accents.
     :param aliases: its aliases in the chat session.
-    :param listed: whether the session's help gives it a line of its own, instead of only naming it.
     :param echoed: whether the session echoes the typed line. Commands that post show the post instead.
     :param enters_channel: whether it switches to a channel. If that fails, the session does not post the lines typed
         after it.
@@ -117,7 +116,6 @@ class Command:
     short: str = attrs.field(default=attrs.Factory(lambda self: self.name, takes_self=True))
     portuguese: str = ""
     aliases: tuple[str, ...] = ()
-    listed: bool = False
     echoed: bool = True
     enters_channel: bool = False
     needs_user: bool = False

@@ -187,7 +187,7 @@ class TerminalTests(SynchronousTestCase):
         lines = bia.screen()
         self.assertLessEqual(len(lines), HEIGHT)
         self.assertIn("/ajuda", lines)
-        self.assertTrue(any(line.startswith("/entrar CANAL ") for line in lines))
+        self.assertTrue(any(line.startswith("/criar CANAL ") for line in lines))
 
     def check_exit(self, ana, bia):
         """Check that exiting restores the terminal, and that the next session resumes where this one ended."""

@@ -47,6 +47,7 @@ class ServerRow:
     :param used: the size of its data without attachments, in bytes.
     :param files_missing: the number of attachments that it lacks.
     :param unreachable: the names of the peers to which it has no connection.
+    :param rank: the number that the reference has assigned to it.
     :param installed: like ``level``, ``holds_upgrade`` and ``password_failure``, see `ServerHealth`.
     """
 
@@ -68,6 +69,7 @@ class ServerRow:
     level: int | None = None
     holds_upgrade: bool = False
     password_failure: str = ""
+    rank: int | None = None
 
 
 @attrs.frozen
@@ -205,6 +207,7 @@ def _server_row(
     ]
     if matches:
         row = max(matches, key=lambda row: row.alive)
+        fields["rank"] = row.rank
         if silent is None:
             fields |= {"answers": row.alive, "silent": row.age}
         if row.log is not None and (silent is None or not fields["votes"]):

@@ -117,12 +117,7 @@ class Admin(CommandJob):
 
         :param headings: the column headings, marked for translation.
         """
-        import wcwidth  # noqa: PLC0415 - slow to import, and most commands print no table
-
-        table = [[*map(self.show.language.translate, headings)], *rows]
-        widths = [max(map(wcwidth.wcswidth, column)) for column in zip(*table, strict=True)]
-        for row in table:
-            self.show.line(escape_controls("  ".join(map(wcwidth.ljust, row, widths)).rstrip()))
+        self.show.table(headings, rows)
 
     async def run_in_thread(self, work: Callable[[ProgressCallback], T]) -> T:
         """Run a long operation in a thread, and show its progress on a terminal.

@@ -31,8 +31,8 @@ from bulletin.transport.endpoints import TCP
 @command(
     "servers",
     N_(
-        "Lists each server's address, whether it is a voter or the leader, and its replication lag. Any "
-        "problems are shown below the table."
+        "Lists each server's rank and address, whether it is a voter or the leader, and its replication lag. "
+        "Any problems are shown below the table."
     ),
 )
 async def servers(admin: Admin) -> None:
@@ -46,6 +46,7 @@ async def servers(admin: Admin) -> None:
         rows.append(
             (
                 server.name,
+                str(server.rank or "-"),
                 server.address.removeprefix(TCP),
                 votes,
                 last_answer,
@@ -55,6 +56,7 @@ async def servers(admin: Admin) -> None:
         )
     headings = (
         N_("server"),
+        N_("rank"),
         N_("address"),
         N_("votes"),
         N_("last answer"),

@@ -15,6 +15,7 @@
     people                       fetches display names and the user's settings
     replies_for_user             asks the board which replies are for the user
     presence                     tracks who is online
+    servers                      shows the servers' ranks, states and clock offsets
     retrying_client              a client that caches names and retries while the board is unreachable
     renderer                     formats posts, notices and errors
     terminal, terminal_device    the prompt, on prompt_toolkit; its input and output

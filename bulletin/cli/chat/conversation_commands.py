@@ -24,7 +24,6 @@ _MULTIPLE: Final = re.compile(r"--(?:multiple|v[aá]rias)\s+", re.IGNORECASE)
     "threads",
     N_("list the threads of this channel; add open for the unresolved ones"),
     Argument(N_("open"), "which", optional=True),
-    listed=False,
 )
 async def list_threads(session: Session, which: str | None) -> None:
     if which is not None and which.lower().removeprefix("--") not in {"open", "abertos"}:
@@ -33,22 +32,22 @@ async def list_threads(session: Session, which: str | None) -> None:
     await threads.list_threads(session, channel, only_open=which is not None, limit=DEFAULT_PAGE_POSTS)
 
 
-@command("resolver", "resolve", N_("mark the thread of message #NUMBER as resolved"), NUMBER, listed=False)
+@command("resolver", "resolve", N_("mark the thread of message #NUMBER as resolved"), NUMBER)
 async def resolve(session: Session, seq: int) -> None:
     await threads.resolve(session, session.outbox.require_channel(), seq)
 
 
-@command("reabrir", "reopen", N_("reopen the thread of message #NUMBER"), NUMBER, listed=False)
+@command("reabrir", "reopen", N_("reopen the thread of message #NUMBER"), NUMBER)
 async def reopen(session: Session, seq: int) -> None:
     await threads.resolve(session, session.outbox.require_channel(), seq, remove=True)
 
 
-@command("seguir", "follow", N_("follow the thread of message #NUMBER"), NUMBER, listed=False)
+@command("seguir", "follow", N_("follow the thread of message #NUMBER"), NUMBER)
 async def follow(session: Session, seq: int) -> None:
     await _set_following(session, seq, remove=False)
 
 
-@command("nao-seguir", "unfollow", N_("stop following the thread of message #NUMBER"), NUMBER, listed=False)
+@command("nao-seguir", "unfollow", N_("stop following the thread of message #NUMBER"), NUMBER)
 async def unfollow(session: Session, seq: int) -> None:
     await _set_following(session, seq, remove=True)
 
@@ -61,7 +60,7 @@ async def _set_following(session: Session, seq: int, *, remove: bool) -> None:
 # Announcements
 
 
-@command("visto", "seen", N_("show who has not seen an announcement"), NUMBER, listed=False)
+@command("visto", "seen", N_("show who has not seen an announcement"), NUMBER)
 async def seen(session: Session, seq: int) -> None:
     await unread.seen(session, session.outbox.require_channel(), seq)
 
@@ -75,7 +74,6 @@ async def seen(session: Session, seq: int) -> None:
     N_("post a poll; begin with --multiple to allow several answers"),
     Argument(N_("QUESTION | OPTION | OPTION…"), "text", is_text=True),
     echoed=False,
-    listed=False,
 )
 async def poll(session: Session, text: str) -> None:
     multiple = _MULTIPLE.match(text)
@@ -97,7 +95,6 @@ async def poll(session: Session, text: str) -> None:
     N_("vote in poll #NUMBER; - takes your vote back"),
     NUMBER,
     Argument(N_("OPTION…"), "text"),
-    listed=False,
 )
 async def vote(session: Session, seq: int, text: str) -> None:
     removes = text == "-"
@@ -108,16 +105,14 @@ async def vote(session: Session, seq: int, text: str) -> None:
 # Group conversations
 
 
-@command(
-    "grupo", "group", N_("open a conversation with several people"), USERS, enters_channel=True, listed=False
-)
+@command("grupo", "group", N_("open a conversation with several people"), USERS, enters_channel=True)
 async def group(session: Session, user: tuple[str]) -> None:
     channel = await members.open_group(session, await split_names(session, *user))
     await session.people.load_settings()
     await enter(session, channel)
 
 
-@command("sair-do-grupo", "leave-group", N_("leave this group conversation for good"), listed=False)
+@command("sair-do-grupo", "leave-group", N_("leave this group conversation for good"))
 async def leave_group(session: Session) -> None:
     channel = session.outbox.require_channel()
     if channel not in await session.board.groups():

@@ -49,15 +49,20 @@ COMMANDS: Final[list[Command]] = [
 ]
 """The commands shared with the command line. :mod:`bulletin.cli.chat.slash_commands` adds the others."""
 
+FIRST_COMMANDS: Final = (
+    *("login", "users", "create", "channels", "say", "msg"),  # the course's six operations, in its order
+    *("join", "servers", "quit"),
+)
+"""The commands that the help explains, and that tab completion offers first."""
+
 
 def command(
     portuguese: str, name: str, summary: str, *arguments: Argument, **options: Any
 ) -> Callable[[CommandFunction], CommandFunction]:
     """Return a decorator that registers a slash command. See `Command` for the parameters."""
-    options = {"portuguese": portuguese, "listed": True, **options}
 
     def register(run: CommandFunction) -> CommandFunction:
-        COMMANDS.append(Command(run, name, summary, "", arguments, **options))
+        COMMANDS.append(Command(run, name, summary, "", arguments, portuguese=portuguese, **options))
         return run
 
     return register
@@ -314,8 +319,8 @@ def complete(before: str, names: NameCache, language: Language) -> Iterator[Comp
     partial = name_at_cursor(before)
     if re.fullmatch(r"/(?!/)\S*", before):
         commands = commands_by_name()
-        listed = sorted(COMMANDS, key=lambda command: not command.listed)
-        localized = (slash_name(command, language)[1:] for command in listed)
+        ordered = (*map(commands.__getitem__, FIRST_COMMANDS), *COMMANDS)
+        localized = (slash_name(command, language)[1:] for command in ordered)
         for word in dict.fromkeys([*localized, *commands]):
             if word.startswith(_fold(before[1:])):
                 suffix = " " if commands[word].arguments else ""

@@ -32,6 +32,7 @@ from bulletin.cli.chat.people import People
 from bulletin.cli.chat.presence import Presence
 from bulletin.cli.chat.renderer import Renderer, Row, Style
 from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.chat.servers import ServerTable
 from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.login import LoginPrompt
@@ -93,6 +94,7 @@ class Session:
         self.subscriptions = Subscriptions(self.board, self.people, self._state)
         self.outbox = Outbox(self.board, self.subscriptions, self.people, self._state, exact=exact)
         self._groups = Groups(self.board, self.people, self.subscriptions)
+        self.servers = ServerTable(client, show)
         self._draft_warning = DraftWarning(self.board)
         self._contact_warning = ContactWarning(self.board)
         self.presence: Presence | None = None

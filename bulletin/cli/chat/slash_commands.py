@@ -16,6 +16,7 @@ from bulletin.cli.arguments import CHANNEL, EMOJI, NAME_WORDS, NUMBER, USER, WHE
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
+    FIRST_COMMANDS,
     OPTIONAL_CHANNEL,
     OPTIONAL_TEXT,
     OPTIONAL_USER,
@@ -26,6 +27,7 @@ from bulletin.cli.chat.line_parser import (
     ParsedCommand,
     all_names,
     command,
+    commands_by_name,
     find_command,
     parse_line,
     quote_name,
@@ -56,6 +58,7 @@ from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.basics import Publish, Send
 from bulletin.core.operations.texts import to_single_line
 from bulletin.i18n import UserError
+from bulletin.system import SYSTEM
 
 DEFAULT_PAGE_POSTS: Final = 20
 """The number of posts shown if the command gives no count."""
@@ -111,7 +114,7 @@ async def enter(session: Session, channel: str) -> None:
                 session.show.notice(N_("Topic of {channel}: {topic}"), channel=channel, topic=topic)
 
 
-@command("criar", "create", N_("create a channel and join it"), CHANNEL, enters_channel=True, listed=False)
+@command("criar", "create", N_("create a channel and join it"), CHANNEL, enters_channel=True)
 async def create(session: Session, channel: str) -> None:
     channel = normalize_name(
         channel.removeprefix("#")
@@ -120,14 +123,7 @@ async def create(session: Session, channel: str) -> None:
     session.outbox.set_channel(channel)
 
 
-@command(
-    "sair",
-    "leave",
-    N_("leave this channel, or another one"),
-    OPTIONAL_CHANNEL,
-    aliases=("part",),
-    listed=False,
-)
+@command("sair", "leave", N_("leave this channel, or another one"), OPTIONAL_CHANNEL, aliases=("part",))
 async def leave(session: Session, channel: str | None) -> None:
     channel = channel or session.outbox.channel
     if channel is None:
@@ -160,7 +156,7 @@ async def channels(session: Session) -> None:
         session.show.notice(template, create=session.show.usage("create"))
 
 
-@command("topico", "topic", N_("show the topic of this channel, or change it"), OPTIONAL_TEXT, listed=False)
+@command("topico", "topic", N_("show the topic of this channel, or change it"), OPTIONAL_TEXT)
 async def topic(session: Session, text: str | None) -> None:
     if not text:
         await _print_settings(session)
@@ -178,7 +174,6 @@ async def topic(session: Session, text: str | None) -> None:
     N_("choose when this channel notifies you: all, mentions or none"),
     profile.LEVEL,
     OPTIONAL_USER,
-    listed=False,
 )
 async def notify(session: Session, level: str | None, user: str | None) -> None:
     if user:
@@ -188,26 +183,18 @@ async def notify(session: Session, level: str | None, user: str | None) -> None:
     await session.people.load_settings()
 
 
-@command(
-    "bloquear",
-    "block",
-    N_("block a person, or list those whom you have blocked"),
-    OPTIONAL_USER,
-    listed=False,
-)
+@command("bloquear", "block", N_("block a person, or list those whom you have blocked"), OPTIONAL_USER)
 async def block(session: Session, user: str | None, *, remove: bool = False) -> None:
     await blocking.block(session, await session.board.resolve_user(user) if user else None, remove=remove)
     await session.people.load_settings()
 
 
-@command("desbloquear", "unblock", N_("unblock a person"), USER, listed=False)
+@command("desbloquear", "unblock", N_("unblock a person"), USER)
 async def unblock(session: Session, user: str) -> None:
     await block(session, user, remove=True)
 
 
-@command(
-    "sossego", "quiet", N_("show or set quiet hours: 22:00-07:00, off, pause or resume"), WHEN, listed=False
-)
+@command("sossego", "quiet", N_("show or set quiet hours: 22:00-07:00, off, pause or resume"), WHEN)
 async def quiet_hours(session: Session, words: tuple[str, ...]) -> None:
     await quiet.quiet(session, words)
     await session.people.load_settings()
@@ -247,7 +234,7 @@ def _add_channel_command(change: str, portuguese: str, *aliases: str, name: str 
 
     known = {"USER": USER, "USER…": USERS}
     arguments = (known.get(each) or Argument(each, each, is_text=each == "TEXT") for each in parameters)
-    command(portuguese, name or change, summary, *arguments, aliases=aliases, listed=False)(run)
+    command(portuguese, name or change, summary, *arguments, aliases=aliases)(run)
 
 
 _add_channel_command("mute", "silenciar")
@@ -275,7 +262,6 @@ _add_channel_command("keep-posts", "guardar-posts")
     "delete-recent",
     N_("for administrators: delete a user's posts of the last 24 hours, in all channels"),
     USER,
-    listed=False,
 )
 async def delete_recent(session: Session, user: str) -> None:
     await moderation.delete_recent(session, await session.board.resolve_name(user, session.board.names.users))
@@ -289,7 +275,7 @@ def _confirmed_channel(session: Session, typed: str) -> str:
     return channel
 
 
-@command("lixeira", "trash", CHANNEL_SUBCOMMANDS["trash"][1], CHANNEL, listed=False)
+@command("lixeira", "trash", CHANNEL_SUBCOMMANDS["trash"][1], CHANNEL)
 async def trash_channel(session: Session, channel: str) -> None:
     channel = _confirmed_channel(session, channel)
     await session.board.trash_channel(channel)
@@ -297,7 +283,7 @@ async def trash_channel(session: Session, channel: str) -> None:
     await leave(session, channel)
 
 
-@command("apagar-canal", "delete-channel", CHANNEL_SUBCOMMANDS["delete"][1], CHANNEL, listed=False)
+@command("apagar-canal", "delete-channel", CHANNEL_SUBCOMMANDS["delete"][1], CHANNEL)
 async def delete_channel(session: Session, channel: str) -> None:
     channel = _confirmed_channel(session, channel)
     await session.board.set(REMOVED, True, channel=channel)
@@ -308,7 +294,7 @@ async def delete_channel(session: Session, channel: str) -> None:
 # Messages
 
 
-@command("dizer", "say", N_("post a message, even one that begins with /"), TEXT, echoed=False, listed=False)
+@command("dizer", "say", N_("post a message, even one that begins with /"), TEXT, echoed=False)
 async def say(session: Session, text: str) -> None:
     session.post(text)
 
@@ -343,7 +329,7 @@ async def message(session: Session, user: str, text: str) -> None:
     session.outbox.enqueue(Send(session.board.user, receiver, text))
 
 
-@command("responder", "reply", N_("reply to message #NUMBER"), NUMBER, TEXT, echoed=False, listed=False)
+@command("responder", "reply", N_("reply to message #NUMBER"), NUMBER, TEXT, echoed=False)
 async def reply(session: Session, seq: int, text: str, partner: str = "") -> None:
     if partner:
         original = await session.board.received(partner, seq)
@@ -352,14 +338,7 @@ async def reply(session: Session, seq: int, text: str, partner: str = "") -> Non
         session.outbox.enqueue(Publish(session.board.user, session.outbox.require_channel(), text, reply=seq))
 
 
-@command(
-    "reagir",
-    "react",
-    N_("react to message #NUMBER; repeat to undo"),
-    NUMBER,
-    EMOJI,
-    listed=False,
-)
+@command("reagir", "react", N_("react to message #NUMBER; repeat to undo"), NUMBER, EMOJI)
 async def react(session: Session, seq: int, emoji: str, partner: str = "") -> None:
     board = session.board
     stream = (
@@ -383,7 +362,7 @@ def _strip_variation_selector(emoji: str) -> str:
     return emoji.replace("\ufe0f", "")
 
 
-@command("arquivo", "file", N_("send a file, with an optional message"), PATH, OPTIONAL_TEXT, listed=False)
+@command("arquivo", "file", N_("send a file, with an optional message"), PATH, OPTIONAL_TEXT)
 async def file(
     session: Session, paths: tuple[Path, ...], text: str | None, partner: str = "", description: str = ""
 ) -> None:
@@ -397,14 +376,13 @@ async def file(
 
 
 @command(
-    "descrever", "describe", N_("send a file, with a description for people who can't see it"), PATH, TEXT,
-    listed=False,
-)  # fmt: skip
+    "descrever", "describe", N_("send a file, with a description for people who can't see it"), PATH, TEXT
+)
 async def describe(session: Session, paths: tuple[Path, ...], text: str, partner: str = "") -> None:
     await file(session, paths, None, partner, description=text)
 
 
-@command("baixar", "download", N_("save the files of message #NUMBER"), NUMBER, listed=False)
+@command("baixar", "download", N_("save the files of message #NUMBER"), NUMBER)
 async def download(session: Session, seq: int, partner: str = "") -> None:
     place = partner or session.outbox.require_channel()
     if partner:  # each direction of a conversation has its own numbers
@@ -438,14 +416,7 @@ async def edit(session: Session, seq: int | None, text: str | None, partner: str
         session.show.screen.prefill(f"{prefix}{session.show.command('edit')} #{number} {old_text}")
 
 
-@command(
-    "denunciar",
-    "report",
-    N_("report message #NUMBER, with an optional reason"),
-    NUMBER,
-    OPTIONAL_TEXT,
-    listed=False,
-)
+@command("denunciar", "report", N_("report message #NUMBER, with an optional reason"), NUMBER, OPTIONAL_TEXT)
 async def report(session: Session, seq: int, text: str | None, partner: str = "") -> None:
     if partner:
         await session.board.received(partner, seq)  # a mistyped number must not disclose another's message
@@ -453,14 +424,7 @@ async def report(session: Session, seq: int, text: str | None, partner: str = ""
     await reports.report(session, place, seq, [text or ""])
 
 
-@command(
-    "escalar",
-    "escalate",
-    N_("report message #NUMBER to the administrators"),
-    NUMBER,
-    OPTIONAL_TEXT,
-    listed=False,
-)
+@command("escalar", "escalate", N_("report message #NUMBER to the administrators"), NUMBER, OPTIONAL_TEXT)
 async def escalate(session: Session, seq: int, text: str | None) -> None:
     await reports.report(session, session.outbox.require_channel(), seq, [text or ""], to_admins=True)
 
@@ -474,7 +438,6 @@ _CONVERSATION_COMMANDS: Final = (reply, react, file, describe, download, delete,
     N_("use /reply, /react, /file, /describe, /download, /report, /edit or /delete on private messages"),
     USER,
     Argument(N_("COMMAND"), "line", is_text=True),
-    listed=False,
 )
 async def with_(session: Session, user: str, line: str) -> None:
     parsed = parse_line(line if line.startswith("/") else f"/{line}", session.show.language)
@@ -556,17 +519,17 @@ async def _print_revision(session: Session, stream: Stream, seq: int) -> None:
         session.show.post(post, revised=True)
 
 
-@command("fixar", "pin", N_("pin message #NUMBER, or list the pinned messages"), POST, listed=False)
+@command("fixar", "pin", N_("pin message #NUMBER, or list the pinned messages"), POST)
 async def pin(session: Session, seq: int | None) -> None:
     await finding.pin(session, session.outbox.require_channel(), seq)
 
 
-@command("desafixar", "unpin", N_("unpin message #NUMBER"), NUMBER, listed=False)
+@command("desafixar", "unpin", N_("unpin message #NUMBER"), NUMBER)
 async def unpin(session: Session, seq: int) -> None:
     await finding.pin(session, session.outbox.require_channel(), seq, remove=True)
 
 
-@command("respostas", "thread", N_("show message #NUMBER with its chain of replies"), NUMBER, listed=False)
+@command("respostas", "thread", N_("show message #NUMBER with its chain of replies"), NUMBER)
 async def thread(session: Session, seq: int) -> None:
     await finding.thread(session, session.outbox.require_channel(), seq)
 
@@ -594,7 +557,6 @@ async def history(session: Session, channel: str | None, number: int | None) -> 
     "unread",
     N_("show the unread posts that were skipped, or mark message #NUMBER as unread"),
     POST,
-    listed=False,
 )
 async def unread(session: Session, seq: int | None) -> None:
     if seq is None:
@@ -612,7 +574,6 @@ async def unread(session: Session, seq: int | None) -> None:
     "read",
     N_("mark the skipped posts as read; add all for everything"),
     Argument(N_("all"), "which", optional=True),
-    listed=False,
 )
 async def read(session: Session, which: str | None) -> None:
     if which is None:
@@ -642,7 +603,7 @@ async def _print_recent_posts(
         session.show.notice(N_("There are no messages yet."))
 
 
-@command("descartar", "discard", N_("delete the messages that are not sent yet"), listed=False)
+@command("descartar", "discard", N_("delete the messages that are not sent yet"))
 async def discard(session: Session) -> None:
     entries = list(session.outbox.entries.values())
     session.outbox.discard(entries)
@@ -659,7 +620,7 @@ async def discard(session: Session) -> None:
 # Users
 
 
-@command("quem", "who", N_("show who is here, and who posted recently"), listed=False)
+@command("quem", "who", N_("show who is here, and who posted recently"))
 async def who(session: Session) -> None:
     show, channel = session.show, session.outbox.channel
     if session.presence is not None:
@@ -675,7 +636,7 @@ async def who(session: Session) -> None:
         show.print_columns(f"{show.label(user)} {time}" for user, time in latest.items())
 
 
-@command("usuarios", "users", N_("list the users"), listed=False)
+@command("usuarios", "users", N_("list the users"))
 async def users(session: Session) -> None:
     found = await session.board.search_users(manage=True, limit=LISTED_NAMES_MAX)
     _print_names(session, KnownNames((each.name, None) for each in found.people), {}, found.total)
@@ -687,14 +648,13 @@ async def users(session: Session) -> None:
     N_("show or change your display name; - removes it"),
     NAME_WORDS,
     aliases=("nick", "apelido"),
-    listed=False,
 )
 async def display_name(session: Session, words: tuple[str, ...]) -> None:
     await profile.name(session, words)
     await session.people.refresh(session.board.user)
 
 
-@command("ignorar", "ignore", N_("hide somebody's messages, or show them again"), OPTIONAL_USER, listed=False)
+@command("ignorar", "ignore", N_("hide somebody's messages, or show them again"), OPTIONAL_USER)
 async def ignore(session: Session, user: str | None) -> None:
     ignored = session.show.ignored
     if not user:
@@ -706,6 +666,23 @@ async def ignore(session: Session, user: str | None) -> None:
     session.show.notice(
         hidden if user in ignored else N_("Messages from {user} are visible again."), user=user
     )
+
+
+@command("login", "login", N_("show who you are, and how to change the user"), OPTIONAL_USER)
+async def login(session: Session, user: str | None) -> None:
+    show = session.show
+    is_other = user is not None and user != session.board.user
+    (show.error if is_other else show.say)(
+        N_("You are {user}. To change the user, type {quit}, and start the chat with --user {other}"),
+        user=session.board.user,
+        quit=show.command("quit"),
+        other=SYSTEM.quote(user) if user and is_other else show.translate(N_("NAME")),
+    )
+    if not is_other:
+        show.say(
+            N_("To log in with a password, or to choose one, type {password}"),
+            password=show.command("password"),
+        )
 
 
 @command("senha", "password", N_("log in again, or choose a new password"))
@@ -734,7 +711,6 @@ async def password(session: Session) -> None:
     "revoke-all",
     N_("end your other logins, and revoke your bots, webhooks and links except these"),
     Argument(N_("IDS"), "keep", optional=True, is_text=True),
-    listed=False,
 )
 async def revoke_all(session: Session, keep: str | None) -> None:
     listing = await session.board.grants()
@@ -744,20 +720,14 @@ async def revoke_all(session: Session, keep: str | None) -> None:
 # The session itself
 
 
-@command("relogios", "clocks", N_("show or hide each message's Lamport clock"), listed=False)
+@command("relogios", "clocks", N_("show or hide each message's Lamport clock"))
 async def clocks(session: Session) -> None:
     session.show.shows_clocks = not session.show.shows_clocks
     shown = N_("Lamport clocks are now shown, such as L42.")
     session.show.notice(shown if session.show.shows_clocks else N_("Lamport clocks are now hidden."))
 
 
-@command(
-    "estado",
-    "status",
-    N_("show your name, your channels and the connection"),
-    aliases=("whoami",),
-    listed=False,
-)
+@command("estado", "status", N_("show your name, your channels and the connection"), aliases=("whoami",))
 async def status(session: Session) -> None:
     show, link = session.show, session.client.link
     connection = N_("connected")
@@ -778,12 +748,16 @@ async def status(session: Session) -> None:
         show.line("  " + show.summary(entry.request))
 
 
+@command("servidores", "servers", N_("show each server's rank, state and clock offset"))
+async def servers(session: Session) -> None:
+    await session.servers.show()
+
+
 @command(
     "ajuda",
     "help",
     N_("show all commands, or explain one"),
     Argument(N_("COMMAND"), "command_name", optional=True),
-    listed=False,
 )
 async def help_(session: Session, command_name: str | None) -> None:
     show, language = session.show, session.show.language
@@ -792,12 +766,13 @@ async def help_(session: Session, command_name: str | None) -> None:
         show.line(f"{usage(command, language)}: {show.translate(command.summary)}")
         show.line("  " + ", ".join("/" + name for name in all_names(command)))
         return
-    listed = [(usage(each, language), show.translate(each.summary)) for each in COMMANDS if each.listed]
+    first = map(commands_by_name().__getitem__, FIRST_COMMANDS)
+    listed = [(usage(each, language), show.translate(each.summary)) for each in first]
     column_width = max(len(usage) for usage, _ in listed) + 2
     page = [usage.ljust(column_width) + summary for usage, summary in listed]
     if max(map(len, page)) > show.width:
         page = [f"{usage}: {summary}" for usage, summary in listed]
-    others = [slash_name(each, language) for each in COMMANDS if not each.listed and each.name != "help"]
+    others = [slash_name(each, language) for each in COMMANDS if each.name not in {*FIRST_COMMANDS, "help"}]
     show.say(N_("Type a message to post it in the channel shown in the prompt. Commands:"))
     show.line("\n".join(page))
     show.say(N_("More commands (see {help}): {others}"), help=show.usage("help"), others=" ".join(others))

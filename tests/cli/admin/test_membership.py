@@ -79,9 +79,12 @@ class ServerTests(MembershipCase):
         self.assertEqual([(row["behind"], row["files_missing"]) for row in rows[:2]], [(0, 0)] * 2)
         self.assertGreater(rows[2]["silent"], 5)
         self.run_command("servers")
+        ranks = {row["name"]: row["rank"] for row in rows}
+        self.assertEqual(sorted(ranks.values()), [1, 2, 3])
         table = [line.split() for line in self.screen.lines[1:4]]
         self.assertEqual(
-            [row[:3] for row in table], [[f"server{n}", f"127.0.0.1:556{n}", "yes"] for n in "123"]
+            [row[:4] for row in table],
+            [[f"server{n}", str(ranks[f"server{n}"]), f"127.0.0.1:556{n}", "yes"] for n in "123"],
         )
         self.assertEqual(len({row[-1] for row in table}), 3)
         self.run_command("remove", "server2", status=1)
