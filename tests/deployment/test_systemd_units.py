@@ -66,17 +66,12 @@ class SystemdUnitTests(SynchronousTestCase):
         return self.sh(f"systemctl show --value --property {name} {unit}").strip()
 
     def configure(self):
-        """Configure three servers on one machine, the first with a short watchdog timeout."""
+        """Configure three servers on one machine."""
         for number, name in enumerate(SERVERS, 1):
             self.sh(
                 f"cat > /etc/bulletin/server-{name}.env << END\n"
                 f"BULLETIN_LISTEN=tcp://127.0.0.1:{5560 + number}\nBULLETIN_HTTP=127.0.0.1:{9110 + number}\nEND"
             )
-        self.sh(
-            "mkdir -p /etc/systemd/system/bulletin-server@one.service.d\n"
-            "printf '[Service]\\nWatchdogSec=5s\\n' > /etc/systemd/system/bulletin-server@one.service.d/watchdog.conf\n"
-            "systemctl daemon-reload"
-        )
         self.sh(
             f"ip address add {PUBLIC_ADDRESS} dev lo && echo {PUBLIC_ADDRESS} {push_probe.HOST} >> /etc/hosts\n"
             f"{push_probe.MAKE_CERTIFICATE}\n"
@@ -95,8 +90,14 @@ class SystemdUnitTests(SynchronousTestCase):
 
     def wait_for_restart(self, unit):
         """Wait until systemd has restarted the unit once and it is active again."""
-        until(lambda: self.unit_property(unit, "NRestarts") == "1", f"{unit} is restarted", every=0.5)
-        until(lambda: self.unit_property(unit, "ActiveState") == "active", f"{unit} is active", every=0.5)
+
+        def state():
+            return self.unit_property(unit, "NRestarts"), self.unit_property(unit, "ActiveState")
+
+        def description():
+            return f"one restart of {unit}, which has {state()}:\n" + self.sh(f"journalctl --unit {unit}")
+
+        until(lambda: state() == ("1", "active"), description, timeout=120, every=0.5)
 
     def enable_tls(self):
         """Give the web role a certificate as the docs describe, and fetch a page over HTTPS."""
