@@ -32,14 +32,14 @@ _CORRECTED_WORD: Final = re.compile("[a-z]{5,20}")
 _LETTERS_OR_DIGITS: Final = re.compile(r"0*(\d+|[^\d ]+)")
 _PLURAL_ENDINGS: Final = (
     ("", "s"),
-    ("r", "res"),
-    ("z", "zes"),
+    *((ending, f"{ending}es") for ending in ("ch", "d", "j", "l", "n", "r", "s", "sh", "x", "y", "z")),
+    ("z", "ces"),
     ("ao", "oes"),
     ("l", "is"),
     ("m", "ns"),
     ("y", "ies"),
 )
-"""Pairs of a singular and a plural ending, in Portuguese and English."""
+"""Pairs of a singular and a plural ending, in Portuguese, Spanish and English."""
 
 _PARTICLES: Final = {
     re.compile("[\u0621-\u064a]{3}"): "ال و ب ل ف ك لل وال بال فال كال ولل",
@@ -65,10 +65,10 @@ def other_forms(word: str) -> set[str]:
     if len(word) >= _PREFIXED_LETTERS_MIN and (particles := _particles(word)):
         bare = filter(_particles, map(word.removeprefix, particles))
         return {particle + each for each in bare for particle in ("", *particles)} | {word}
-    changes = [
-        (plural, singular) if word.endswith("s") else (singular, plural)
-        for singular, plural in _PLURAL_ENDINGS
-    ]
+    if word.endswith("s"):  # It may still be a singular, such as "class" or "pais".
+        changes = [("s", "ses"), *((plural, singular) for singular, plural in _PLURAL_ENDINGS)]
+    else:
+        changes = [*_PLURAL_ENDINGS]
     return {word, *(word.removesuffix(old) + new for old, new in changes if word.endswith(old))} - {""}
 
 

@@ -192,6 +192,18 @@ class CloseMatchTests(QuestionsTestCase):
             self.assertEqual(self.listed("close_matches", self.eva, text=text), expected, text)
         self.assertEqual(self.listed("search", self.eva, text="lista 3"), [])
 
+    def test_singular_and_plural_find_each_other_in_each_language(self):
+        pairs = [
+            *(("actividad", "actividades"), ("lápiz", "lápices"), ("canción", "canciones")),
+            *(("árbol", "árboles"), ("ley", "leyes"), ("país", "países"), ("papel", "papéis")),
+            *(("box", "boxes"), ("class", "classes"), ("lunch", "lunches"), ("library", "libraries")),
+        ]
+        for singular, plural in pairs:
+            self.write(self.bia, singular)
+            self.assertEqual(self.listed("close_matches", self.eva, text=plural), [singular])
+            self.write(self.bia, plural)
+            self.assertIn(plural, self.listed("close_matches", self.eva, text=singular))
+
     def test_words_are_found_with_other_particles_and_in_unspaced_scripts(self):
         queries = {
             "متى موعد الامتحان؟": ["امتحان", "بالامتحان", "والامتحان"],
