@@ -65,14 +65,15 @@ class Language:
 
     @classmethod
     def from_environment(cls, environment: Mapping[str, str]) -> "Language":
-        """Return the language of the first locale variable that is set, or else that of the system.
+        """Choose from the list in ``LANGUAGE``, such as ``ca:es``, and then the locale, as gettext does.
 
-        If that language has no catalogue, the list in ``LANGUAGE`` decides, such as ``ca:es``.
+        The locale is that of the first locale variable that is set, or else that of the system.
+        Under the C locale, ``LANGUAGE`` is ignored, so that scripts get English.
         """
         locale = next(filter(None, map(environment.get, _LOCALE_VARIABLES)), None) or SYSTEM.user_locale()
         if primary_subtag(locale) in {"c", "posix"}:
             return cls()
-        return cls.choose([locale, *environment.get("LANGUAGE", "").split(":")])
+        return cls.choose([*environment.get("LANGUAGE", "").split(":"), locale])
 
     @property
     def tag(self) -> str:

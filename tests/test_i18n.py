@@ -2,20 +2,24 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.i18n import Language, UserError
+from bulletin.cli.spaces.defaults import default_channels
+from bulletin.core.operations.spaces import CreateSpace
+from bulletin.i18n import LANGUAGES, Language, UserError
 
 GREETING = "Welcome back, {user}."
 
 
 class LanguageSelectionTests(SynchronousTestCase):
-    def test_language_comes_from_the_first_locale_variable_that_is_set(self):
+    def test_language_comes_from_the_variables_in_the_order_of_gettext(self):
         for environment, expected in (
             ({}, "en"),
             ({"LANG": "pt_BR.UTF-8"}, "pt"),
             ({"LANG": "pt_BR.UTF-8", "LC_ALL": "C"}, "en"),
             ({"LANG": "C", "LC_MESSAGES": "pt_PT"}, "pt"),
             ({"LANG": "", "LC_ALL": ""}, "en"),
-            ({"LANG": "es_MX.UTF-8", "LANGUAGE": "pt"}, "es"),
+            ({"LANG": "es_MX.UTF-8", "LANGUAGE": "pt"}, "pt"),
+            ({"LC_ALL": "es_MX.UTF-8", "LANGUAGE": "ca:en"}, "en"),
+            ({"LANG": "es_MX.UTF-8", "LANGUAGE": "ca"}, "es"),
             ({"LANG": "qq_ES.UTF-8", "LANGUAGE": "qq:es:en"}, "es"),
             ({"LANG": "C.UTF-8", "LANGUAGE": "es"}, "en"),
             ({"LANG": "est"}, "en"),
@@ -27,6 +31,11 @@ class LanguageSelectionTests(SynchronousTestCase):
 
 
 class TranslationTests(SynchronousTestCase):
+    def test_a_spaces_default_channels_have_the_titles_of_each_catalogue(self):
+        for code in LANGUAGES:
+            channels = CreateSpace("ana", "calc", language=code).new_channels()
+            self.assertEqual([each.title for each in channels], [*default_channels(Language(code))])
+
     def test_message_is_translated_into_each_language(self):
         self.assertEqual(Language("en").translate(GREETING, user="ana"), "Welcome back, ana.")
         self.assertEqual(Language("pt").translate(GREETING, user="ana"), "Que bom ver você de novo, ana!")

@@ -74,7 +74,8 @@ class SpaceOperations(DirectoryOperations):
         """Create a space: private channels with one roster. Its first channel is called ``name``.
 
         :param channels: each channel's title and kind: ``announcements``, ``threads`` or ``chat``. By default
-            there is one of each, with Portuguese titles unless ``language`` is ``en``.
+            there is one of each.
+        :param language: the language of the default titles: ``en``, ``es``, or by default ``pt``.
         :param roles: the first members, as for `set_roles`.
         :param join: whether this user becomes an owner. Only administrators may decline.
         """

@@ -50,6 +50,7 @@ _MEMBERS: Final = Field("membros members", _USERS, ())
 _DEFAULT_TITLES: Final = {
     "pt": ("Avisos", "Dúvidas", "Conversa"),
     "en": ("Announcements", "Questions", "Chat"),
+    "es": ("Avisos", "Preguntas", "Chat"),
 }
 _LANGUAGE: Final = Field(
     "idioma language", validation.name, "", understands=lambda name: name[:2].lower() in _DEFAULT_TITLES
@@ -105,7 +106,7 @@ class CreateSpace(Write):
     """A request to create a space: private channels with one roster. The first channel gets its name.
 
     :param channels: by default, announcements, questions and chat.
-    :param language: with ``en``, the default channels have English titles instead of Portuguese ones.
+    :param language: the language of the default channels' titles: ``en``, ``es``, or by default ``pt``.
     :param without_me: whether the user, an administrator, gets no role.
     """
 
