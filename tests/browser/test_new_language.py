@@ -33,7 +33,7 @@ LETTERS = str.maketrans(string.ascii_letters, CYRILLIC + CYRILLIC.upper())
 TEACHER, PUPIL, SPACE, PASSWORD = "Ελένη", "Νίκος", "Φυσική", "um segredo"
 
 LATIN_WORDS = r"""
-    const visible = [...document.body.querySelectorAll(':not(kbd, code)')].filter((each) => each.checkVisibility());
+    const visible = [...document.body.querySelectorAll(':not(kbd, code, [lang])')].filter((each) => each.checkVisibility());
     const texts = visible.flatMap((each) => [
       ...[...each.childNodes].filter((node) => node instanceof Text).map((node) => node.data),
       ...['aria-label', 'title', 'placeholder', 'alt'].map((name) => each.getAttribute(name) ?? ''),
@@ -175,7 +175,8 @@ class NewLanguageTests(BrowserCase):
         self.check_language(teacher, "#home")
         teacher.find("#menu").click()
         self.check_language(teacher, "#side")
-        self.assertNotRegex(teacher.find_all("#submenus")[0].get_property("textContent"), "[A-Za-z]{2}")
+        for entry in teacher.find_all("#submenus > :not(#menu-language)"):
+            self.assertNotRegex(entry.get_property("textContent"), "[A-Za-z]{2}")
         for entry in ("#password", "#open-bots", "#keys-open", "#open-trash", "#open-board"):
             teacher.press(Keys.ESCAPE)
             teacher.wait_until_gone("dialog[open]")

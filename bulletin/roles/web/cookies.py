@@ -18,7 +18,8 @@ from twisted.web.server import Request
 
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
 from bulletin.core.operations.replies import LoggedIn
-from bulletin.roles.web.errors import header
+from bulletin.i18n import Language
+from bulletin.roles.web.errors import LANGUAGE_COOKIE, header
 
 _READ_POSITIONS_COOKIE: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")
 _BEARER: Final = "bearer "
@@ -132,9 +133,14 @@ def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:
     return match is not None
 
 
+def set_language_cookie(request: Request, language: Language) -> None:
+    """Keep the device's choice of language. The cookie is lax, so that it also counts for a link in a mail."""
+    _set_cookie(request, LANGUAGE_COOKIE, language.code, _COOKIE_DAYS_MAX, sameSite="lax", httpOnly=True)
+
+
 def _set_cookie(
     request: Request, name: str, value: str, days: float | None = TOKEN_DAYS_DEFAULT, **attributes: Any
 ) -> None:
     secure = request.isSecure() or (header(request, "origin") or "").startswith("https:")
     age = None if days is None else str(round(days * _SECONDS_PER_DAY) if value else 0)
-    request.addCookie(name, value, max_age=age, secure=secure, sameSite="strict", **attributes)
+    request.addCookie(name, value, max_age=age, secure=secure, **{"sameSite": "strict"} | attributes)

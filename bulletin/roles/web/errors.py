@@ -147,6 +147,7 @@ INTERNAL_ERROR: Final = HttpError(
     ),
 )
 
+LANGUAGE_COOKIE: Final = "bulletin-language"
 _LANGUAGE_RANGE: Final = re.compile(r"([^\s,;]+)(?:\s*;\s*q=(\d+(?:\.\d*)?))?", re.IGNORECASE | re.ASCII)
 
 _ERROR_PAGE: Final = """<!doctype html>
@@ -168,10 +169,11 @@ def header(request: Request, name: str) -> str | None:
 
 
 def preferred_language(request: Request) -> Language:
-    """Return the language that ``Accept-Language`` weighs highest among the board's, or else English."""
+    """Return the language that was chosen on the page, or else the board's best in ``Accept-Language``."""
+    chosen = (request.getCookie(LANGUAGE_COOKIE.encode()) or b"").decode("latin-1")
     ranges = _LANGUAGE_RANGE.findall(header(request, "accept-language") or "")
     weighted = sorted(((float(weight or 1), tag) for tag, weight in ranges), key=lambda each: -each[0])
-    return Language.choose(tag for weight, tag in weighted if weight)
+    return Language.choose([chosen, *(tag for weight, tag in weighted if weight)])
 
 
 def json_body(request: Request, fields: dict[str, Any], ignored: list[str]) -> bytes:

@@ -22,13 +22,14 @@ from bulletin.core.operations.people import ListPeople
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.operations.warnings import ListWarnings
 from bulletin.core.operations.webhooks import PublishByWebhook
+from bulletin.i18n import LANGUAGES, Language
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.batch import serve_batch
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.certificate_expiry import CertificateExpiry
 from bulletin.roles.web.compression import with_compression
-from bulletin.roles.web.cookies import set_read_positions_cookie
+from bulletin.roles.web.cookies import set_language_cookie, set_read_positions_cookie
 from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.errors import (
     INTERNAL_ERROR,
@@ -143,7 +144,8 @@ class RootResource(Resource):
         reload_advice = ReloadAdvice(page.build, cluster, lambda: now().monotonic)
         self._routes = {
             **static_routes(page),
-            # Not under /api/, because browsers scope the cookie to the request's path.
+            # These two are not under /api/, because browsers scope a cookie to the request's path.
+            "/language": Route(WRITE_METHODS, self._store_language),
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
             "/api/events": Route(("GET",), streams.open_events, kind="events"),
             "/api/feed": Route(("GET",), streams.open_feed, kind="events"),
@@ -249,6 +251,13 @@ class RootResource(Resource):
         if not route.streams_body:
             request.content = BytesIO(await request.body.read_all(REQUEST_BYTES_MAX, route.text_field))
         return await route.handler(request)
+
+    async def _store_language(self, request: StreamingRequest) -> HttpResponse:
+        code = request.content.read().decode("latin-1")
+        if code not in LANGUAGES:
+            raise Refusal(Code.MALFORMED)
+        set_language_cookie(request, Language(code))
+        return HttpResponse(204)
 
     async def _store_read_positions(self, request: StreamingRequest) -> HttpResponse:
         if set_read_positions_cookie(request, request.content.read()):

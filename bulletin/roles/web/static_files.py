@@ -5,7 +5,7 @@ the version is a hash of all files, and browsers cache those for good. Relative 
 Texts and the font are sent compressed if the browser accepts that.
 
 Each language has a version of its own, so no cache can mix two languages. A file that is requested without a current
-version, such as an HTML file, follows ``Accept-Language``.
+version, such as an HTML file, follows the device's choice of language, or else ``Accept-Language``.
 """
 
 import gzip
@@ -101,7 +101,8 @@ class StaticFile:
             text = translate_file(self._url_path, self.source.content.decode(), language)
             if self._url_path.endswith(".html"):
                 text = _ASSET_REFERENCE.sub(rf"\1{_version_prefix(self._build, language)}/", text)
-                root = f'<html data-build="{escape(str(self._build))}" lang="{language.tag}"'
+                build, choices = escape(str(self._build)), " ".join(LANGUAGES)
+                root = f'<html data-build="{build}" data-languages="{choices}" lang="{language.tag}"'
                 text = text.replace('<html lang="en"', root, 1)
             content = text.encode()
             self._bodies[language] = self.source if content == self.source.content else _Body(content)

@@ -1,4 +1,4 @@
-"""Tests for ``/remember``, which stores the read positions of users without a password in a cookie."""
+"""Tests for the cookies that keep a device's language, and the read positions of users without a password."""
 
 from tests.support.fake_browser import HOST, WebTestCase
 
@@ -30,3 +30,17 @@ class RememberTests(WebTestCase):
             response = self.remember(cookie)
             self.assertEqual((response.status, response.json["erro"]), (400, "formato_invalido"), cookie)
             self.assertNotIn("Set-Cookie", response.head)
+
+
+class LanguageCookieTests(WebTestCase):
+    def test_chosen_language_outlasts_a_week_and_counts_for_links_from_other_sites(self):
+        response = self.request("/language", body=b"es", Origin=f"http://{HOST}")
+        self.assertEqual(response.status, 204)
+        self.assertRegex(response.head, r"Set-Cookie: bulletin-language=es; Max-Age=\d{8}.*SameSite=lax")
+
+    def test_unknown_languages_and_other_sites_are_refused(self):
+        for body in (b"qq", b"es; Domain=example.org", b"\xff", b""):
+            response = self.request("/language", body=body)
+            self.assertEqual(response.status, 400)
+            self.assertNotIn("Set-Cookie", response.head)
+        self.assertEqual(self.request("/language", body=b"es", Origin="https://example.org").status, 403)

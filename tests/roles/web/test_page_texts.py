@@ -60,6 +60,11 @@ class ServingTests(WebTestCase):
         html = response.body.decode()
         return re.search('<html .*lang="(.*?)"', html)[1], re.search('"module" src="(.*?)"', html)[1]
 
+    def test_chosen_language_outranks_the_browsers_unless_it_is_unknown(self):
+        for chosen, expected in ("es", "es"), ("en", "en"), ("qq", "pt-BR"), ("", "pt-BR"):
+            page = self.request("/", Accept_Language="pt", Cookie=f"a=b; bulletin-language={chosen}")
+            self.assertIn(f'lang="{expected}"', page.body.decode())
+
     def test_language_is_the_known_one_with_the_highest_weight(self):
         for accepted, expected in {
             "pt;q=0,en": "en",

@@ -37,6 +37,7 @@ import { showBoardName } from '../widgets/board-name.js';
 import { offerSound } from '../widgets/chime.js';
 import { keepFocus } from '../widgets/focus.js';
 import { startKeyboard } from '../widgets/keyboard.js';
+import { offerLanguages } from '../widgets/languages.js';
 import { startMenu } from '../widgets/menu.js';
 import { startOverlays } from '../widgets/overlays.js';
 import { question } from '../widgets/question.js';
@@ -92,6 +93,7 @@ async function start() {
   expireSharedLogin();
   translate(document);
   showBoardName();
+  offerLanguages();
   restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
   ignoreDoubleClicks();
   keepFocus();

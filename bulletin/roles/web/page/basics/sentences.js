@@ -70,6 +70,8 @@ export const say = sentenceTable({
   cluster: 'Server status',
   profile: 'Profile',
   preferences: 'Preferences',
+  language: 'Language',
+  languageFailed: 'The language was not changed, because the board did not answer. Try again.',
   administration: 'Administration',
   keys: 'Shortcuts',
   leave: 'Switch user',

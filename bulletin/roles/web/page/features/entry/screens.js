@@ -32,7 +32,7 @@ export function showScreen({ id, title, help, fields = [], action, mayCancel = f
   document.title = title;
   loginForm.hidden = true;
   main.hidden = false;
-  main.append(form);
+  loginForm.after(form);
   const first = form.querySelector('input:not([readonly]), button');
   first.setAttribute('aria-describedby', `${id}-help ${first.getAttribute('aria-describedby') ?? ''}`.trim());
   first.focus();
