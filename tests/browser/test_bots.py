@@ -16,7 +16,7 @@ class BotTests(BrowserCase):
         ana.find("input[type=password]").send_keys("segredo\n")
         ana.menu_entry("#open-bots").click()
         ana.find("#bot-name").send_keys("robo\n")
-        token = ana.find("#bot-token").get_property("value")
+        token = ana.find("#bots .secret input").get_property("value")
         program = SNIPPET_FILE.read_text().format(arguments=f'"{self.page.address}", token="{token}"')
         ana.expect(lambda: ana.find("#bots pre").get_property("textContent")).to_equal(program.strip())
         ana.find("#bots .rows button")

@@ -1,7 +1,7 @@
 // @ts-check
 // Esc and Back close a dialog, but they ask first if that would drop a text that the user has written.
 
-import { element } from '../basics/dom.js';
+import { element, find } from '../basics/dom.js';
 import { sentenceTable } from '../basics/sentence-table.js';
 import { say as sayCommon } from '../basics/sentences.js';
 import { panel, showOnce } from './panel.js';
@@ -12,6 +12,8 @@ const say = sentenceTable({
 });
 
 const RETYPED_LENGTH_MAX = 20; // a name or a number is not worth a question
+/** A picker turns what is typed or pasted into people, groups to tick, and entries that name nobody. */
+const LISTED = '.picker :is(li:not([role=option]), [type=checkbox])';
 
 /** @type {Map<HTMLInputElement | HTMLTextAreaElement, string>} The fields that had the focus, and their first text. */
 const originals = new Map();
@@ -24,13 +26,15 @@ export function hasUnsavedText(dialog) {
   const changed = [...originals.keys()]
     .filter((field) => dialog.contains(field) && (isRefused || !submitted.has(field.form)))
     .filter((field) => field.value.trim() && field.value !== originals.get(field));
-  return changed.some(({ type }) => type === 'textarea')
+  return dialog.querySelectorAll(LISTED).length > 1
+    || changed.some(({ type }) => type === 'textarea')
     || changed.map(({ value }) => value).join('').length > RETYPED_LENGTH_MAX;
 }
 
 /** @param {HTMLDialogElement} dialog Closes it, unless the user wants to keep its text. */
 export function dismiss(dialog) {
   if (!hasUnsavedText(dialog)) return dialog.close();
+  find('discard-text')?.remove(); // one Back may close both dialogs
   const keep = element('button', { className: 'plain', onclick: () => asking.close() }, say('keep'));
   const discard = element('button', { className: 'danger' }, sayCommon('discard'));
   const asking = panel('discard-text', say('title'), element('footer', { className: 'add' }, keep, discard));
@@ -56,16 +60,26 @@ export function guardTypedText() {
   });
   addEventListener('submit', ({ target }) => submitted.add(/** @type {HTMLFormElement} */ (target)), true);
   addEventListener('input', ({ target }) => submitted.delete(/** @type {HTMLInputElement} */ (target).form));
-  addEventListener('close', ({ target }) => {
+  /** @type {HTMLDialogElement | null} The browser is closing it, although it has unsaved text. */
+  let forced = null;
+  addEventListener('close', (event) => {
+    const dialog = /** @type {HTMLDialogElement} */ (event.target);
+    if (dialog === forced) {
+      forced = null;
+      event.stopImmediatePropagation(); // the dialog's own listeners would empty it
+      dialog.showModal();
+      return dismiss(dialog);
+    }
     for (const field of originals.keys()) {
-      if (!field.isConnected || /** @type {Node} */ (target).contains(field)) originals.delete(field);
+      if (!field.isConnected || dialog.contains(field)) originals.delete(field);
     }
   }, true);
-  // Android's Back sends no key.
+  // Android's Back sends no key. Between two taps, the page may prevent only one `cancel`.
   addEventListener('cancel', (event) => {
-    const { target: dialog, cancelable } = event;
-    if (!cancelable || !(dialog instanceof HTMLDialogElement) || !hasUnsavedText(dialog)) return;
+    const { target: dialog } = event;
+    if (!(dialog instanceof HTMLDialogElement) || !hasUnsavedText(dialog)) return;
     event.preventDefault();
-    dismiss(dialog);
+    if (event.cancelable) dismiss(dialog);
+    else forced = dialog;
   }, true);
 }

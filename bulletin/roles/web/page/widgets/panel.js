@@ -23,7 +23,8 @@ export function panel(id, title, ...content) {
 export function showOnce(dialog) {
   dialog.onclick = ({ target, offsetX: x, offsetY: y }) => {
     const isOutside = x < 0 || y < 0 || x > dialog.offsetWidth || y > dialog.offsetHeight;
-    if (target === dialog && isOutside) dialog.close();
+    if (target !== dialog || !isOutside) return;
+    if (dialog.dispatchEvent(new Event('cancel', { cancelable: true }))) dialog.close(); // see dismissal.js
   };
   dialog.onclose = () => dialog.remove();
   document.body.append(dialog);

@@ -1,7 +1,8 @@
 // @ts-check
 // Invitations. Unless the board is invite-only, its address is enough for everybody but teachers.
 
-import { read, write } from '../../api/ask.js';
+import { read } from '../../api/ask.js';
+import { writeOnce } from '../../api/write-once.js';
 import { arrange, element } from '../../basics/dom.js';
 import { publicUrl } from '../../basics/page-url.js';
 import { displayName } from '../../model/names/directory.js';
@@ -76,7 +77,7 @@ export function invitations(dialog, scope = {}, teacher = false) {
   /** @param {Replies.Link} invitation */
   const createRow = ({ id, creator, expires, usos: uses = 0 }) => {
     const send = () => dialog.attempt(async () => {
-      await write('revoke_link', { user: dialog.user, link: id, ...scope });
+      await writeOnce('revoke_link', { user: dialog.user, link: id, ...scope });
       if (id === shownId) box.replaceChildren();
     });
     const onclick = () => {

@@ -2,6 +2,7 @@
 // Creates invitation, join and reset links, and shows a link with its QR code.
 
 import { ignoreRefusal, insist, random, write } from '../../api/ask.js';
+import { writeOnce } from '../../api/write-once.js';
 import { copy, element } from '../../basics/dom.js';
 import { isLoopback, publicUrl } from '../../basics/page-url.js';
 import { say as sayCommon } from '../../basics/sentences.js';
@@ -22,8 +23,8 @@ const daysBehind = new Map();
  * @returns {Promise<{id: string, url: string}>}
  */
 export async function createLink(author, fields) {
-  const key = random(KEY_BYTES);
-  const { link: id, days_behind: days } = await write('create_link', { user: author.user, key, ...fields });
+  const { link: id, days_behind: days, key } =
+    await writeOnce('create_link', { user: author.user, ...fields }, random(KEY_BYTES));
   const url = `${publicUrl()}#${fields.kind}=${key}`;
   if (days) daysBehind.set(url, days);
   return { id, url };

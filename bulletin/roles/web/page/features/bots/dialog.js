@@ -2,24 +2,15 @@
 // Lists, adds and revokes the user's bots. Administrators see everybody's.
 
 import { random, read, write } from '../../api/ask.js';
-import { copy, element, row } from '../../basics/dom.js';
+import { writeOnce } from '../../api/write-once.js';
+import { element, row } from '../../basics/dom.js';
 import { publicUrl } from '../../basics/page-url.js';
-import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName } from '../../model/names/directory.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
+import { copyButton, secretBox } from '../../widgets/secret.js';
 import { say } from './sentences.js';
 import { snippet } from './snippet.js';
-
-/**
- * @param {string} label
- * @param {string} text
- */
-function copyButton(label, text) {
-  const button = element('button', { type: 'button' }, label);
-  button.onclick = () => (button.textContent = sayCommon(copy(text) ? 'copied' : 'notCopied'));
-  return button;
-}
 
 async function readBots() {
   /** @type {Replies.Bot[]} */
@@ -46,7 +37,9 @@ export class BotsDialog {
   #form = element('form', { hidden: true }, element('div', { className: 'add' }, this.#name, this.#submit));
   #reserved = element('input', { type: 'checkbox', id: 'reserve-bots' });
   #reserve = element('label', { className: 'tick', hidden: true }, this.#reserved, say('reserve'));
-  #secret = element('div', { className: 'secret' });
+  /** @type {Map<string, HTMLElement>} The new tokens' boxes, by bot. */
+  #tokens = new Map();
+  #secret = element('div');
   #note = element('p', {});
   #problem = element('p', { className: 'error', role: 'alert' });
 
@@ -96,8 +89,8 @@ export class BotsDialog {
    */
   #row({ name, owner, revoked }, mayAdd) {
     const send = async () => {
-      await write('revoke_bot', { user: this.user, name });
-      this.#secret.replaceChildren();
+      await writeOnce('revoke_bot', { user: this.user, name });
+      this.#tokens.get(name)?.remove();
       await this.#load();
     };
     const label = say(revoked ? 'renew' : 'revoke');
@@ -115,23 +108,16 @@ export class BotsDialog {
 
   /** @param {string} name */
   async #add(name) {
-    const key = `bib_${random(24)}`;
-    await write('add_bot', { user: this.user, name, key });
+    const { key } = await writeOnce('add_bot', { user: this.user, name }, `bib_${random(24)}`);
     this.#name.value = '';
     const program = snippet(String(publicUrl()).replace(/\/$/, ''), key);
-    const field = element('input', {
-      id: 'bot-token',
-      value: key,
-      readOnly: true,
-      onfocus: () => field.select(),
-    });
-    this.#secret.replaceChildren(
-      element('label', { htmlFor: field.id }, say('token', { name })),
-      element('div', { className: 'add' }, field, copyButton(say('copy'), key)),
+    const box = secretBox(say('token', { name }), key,
       element('p', {}, say('program')),
       element('pre', { tabIndex: 0, dir: 'ltr' }, program),
-      element('div', { className: 'add' }, copyButton(say('copyProgram'), `${program}\n`)),
-    );
-    field.focus();
+      element('div', { className: 'add' }, copyButton(say('copyProgram'), `${program}\n`)));
+    this.#tokens.get(name)?.remove();
+    this.#tokens.set(name, box);
+    this.#secret.prepend(box);
+    box.querySelector('input')?.focus();
   }
 }

@@ -19,6 +19,5 @@ export const say = sentenceTable({
   token: 'The token of {name}. Copy it now: it is shown only once.',
   program:
     'This program answers !ping. Save it as bot.py, and where BulletInBoard is installed, run: python bot.py',
-  copy: 'Copy',
   copyProgram: 'Copy the program',
 });

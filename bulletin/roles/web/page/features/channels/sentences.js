@@ -23,7 +23,6 @@ export const say = spaceSentenceTable({
   created: 'created {time}',
   createdBy: 'by {name}, {time}',
   address: 'The URL for {name}. Copy it now: it is shown only once.',
-  copy: 'Copy',
   revoke: 'Revoke',
   revokeWhich: 'Revoke {name}',
   revokeQuestion: 'Revoke the webhook {name}?',

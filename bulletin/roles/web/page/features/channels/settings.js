@@ -6,6 +6,8 @@ import { say } from '../../basics/sentences.js';
 import { showBeside } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
 import { spaceSection } from '../../widgets/space-buttons.js';
+import { toast } from '../../widgets/toast.js';
+import { say as sayOfModeration } from '../person/moderation.js';
 import { askToTrash } from '../trash/open.js';
 import { About } from './about.js';
 import { consequences } from './consequences.js';
@@ -142,7 +144,9 @@ export class Settings {
       if (!this.#shows(channel) || !['anuncios', 'fios'].includes(change.setting)) continue;
       for (const radio of find('settings-kind').elements) radio.defaultChecked = radio.checked; // the next change may be refused
     }
-    if (this.#shows(channel)) this.close();
+    if (!this.#shows(channel)) return;
+    if (this.dialog.querySelector('.secret')) toast(sayOfModeration('saved')); // a new webhook's URL must stay
+    else this.close();
   }
 
   async #set(channel, fields) {

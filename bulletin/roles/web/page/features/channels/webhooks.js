@@ -1,15 +1,16 @@
 // @ts-check
 // Lists, creates and revokes a channel's webhooks. See docs/using/webhooks.md.
 
-import { Refused, random, read, write } from '../../api/ask.js';
-import { copy, element, row } from '../../basics/dom.js';
+import { Refused, random, read } from '../../api/ask.js';
+import { writeOnce } from '../../api/write-once.js';
+import { element, row } from '../../basics/dom.js';
 import { dateFormatter, wanted } from '../../basics/locale.js';
 import { publicUrl } from '../../basics/page-url.js';
-import { say as sayCommon } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
 import { displayName, namesOf } from '../../model/names/directory.js';
 import { findPeople } from '../../state/people-requests.js';
 import { question, reason } from '../../widgets/question.js';
+import { secretBox } from '../../widgets/secret.js';
 import { say } from './sentences.js';
 
 const day = dateFormatter(wanted, { dateStyle: 'medium' });
@@ -19,7 +20,9 @@ export class Webhooks {
   #list = element('ul', { className: 'rows' });
   #name = element('input', { required: true, dir: 'auto', autocomplete: 'off', placeholder: say('webhookName'), 'aria-label': say('webhookName') });
   #create = element('button', {}, say('create'));
-  #secret = element('div', { className: 'secret' });
+  /** @type {Map<string, {channel: string, box: HTMLElement}>} The new webhooks' URLs, by id. */
+  #urls = new Map();
+  #secret = element('div');
   #problem = element('p', { className: 'error', role: 'alert' });
   section = element('form', { id: 'webhooks', hidden: true },
     element('h3', {}, say('webhooks')),
@@ -42,16 +45,21 @@ export class Webhooks {
   show(channel) {
     this.section.hidden = !channel;
     if (channel === this.#channel) return;
-    this.close();
     this.#channel = channel;
+    this.#list.replaceChildren();
+    this.#showUrls();
     if (channel) this.#report(() => this.#load());
   }
 
   /** A URL is a credential, so it doesn't stay in the page. */
   close() {
-    this.#channel = '';
-    this.#secret.replaceChildren();
-    this.#list.replaceChildren();
+    this.#urls.clear();
+    this.show('');
+  }
+
+  #showUrls() {
+    const here = [...this.#urls.values()].filter(({ channel }) => channel === this.#channel);
+    this.#secret.replaceChildren(...here.map(({ box }) => box));
   }
 
   /** @param {() => Promise<void>} job */
@@ -70,10 +78,10 @@ export class Webhooks {
   #row({ id, name, creator, created }) {
     const channel = this.#channel;
     const revoke = async () => {
-      await write('revoke_webhook', { user: this.board.user, channel, webhook: id });
-      if (channel !== this.#channel) return;
-      this.#secret.replaceChildren();
-      await this.#load();
+      await writeOnce('revoke_webhook', { user: this.board.user, channel, webhook: id });
+      this.#urls.delete(id);
+      this.#showUrls();
+      if (channel === this.#channel) await this.#load();
     };
     const onclick = () =>
       question({
@@ -95,23 +103,15 @@ export class Webhooks {
     const taken = [...this.board.people].flatMap(namesOf).find((each) => fold(each) === fold(name));
     if (taken) throw new Refused({ description: say('nameTaken', { name: taken }) });
     const channel = this.#channel;
-    const key = `bib_${random(16)}`;
-    await write('create_webhook', { user: this.board.user, channel, name, key });
+    const request = { user: this.board.user, channel, name };
+    const { webhook: id, key } = await writeOnce('create_webhook', request, `bib_${random(16)}`);
+    const url = new URL(`hooks/${[channel, name, key].map(encodeURIComponent).join('/')}`, publicUrl());
+    const box = secretBox(say('address', { name }), url.href);
+    this.#urls.set(id, { channel, box });
     if (channel !== this.#channel) return;
     this.#name.value = '';
-    this.#showAddress(name, new URL(`hooks/${[channel, name, key].map(encodeURIComponent).join('/')}`, publicUrl()).href);
+    this.#showUrls();
+    box.querySelector('input')?.focus();
     await this.#load();
-  }
-
-  /**
-   * @param {string} name
-   * @param {string} url
-   */
-  #showAddress(name, url) {
-    const field = element('input', { id: 'webhook-url', value: url, readOnly: true, onfocus: () => field.select() });
-    const button = element('button', { type: 'button' }, say('copy'));
-    button.onclick = () => (button.textContent = sayCommon(copy(url) ? 'copied' : 'notCopied'));
-    this.#secret.replaceChildren(element('label', { htmlFor: field.id }, say('address', { name })), element('div', { className: 'add' }, field, button));
-    field.focus();
   }
 }

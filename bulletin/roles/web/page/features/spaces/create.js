@@ -2,6 +2,7 @@
 // The dialogs that create a space, and another channel in one.
 
 import { Refused, write } from '../../api/ask.js';
+import { writeOnce } from '../../api/write-once.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
@@ -70,7 +71,7 @@ export function askForSpace({ board, refresh, go }, created) {
       throw new Refused({ description: say('sameTitles') });
     }
     const request = { user: board.user, space: name.value.trim(), channels };
-    const { space } = await write('create_space', request).catch((error) => {
+    const { space } = await writeOnce('create_space', request).catch((error) => {
       throw error.code === 'nome_em_uso' ? new Refused({ description: say('nameTaken') }) : error;
     });
     await refresh();
@@ -94,7 +95,7 @@ export function askForSpaceChannel({ board, refresh }, space, created) {
   const kind = new KindChoice(element('fieldset', { id: 'channel-kind', className: 'kinds' }));
   const send = async () => {
     const { channel } =
-      await write('add_space_channel', { user: board.user, space, ...channelFields(field, kind.value) });
+      await writeOnce('add_space_channel', { user: board.user, space, ...channelFields(field, kind.value) });
     await refresh();
     field.closest('dialog')?.close();
     created(channel);

@@ -166,6 +166,7 @@ export class SpaceDialog extends TabbedDialog {
   #switchTo(space, tab) {
     Object.assign(this, { channel: space, settings: {}, listsAll: false });
     this.#wasOpenedFromOutside = this.#isOutsider;
+    this.roster.reset();
     for (const [name, button] of this.tabs) button.hidden = name !== tab && name !== 'members';
   }
 
@@ -187,7 +188,6 @@ export class SpaceDialog extends TabbedDialog {
   }
 
   #membersTab() {
-    this.roster.reset();
     const content = element('div', { hidden: true }, ...this.roster.forms);
     const load = async () => {
       this.#showRoster();
