@@ -74,9 +74,12 @@ class ClusterTests(BrowserCase):
                 answers,
             )
 
-        def answer(*servers, leader="a", rounds=9, reference=True):
+        def answer(*servers, leader="a", cut="", rounds=9, reference=True):
             keys = ("name", "alive", "heard", "last", "committed", "leader", "term")
-            rows = [dict(zip(keys, (*server, leader, 3), strict=True)) for server in servers]
+            rows = [
+                dict(zip(keys, (*server, None if server[0] in cut else leader, 3), strict=True))
+                for server in servers
+            ]
             cluster_fields = {"leader": leader, "term": 3, "rounds": rounds, "reference": reference}
             return cluster_fields | {"time": 100, "servers": rows, "clocks": []}
 
@@ -94,6 +97,9 @@ class ClusterTests(BrowserCase):
             ([answer(a, b, c), answer(ahead, b, c)], ["fine", [], [[12, 12]] * 3]),
             ([answer(uncommitted, b, c), answer(uncommitted, b, c)], ["fine", [], [[12, 9], full, full]]),
             ([answer(a, b, c, leader=None)], ["electing", [], [full] * 3]),
+            ([answer(a, b, c, cut="c")], ["apart", [], [full] * 3]),
+            ([answer(a, b, c, cut="bc")], ["electing", [], [full] * 3]),
+            ([answer(a, b, dead, cut="b")], ["electing", [], [full, full, short]]),
             ([answer(a, dead, dead)], ["tooFew", [], [full, short]]),
             ([answer(a, unheard, unheard, rounds=0)], ["newReference", [], [full, [None, 0]]]),
             ([answer(reference=False)], ["noReference", ["referenceGone"], []]),

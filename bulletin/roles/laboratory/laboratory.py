@@ -73,6 +73,8 @@ class Laboratory:
         self._faults: defaultdict[str, set[Fault]] = defaultdict(set)
         self._postponed_starts: dict[str, Callable[[], object]] = {}
         self._reports: dict[str, dict[str, Any]] = {}
+        self._reporters: dict[str, Any] = {}
+        """The process that sent each report. A restarted server no longer has the role that it reported."""
         self._round: Event | None = None
         self._due_entries: dict[str, int] = {}
         """For each server that is back from an outage, the log index that it has to catch up to."""
@@ -138,9 +140,11 @@ class Laboratory:
             self._timeline.forget_connections()
         events = (await self._ask(broker)).get("events", [])
         children |= self._servers()
+        processes = {name: child.process for name, child in children.items()}
         answers = await gatherResults([Deferred.fromCoroutine(self._ask(each)) for each in children.values()])
         reports = {name: answer for name, answer in zip(children, answers, strict=True) if answer.get("log")}
         self._reports |= reports
+        self._reporters |= {name: processes[name] for name in reports}
         self._round = next((answer["round"] for answer in answers if "round" in answer), None)
         newest = max(reports.values(), key=lambda report: report["log"]["commit"], default=None)
         is_current = newest is not None and newest["log"]["commit"] >= self._commit()
@@ -155,6 +159,9 @@ class Laboratory:
     def _commit(self) -> int:
         """Return the highest commit index that any server has reported."""
         return max((report["log"]["commit"] for report in self._reports.values()), default=0)
+
+    def _has_reported(self, child: Child) -> bool:
+        return child.process is not None and child.process is self._reporters.get(child.role.name)
 
     async def _ask(self, child: Child) -> dict[str, Any]:
         """Send a role its faults, and return its answer. A role that is down, starting or paused has none."""
@@ -192,7 +199,7 @@ class Laboratory:
         groups = [group for group in GROUPS if group in (POSTS, ELECTIONS, *fields["groups"])]
         events, skipped = self._timeline.since(after, groups, UPDATE_EVENTS if after else GROUP_EVENTS)
         servers = [
-            {"name": name, "faults": sorted(self._faults[name]), "running": child.process is not None}
+            {"name": name, "faults": sorted(self._faults[name]), "running": self._has_reported(child)}
             | {field: self._reports.get(name, {}).get(field) for field in ("log", "clock")}
             for name, child in self._servers().items()
         ]

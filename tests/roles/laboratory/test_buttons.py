@@ -149,6 +149,17 @@ class ButtonTests(WebTestCase):
             events = self.watch(f"after={before['last']}").json["events"]
             self.assertEqual([each["entry"] for each in events if each["kind"] == "caughtUp"], expected)
 
+    def test_restarted_server_runs_only_once_its_new_process_has_reported(self):
+        def running():
+            return [server["running"] for server in self.watch().json["servers"]]
+
+        self.children[1].process, answer = SimpleNamespace(), self.handlers.pop(1)
+        self.poll()
+        self.assertEqual(running(), [False, True])
+        self.handlers[1] = answer
+        self.poll()
+        self.assertEqual(running(), [True, True])
+
     def test_paused_server_continues_when_the_laboratory_stops(self):
         self.press("server=server1&fault=paused&on=true")
         self.laboratory.stop()

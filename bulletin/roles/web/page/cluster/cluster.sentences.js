@@ -9,7 +9,8 @@ export const say = sentenceTable({
   // how the board is, in one sentence
   fine: '{leader} is the leader. All servers are up.',
   silentSome: '{leader} is the leader, and the board is available. No heartbeat from {names}.',
-  electing: 'The servers are electing a leader. This takes a moment.',
+  apart: '{leader} is the leader, and the board is available. It has no contact with {names}.',
+  electing: 'There is no leader, so nobody can post. An election needs {needed} servers that reach each other.',
   tooFew: 'Servers up: {alive} of {count}. Nobody can post until a quorum of {needed} is up.',
   leaderUnknown: 'Servers up: {count}. The leader is not known yet.',
   noServers: 'No server has registered with the reference yet.',
@@ -22,7 +23,7 @@ export const say = sentenceTable({
   serversHelp: 'The leader appends every post to its log, and the followers replicate it. Heartbeats show that a server is alive. The term increases with each election.',
   leader: 'Leader, term {term}',
   follower: 'Follower',
-  candidate: 'Electing',
+  candidate: 'No leader',
   silent: 'Silent',
   starting: 'Starting',
   beat: 'Heartbeat every second',

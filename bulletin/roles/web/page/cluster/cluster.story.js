@@ -13,7 +13,7 @@ export function role(server, leader) {
   if (isSilent(server)) return 'silent';
   if (server.name === leader) return 'leader';
   if (server.term === null) return 'starting';
-  return server.leader && server.leader !== server.name && leader ? 'follower' : 'candidate';
+  return leader && server.leader === leader ? 'follower' : 'candidate';
 }
 
 /** Who leads and works; a dead leader is named until the reference gives it up. */
@@ -37,7 +37,11 @@ export function headline(state) {
   if (!count) return { tone: 'warning', sentence: ['noServers'] };
   if (servers.every((server) => server.term === null && server.alive)) return { tone: 'warning', sentence: ['leaderUnknown', { count }] };
   if (alive < needed) return { tone: 'bad', sentence: ['tooFew', { alive, count, needed }] };
-  if (!leader) return { tone: 'warning', sentence: ['electing'] };
+  // A server that is cut off from the others still sends its heartbeats to the reference.
+  const apart = servers.filter((server) => !['leader', 'follower'].includes(role(server, leader?.name)));
+  if (!leader || count - apart.length < needed) return { tone: 'bad', sentence: ['electing', { needed }] };
+  const names = apart.map((server) => server.name);
+  if (names.length > silent.length) return { tone: 'warning', sentence: ['apart', { leader: leader.name, names }] };
   if (silent.length) return { tone: 'warning', sentence: ['silentSome', { leader: leader.name, names: silent }] };
   return { tone: 'good', sentence: ['fine', { leader: leader.name }] };
 }

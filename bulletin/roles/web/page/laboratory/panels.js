@@ -36,7 +36,7 @@ export function showHeadline(servers) {
   const [count, needed] = [servers.length, Math.floor(servers.length / 2) + 1];
   let [tone, text] = ['good', clusterSay('fine', { leader: leader ?? '' })];
   if (connected.length < needed) [tone, text] = ['bad', say('noQuorum', { alive: connected.length, count, needed })];
-  else if (!leader) [tone, text] = ['warning', clusterSay('electing')];
+  else if (!leader) [tone, text] = ['warning', clusterSay('electing', { needed })];
   else if (stale) [tone, text] = ['warning', say('twoLeaders', { leader, stale })];
   else if (missing.length) [tone, text] = ['warning', say('without', { leader, names: list(missing) })];
   byId('headline').dataset.tone = tone;

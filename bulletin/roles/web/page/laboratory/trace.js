@@ -144,8 +144,8 @@ export function statesAt(names, events, time) {
 export const initialState = (name) => ({ name, faults: [], log: null });
 
 /** @param {ServerState} server */
-export function roleOf({ name, faults, log }) {
+export function roleOf({ name, faults, log, running = true }) {
   const outage = ['killed', 'paused'].find((fault) => faults.includes(fault));
-  if (outage || !log) return outage ?? 'starting';
+  if (outage || !log || !running) return outage ?? 'starting';
   return log.leader === name ? 'leader' : log.leader ? 'follower' : 'leaderless';
 }

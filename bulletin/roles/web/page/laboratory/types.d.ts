@@ -68,10 +68,11 @@ export interface ServerState {
   name: string;
   faults: string[];
   log: LogState | null;
+  /** Whether the log's state is from its present process. */
+  running?: boolean;
 }
 
 export interface Server extends ServerState {
-  running: boolean;
   clock: { rounds: number; before: number | null; after: number | null; margin: number | null; offset: number; skew: number } | null;
 }
 
