@@ -68,7 +68,7 @@ GITEA = {
 class TextTests(SynchronousTestCase):
     def test_payloads_of_real_senders_are_converted(self):
         for message, text in (
-            (ALERT, "[FIRING:1] DiscoCheio (http://alertas.example/)"),
+            (ALERT, "[[FIRING:1] DiscoCheio](http://alertas.example/)"),
             (UPTIME, "Aviso\nsite: fora do ar\n🔴 Aviso\n*Hora*\n20:00"),
             (JENKINS, "Build 12 falhou"),
             ({"version": "1.0", "title": "Backup", "text": "falhou"}, "Backup\nfalhou"),  # Apprise
@@ -81,16 +81,16 @@ class TextTests(SynchronousTestCase):
             ({"text": "oi", "body": {"password": "p"}, "message": False}, "oi\n⚠️ body: […]"),
             ({"title": "T", "text": "T", "summary": "a", "username": "b"}, "T\n⚠️ summary: […]"),
             ({"title": "T", "text": "a", "sections": [{"text": "b"}]}, "T\na\n⚠️ sections: […]"),
-            ({"text": "<http://a|b>", "content": "<http://a|b>"}, "b (http://a)"),
+            ({"text": "<http://a|b>", "content": "<http://a|b>"}, "[b](http://a)"),
             ({"version": "1.0", "title": "Backup", "message": "", "attachments": []}, "Backup"),
-            (GRAFANA, "🔴 [FIRING:1] Disco abrir (http://grafana/alerting)\nGrafana v12"),
+            (GRAFANA, "🔴 [FIRING:1] Disco [abrir](http://grafana/alerting)\nGrafana v12"),
             (
                 GITEA,
-                "[turma/t1 (http://gitea/turma/t1):main] 1 new commit pushed by ana\n🟢 1a2b3c (http://gitea/c/1): Relógios - ana",
+                "[[turma/t1](http://gitea/turma/t1):main] 1 new commit pushed by ana\n🟢 [1a2b3c](http://gitea/c/1): Relógios - ana",
             ),
             (
                 {"text": "<http://a/?x=1&amp;y=2|o site> &lt;b&gt; <!channel>"},
-                "o site (http://a/?x=1&y=2) <b> @channel",
+                "[o site](http://a/?x=1&y=2) <b> @channel",
             ),
             ({"attachments": [{"fallback": "só isto"}]}, "só isto"),
             ({"text": [5], "attachments": "x", "blocks": None}, ""),
@@ -112,7 +112,7 @@ class TextTests(SynchronousTestCase):
     def test_link_that_is_labelled_with_its_address_stays_a_link(self):
         for url in ("https://example.com", "http://example.com/a/b", "http://ci:8080", "http://a.org?b"):
             label = url.partition("//")[2]
-            self.assertEqual(message_to_text({"text": f"<{url}|{label}>"}), f"{label} ({url})")
+            self.assertEqual(message_to_text({"text": f"<{url}|{label}>"}), f"[{label}]({url})")
 
     def test_label_hides_its_target_only_if_nothing_but_formatting_differs(self):
         for mark in "*_":
@@ -158,8 +158,18 @@ class TextTests(SynchronousTestCase):
             ("<https://evil.example|https://bank.example>", "https://bank.example (https://evil.example)"),
             ("<!everyone> <!everyone|everyone> <!group>", "@all @all @all"),
             ("<@U1> <@U1|ana> <#C1|geral> <!here> <!subteam^S1|@ops>", "@U1 @ana #geral @here @ops"),
-            ("<!date^0^{date}|1 Jan> <!date^60^{time}^http://a>", "1 Jan 1970-01-01 00:01:00 UTC (http://a)"),
-            (":fire::x: *:warning:* :+1::skin-tone-2: <http://a|:bug:>", "🔥❌ *⚠️* 👍🏻 🐛 (http://a)"),
+            ("<!date^60^{time}^http://a>", "[1970-01-01 00:01:00 UTC](http://a)"),
+            ("<!date^0^{ago}|just now>", "1970-01-01 00:00:00 UTC"),
+            ("<!date^0^Due {date_short} at {time}|Due soon>", "Due 1970-01-01 at 00:00:00 UTC"),
+            ("<!date^99999999999999999^{date}|never>", "never"),
+            (">*Host:* db2\n&gt;down\n>>> 1 + 1", "> *Host:* db2\n> down\n>>> 1 + 1"),
+            (
+                "<grafana.example.org/d/abc|the dashboard>",
+                "[the dashboard](https://grafana.example.org/d/abc)",
+            ),
+            ("<ci.example:8080|CI> <a.example/b>", "[CI](https://ci.example:8080) https://a.example/b"),
+            ("Maybe<io.file|None> `<a.example/b|c>`", "Maybe<io.file|None> `<a.example/b|c>`"),
+            (":fire::x: *:warning:* :+1::skin-tone-2: <http://a|:bug:>", "🔥❌ *⚠️* 👍🏻 [🐛](http://a)"),
             ("was ~up~.", "was ~~up~~."),
             ("\x1b[31mred\x1b[0m\x1b[K\a\r\nhalf \ud83d", "red\nhalf \ufffd"),
         ):
@@ -226,7 +236,7 @@ class TextTests(SynchronousTestCase):
         body = json.dumps({"attachments": [{"blocks": [{"type": "rich_text", "elements": parts}]}]})
         self.assertEqual(
             message_to_text(parse_payload(body.encode())),
-            "a &lt; *b* 🎉\n3. one\n4. one\n  - A (http://a)\n> q\n> r\n```\nx\nx\n```",
+            "a &lt; *b* 🎉\n3. one\n4. one\n  - [A](http://a)\n> q\n> r\n```\nx\nx\n```",
         )
 
 
@@ -357,7 +367,12 @@ class RandomMessage:
             lambda: {"type": "link", "url": self.url()},
             lambda: {"type": "emoji", "name": self.label()},
             lambda: {"type": "user", "user_id": self.label()},
-            lambda: {"type": "date", "timestamp": 1, "format": "{date}", "fallback": self.label()},
+            lambda: {
+                "type": "date",
+                "timestamp": 1,
+                "format": self.label() + " {date}",
+                "fallback": "hidden",
+            },
         )
 
     def rich_text(self):
@@ -426,6 +441,7 @@ class PropertyTests(SynchronousTestCase):
         for seed in range(200):
             maker = RandomMessage(seed)
             text = message_to_text(parse_payload(json.dumps(maker.message()).encode()))
+            text = text.replace("\\|", "|")  # as a table's cell shows it
             for value in set(maker.visible):
                 self.assertGreaterEqual(text.count(value), maker.visible.count(value), (seed, value))
             self.assertNotIn("hidden", text)

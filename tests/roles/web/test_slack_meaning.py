@@ -1,13 +1,14 @@
-"""Tests that the board's own parsers find a Slack message's links, mentions and code in its post."""
+"""Tests that the board's own parsers find a Slack message's links, mentions, code and styles in its post."""
 
-from itertools import count, groupby
+import re
+from itertools import count, groupby, zip_longest
 from random import Random
 from urllib.parse import unquote
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.text.names import NameIndex
-from bulletin.core.formatting.blocks import Kind, blocks
+from bulletin.core.formatting.blocks import Block, Kind, blocks
 from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.formatting.spans import spans
 from bulletin.roles.web.slack.message import webhook_text
@@ -21,7 +22,9 @@ def read(message):
     post, links, code = webhook_text(message), [], []
     for block in blocks(post):
         found = spans(block)
-        links += [span.href for span in found if span.href]
+        links += [  # A label with a formula or a style has several spans.
+            href for href, _ in groupby(span.href for span in found) if href
+        ]
         if block.kind in (Kind.CODE, Kind.TYPED):
             code.append(block.text)
         runs = groupby(found, lambda span: "code" in span.styles)
@@ -46,6 +49,37 @@ def words(text):
     return rich("section", [{"type": "text", "text": text}])
 
 
+def run(text, *styles):
+    return {"type": "text", "text": text, "style": dict.fromkeys(styles, True)}
+
+
+def visible(text):
+    return re.sub("[\u2060\u034f]", "", text)
+
+
+def shown(message):
+    """Return the kind of each block in a message's post, and its text with the styles, as `words{bold}`."""
+    return [
+        (
+            block.kind,
+            "".join(
+                visible(span.text) + "".join(f"{{{style}}}" for style in sorted(span.styles))
+                for span in spans(block)
+            ),
+        )
+        for block in blocks(webhook_text(message))
+    ]
+
+
+def letters(block):
+    """Return each visible character of a block, with its emphasis and its link."""
+    return [
+        (character, span.styles - {"formula"}, unquote(span.href))
+        for span in spans(block)
+        for character in "".join(visible(span.text).split())
+    ]
+
+
 def escaped(text):
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
 
@@ -63,7 +97,7 @@ class ExampleTests(SynchronousTestCase):
         start = "https://example.org/#/silences/new?filter=%7Bname%3D"
         button = {"type": "button", "text": "Silence", "url": start + '"DiskFull"%7D'}
         self.assertEqual(
-            webhook_text({"attachments": [{"actions": [button]}]}), f"Silence ({start}%22DiskFull%22%7D)"
+            webhook_text({"attachments": [{"actions": [button]}]}), f"[Silence]({start}%22DiskFull%22%7D)"
         )
 
     def test_address_is_encoded_only_if_the_board_would_cut_it(self):
@@ -150,6 +184,106 @@ class ExampleTests(SynchronousTestCase):
         items = rich("list", [words("a"), words("b")])
         message = rich_message(words("Plan:\n\n"), items, words("\nYou said:\n"), items | {"border": 1})
         self.assertEqual(webhook_text(message), "Plan:\n\n- a\n- b\n\nYou said:\n> - a\n> - b")
+
+    def test_style_is_kept_only_where_the_board_reads_it(self):
+        for elements, post in (
+            (
+                [
+                    run("Take the ", "italic"),
+                    run("old", "italic", "bold"),
+                    run(", not the new one", "italic"),
+                ],
+                "_Take the *old*, not the new one_",
+            ),
+            ([run("un"), run("do", "bold"), run("ne and "), run("gone", "strike")], "undone and ~~gone~~"),
+            ([run("a ", "bold"), run("b ", "bold", "italic"), run("c", "italic")], "*a _b_* _c_"),
+            ([run("これは"), run("重要", "bold"), run("です")], "これは**重要**です"),
+            ([run("COUNT(*) of *.log in my_dir")], "COUNT(*) of *.log in my_dir"),
+        ):
+            self.assertEqual(webhook_text(rich_message(rich("section", elements))), post)
+
+    def test_label_stands_before_its_url_if_the_board_would_not_show_it_as_a_label(self):
+        for label in ("README.md", "a] b", "`code`", "two\nlines"):
+            self.assertEqual(webhook_text({"text": f"<http://a/b|{label}>"}), f"{label} (http://a/b)")
+
+    def test_labelled_links_work_beside_each_other_and_inside_emphasis(self):
+        self.assertEqual(
+            webhook_text({"text": "_<http://a/1|one>_,<http://a/2_(b)|*two*>."}),
+            "_[one](http://a/1)_,[*two*](http://a/2_(b)).",
+        )
+
+    def test_escapes_in_a_markdown_block_become_plain_characters(self):
+        for text, expected in {
+            r"nightly\_backup on \(db1\)": "nightly_backup on (db1)",
+            r"\*a\* \_b\_ **c** \$x\$ \\(y\\)": r"*a* _b_ c{bold} $x$ \(y\)",
+            r"\[a\](http://b) `\_` C:\dir \| \@all": r"[a](http://b) \_{code} C:\dir | @all",
+            "1\\. a\n\\- b\n\\> c": "1. a\n- b\n> c",
+        }.items():
+            message = {"blocks": [{"type": "markdown", "text": text}]}
+            self.assertEqual((shown(message), read(message)[1]), ([(Kind.TEXT, expected)], set()))
+        self.assertEqual(webhook_text({"blocks": [{"type": "markdown", "text": r"a\_b \(c\)"}]}), "a_b (c)")
+        self.assertEqual(webhook_text({"message": r"\\nas\_old"}), r"\\nas\_old")
+
+    def test_missing_cell_stays_empty(self):
+        rows = [
+            [cell and {"type": "raw_text", "text": cell} for cell in row]
+            for row in ("abc", ("beta", None, "7"))
+        ]
+        self.assertEqual(
+            webhook_text({"blocks": [{"type": "table", "rows": rows}, "x | y"]}),
+            "| a | b | c |\n| --- | --- | --- |\n| beta |  | 7 |\n\nx | y",
+        )
+
+    def test_text_that_is_too_long_to_check_keeps_its_words_and_links(self):
+        lines = [f"*{number}*" for number in range(10_000)]
+        last = {"type": "link", "url": "http://a", "text": "end"}
+        post = webhook_text(rich_message(rich("section", [run("\n".join(lines) + "\n", "italic"), last])))
+        self.assertEqual(visible(post).replace("_", "").split("\n"), [*lines, "end (http://a)"])
+
+
+class StyledText:
+    """Builds random rich text, with the characters that Slack would show and their styles."""
+
+    WORDS = ("old", "new", "ação", "x1")
+    AWKWARD = (
+        *WORDS,
+        " ",
+        " ",
+        " ",
+        ", ",
+        ".",
+        "(",
+        ")",
+        '"',
+        "*",
+        "_",
+        "~",
+        "**",
+        "見て",
+        "🔥",
+        "|",
+        "\\",
+        "$",
+        "a_b",
+    )
+    STYLES = (("bold", "bold"), ("italic", "italic"), ("strike", "struck"))
+
+    def __init__(self, seed):
+        self.random = Random(seed)
+        self.is_awkward = seed % 3 > 0
+
+    def line(self):
+        elements, meant = [run("go ")], [("g", set(), ""), ("o", set(), "")]
+        for number in range(self.random.randint(1, 6)):
+            styles = dict(each for each in self.STYLES if self.random.random() < 0.35)
+            text, url = self.random.choice(self.WORDS) + " ", ""
+            if self.random.random() < 0.15:
+                url = f"https://example.org/{number}"
+            elif self.is_awkward:
+                text = "".join(self.random.choices(self.AWKWARD, k=self.random.randint(1, 3)))
+            elements.append(run(text, *styles) | ({"type": "link", "url": url} if url else {}))
+            meant += [(character, {*styles.values()}, url) for character in "".join(text.split())]
+        return elements, meant
 
 
 class AwkwardMessage:
@@ -267,6 +401,41 @@ class AwkwardMessage:
 
 
 class PropertyTests(SynchronousTestCase):
+    def assert_shows(self, block, meant, maker):
+        """A style may be lost beside punctuation or inside a word, but none may be added."""
+        found = letters(block)
+        self.assertEqual([each[::2] for each in found], [each[::2] for each in meant], block.text)
+        for (_, styles, _), (_, wanted, _) in zip(found, meant, strict=True):
+            self.assertTrue(styles <= wanted if maker.is_awkward else styles == wanted, block.text)
+
+    def test_words_and_styles_are_those_that_were_put_in(self):
+        kinds = {"section": Kind.TEXT, "quote": Kind.QUOTE, "list": Kind.ITEM}
+        for seed in range(600):
+            maker = StyledText(seed)
+            kind, (elements, meant) = maker.random.choice([*kinds]), maker.line()
+            part = rich(kind, [rich("section", elements)] if kind == "list" else elements)
+            (block,) = blocks(webhook_text(rich_message(part)))
+            self.assertEqual(block.kind, kinds[kind])
+            self.assert_shows(block, meant, maker)
+
+    def test_cells_stay_in_their_columns(self):
+        for seed in range(150):
+            maker = StyledText(seed)
+            rows = [
+                [
+                    maker.line() if maker.random.random() < 0.7 else None
+                    for _ in range(maker.random.randint(0, 3))
+                ]
+                for _ in range(2)
+            ] + [[maker.line()]]
+            cells = [[cell and rich("section", cell[0]) for cell in row] for row in rows]
+            message = {"blocks": [{"type": "table", "rows": cells}] * 2}
+            tables = [block.table for block in blocks(webhook_text(message)) if block.table]
+            self.assertEqual(len(tables), 2, seed)
+            for row, found in zip(rows, tables[1].rows, strict=True):
+                for cell, text in zip_longest(row, found):
+                    self.assert_shows(Block(Kind.TEXT, text), cell[1] if cell else [], maker)
+
     def test_links_mentions_and_code_are_those_that_were_put_in(self):
         for seed in range(1500):
             maker = AwkwardMessage(seed)

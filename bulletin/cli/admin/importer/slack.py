@@ -18,11 +18,13 @@ from bulletin.cli.admin.importer.slack_coverage import lacks_words, loses_conten
 from bulletin.cli.admin.importer.text_files import file_encoding
 from bulletin.cli.archive import Archive, check_listed, damage_error
 from bulletin.core.errors import N_
+from bulletin.core.formatting.blocks import blocks
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.emoji import emoji
-from bulletin.roles.web.slack.marks import clean, quiet, quoted, to_post
+from bulletin.roles.web.slack.marks import clean, quiet, quoted
 from bulletin.roles.web.slack.message import from_message
 from bulletin.roles.web.slack.mrkdwn import from_mrkdwn, link
+from bulletin.roles.web.slack.post import to_post
 
 JSON_BYTES_MAX: Final = 100 * 10**6
 
@@ -49,6 +51,11 @@ _FILE_ADDRESS: Final = re.compile(
     re.IGNORECASE,
 )
 """Matches the address of a file at Slack, and any other address with an access token."""
+
+_REDACTED_TARGET: Final = re.compile(
+    rf"\[((?:[^\[\]\n]|\[[^\[\]\n]*\])*+)\]\({re.escape(REDACTED)}\)| \({re.escape(REDACTED)}\)"
+)
+"""Matches a link whose address was removed. Its group is the label, if that is in brackets."""
 
 _EXTERNAL_URL: Final = re.compile(
     r"https?://(?!(?:[^/?#]*[.@])?slack(?:-[a-z]+)?\.(?:com|net)\b)[^\s<>]+", re.IGNORECASE
@@ -322,14 +329,14 @@ class SlackExport:
 
     def _body(self, entry: Node) -> str:
         """Return all that a message shows: its text, blocks and attachments."""
-        text, blocks = _text(entry, "text"), _list(entry.get("blocks"))
+        text, parts = _text(entry, "text"), _list(entry.get("blocks"))
         labels = dict(_LABELLED_ID.findall(clean(text)))
         attachments = list(map(_node, _list(entry.get("attachments"))))
         own = entry | {"attachments": [each for each in attachments if not each.get("is_share")]}
         # A typed message comes twice: as ``text``, and as rich text. Prefer the rich text, which says exactly
         # what is code or an emoji. Fall back to ``text`` if the rich text lacks some of its words.
-        others = [block for block in blocks if _node(block).get("type") != "rich_text"]
-        body = self._post(from_message(own | {"text": ""}), labels) if others != blocks else ""
+        others = [block for block in parts if _node(block).get("type") != "rich_text"]
+        body = self._post(from_message(own | {"text": ""}), labels) if others != parts else ""
         if not body or lacks_words(body, self._convert(text)):
             numbers = {id_: label for id_, label in labels.items() if has_phone_number(label)}
             body = self._post(from_message(own | {"blocks": others}), numbers)
@@ -340,13 +347,15 @@ class SlackExport:
         files = map(_node, _list(forwarded.get("files")))
         names = [self._absent_file(file, "") for file in files]
         originals = (_node(_node(each).get("message")) for each in _list(forwarded.get("message_blocks")))
-        blocks = forwarded.get("blocks") or [
+        content = forwarded.get("blocks") or [
             block for each in originals for block in _list(each.get("blocks"))
         ]
         author, body = (
             self._convert(_text(forwarded, "author_name")),
-            self._body(forwarded | {"blocks": blocks}),
+            self._body(forwarded | {"blocks": content}),
         )
+        for table in filter(None, (block.table for block in blocks(body))):  # A quote can't contain one.
+            body = body.replace(table.source, "\n".join(map(" | ".join, table.rows)))
         return quoted("\n".join(filter(None, (author, body, *names))))
 
     def _convert(self, text: str) -> str:
@@ -386,4 +395,4 @@ def _name_and_description(file: Node) -> tuple[str, str]:
 
 
 def _without_addresses(text: str) -> str:
-    return _FILE_ADDRESS.sub(REDACTED, text).replace(f" ({REDACTED})", "") if "://" in text else text
+    return _REDACTED_TARGET.sub(r"\1", _FILE_ADDRESS.sub(REDACTED, text)) if "://" in text else text

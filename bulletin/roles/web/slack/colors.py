@@ -5,7 +5,7 @@ from colorsys import rgb_to_hsv
 from typing import Final
 
 from bulletin.core.board.text.indentation import LIST_MARK
-from bulletin.roles.web.slack.marks import FENCED
+from bulletin.roles.web.slack.marks import CELL, FENCED
 
 _NAMED: Final = {
     "good": "🟢", "warning": "🟡", "danger": "🔴",
@@ -17,7 +17,7 @@ _HEX: Final = re.compile(r"#?([0-9a-f]{6}|[0-9a-f]{3})")
 _BY_HUE: Final = ((15, "🔴"), (36, "🟠"), (70, "🟡"), (175, "🟢"), (255, "🔵"), (325, "🟣"), (360, "🔴"))
 """The emoji for the hues up to each angle of the colour wheel."""
 
-_BLOCK_START: Final = re.compile(rf"{FENCED}|> |{LIST_MARK}|\s")
+_BLOCK_START: Final = re.compile(rf"{FENCED}|{CELL}|> |{LIST_MARK}|\s")
 """Matches the marks that take effect only at the start of a line."""
 
 

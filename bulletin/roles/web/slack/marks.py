@@ -2,24 +2,37 @@
 
 Slack says exactly what is a link, a mention or code. The board guesses that from the neighbouring characters,
 which are known only when the post is complete. So the converter first builds a *marked* text, in which each
-such piece stands between control characters: ``<!here>`` becomes ``MENTION + "@here" + END``. Then `to_post`
-writes the board's markup. A sender can't forge a mark, because `clean` removes control characters.
+such piece stands between control characters: ``<!here>`` becomes ``MENTION + "@here" + END``. Then `write`
+produces the board's markup. A sender can't forge a mark, because `clean` removes control characters.
+
+Styles, labels, tables and literal signs have marks too, which ``post.py`` resolves.
 """
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from itertools import starmap
 from typing import Final
 
 from bulletin.core.board.text.indentation import LIST_MARK
 from bulletin.core.board.text.mentions import AT_SIGN, UNSPACED
-from bulletin.core.board.text.names import NameIndex
 from bulletin.core.formatting.emphasis import WORD, ends_in_italics
 from bulletin.core.formatting.links import url_at, url_starts
-from bulletin.core.formatting.mentions import find_mentions
-from bulletin.core.limits import MENTIONS_MAX
+from bulletin.core.formatting.spans import prose_pieces
 
-URL, MENTION, CODE, FENCED, END, _QUIET_AT = "\x01\x02\x03\x04\x05\x06"
+URL, TARGET, MENTION, CODE, FENCED, END, _QUIET_AT = "\x01\x02\x03\x04\x05\x06\x07"
+
+LABEL: Final = "\x15"
+"""Begins a link's label, which ends at the marked `TARGET`."""
+
+CELL, TABLE_END = "\x16\x17"
+
+BOLD, ITALIC, STRUCK = "\x18\x19\x1a"
+"""Each of these stands before and after a run of text in one line."""
+
+EMPHASIS: Final = {BOLD: "*", ITALIC: "_", STRUCK: "~~"}
+
+SIGNS, LITERALS = "*_~$\\]", "\x91\x92\x93\x94\x95\x96"
+"""The characters that may be inline markup on the board, and the placeholders of those that must not be."""
 
 LINE_CONTENT: Final = re.compile(r"\S(?:.*\S)?")
 """Matches a line without its outer spaces. Inline markup must touch its words, and can't span lines."""
@@ -33,17 +46,28 @@ A line break becomes U+000E. `MENTION` and `END` are hidden too, because code ma
 """
 _SHOWN: Final = {hidden: shown for shown, hidden in _HIDDEN.items()}
 
+_ANY_MARK: Final = re.compile(f"[{URL}-{END}{LABEL}-{STRUCK}\n]")
+_COMPARABLE: Final = {
+    **_SHOWN,
+    **str.maketrans(LITERALS, SIGNS, URL + TARGET + CODE + END + LABEL),
+    **{ord(style): sign for style, sign in EMPHASIS.items()},
+}
+
 _LINE_BREAK: Final = re.compile("\r\n|[\r\v\f\x85\u2028\u2029]")
 _TERMINAL_CONTROL: Final = re.compile(r"\x1b\[[\d;?]*+[A-Za-z]|[\x00-\x08\x0e-\x1f\x7f-\x9f]")
 """Matches colour codes and other control characters, which build logs contain and the board refuses."""
 _SURROGATE: Final = re.compile("[\ud800-\udfff]")
 """Matches a lone surrogate, which is left when a sender truncates its text in the middle of an emoji."""
 
-_URL_OR_QUIET_AT: Final = re.compile(
-    rf"(?:https?://|(?<![\w.@{_QUIET_AT}-])(?>[\w-]++\.)++[a-z]{{2,}}+/)"
-    rf'(?>[^\s<>"`‵()]|\([^\s()]*+\))*+|({_QUIET_AT})(?=\S)'
+_PATH_OR_QUIET_AT: Final = re.compile(
+    rf'(?<![\w.@{_QUIET_AT}-])(?>[\w-]++\.)++[a-z]{{2,}}+/[^\s<>"]*+|({_QUIET_AT})(?=\S)'
 )
-"""Its group is an ``@`` that `quiet` has flagged. URLs match as a whole, so that their ``@`` stays intact."""
+"""Its group is an ``@`` that `quiet` has flagged. That in ``mastodon.social/@bia`` is no mention, and stays intact."""
+
+_HARMLESS_OR_SIGN: Final = re.compile(
+    rf"[{URL}-{FENCED}][^{END}]*+|(?<=[a-zA-Z0-9])[*_~](?=[a-zA-Z0-9])|(?<!\S)[*_~](?= )|([{re.escape(SIGNS)}])"
+)
+"""Its group is a sign that is not in a mark, inside a word, or between spaces."""
 
 _CODE_BLOCK: Final = re.compile(
     rf"(^[> \t]*+)?({FENCED}[^{END}\x0e]*+\x0e[^{END}]*+{END})(?:[ \t]++(?=(.?)))?", re.MULTILINE
@@ -73,8 +97,43 @@ def mark(kind: str, text: str) -> str:
 
 
 def comparable(marked: str) -> str:
-    """Return a text without the marks of its links and inline code."""
-    return marked.translate(_SHOWN | dict.fromkeys(map(ord, URL + CODE + END)))
+    """Return a text without the marks of its links and inline code, and with its styles as in ``mrkdwn``."""
+    return marked.translate(_COMPARABLE)
+
+
+def labelled(label: str, url: str) -> str:
+    """Mark a link with a label. On the board, a label is one line without code, mentions or other links."""
+    if _ANY_MARK.search(label):
+        return f"{label} ({mark(URL, url)})"
+    return LINE_CONTENT.sub(lambda words: LABEL + words[0] + mark(TARGET, url), label)
+
+
+def styled(marked: str, styles: str) -> str:
+    """Mark each line of a text with any of `BOLD`, `ITALIC` and `STRUCK`."""
+    return LINE_CONTENT.sub(rf"{styles}\g<0>{styles[::-1]}", marked)
+
+
+def literal(marked: str, signs: str = SIGNS) -> str:
+    """Flag the signs in a marked text, so that the board shows them instead of taking them for markup."""
+    flags = {sign: LITERALS[SIGNS.index(sign)] for sign in signs}
+    return _HARMLESS_OR_SIGN.sub(lambda match: flags.get(match[1], match[0]), marked)
+
+
+def table(rows: list[list[str]]) -> str:
+    """Mark a table whose first row is its header."""
+    if not any(cell.strip() for row in rows for cell in row):
+        return ""
+    # A pipe gets a backslash, which a formula would keep.
+    rows = [[literal(cell, "$\\") if "|" in cell else cell for cell in row] for row in rows]
+    width = max(map(len, rows))
+    header = rows[0] + [""] * (width - len(rows[0]))
+    lines = (f"{CELL} {f' {CELL} '.join(row)} {CELL}" for row in (header, ["---"] * width, *rows[1:]))
+    return "".join(re.sub(f"[\n\x0e{TABLE_END}]", " ", line) + "\n" for line in lines) + TABLE_END
+
+
+def mentions_in(marked: str) -> Iterator[str]:
+    """Return the marked mentions, including those in code."""
+    return starmap(_label, _MENTION.findall(marked.translate(_SHOWN)))
 
 
 def inline_code(text: str) -> str:
@@ -86,18 +145,18 @@ def quoted(text: str) -> str:
 
 
 def quiet(marked: str) -> str:
-    """Flag each bare ``@name`` in a marked text, so that `to_post` defuses it with an invisible character."""
+    """Flag each bare ``@name`` in a marked text, so that `write` defuses it with an invisible character."""
     return AT_SIGN.sub(_QUIET_AT, marked)
 
 
-def to_post(marked: str, name_of: Callable[[str], str | None] = lambda _: None) -> str:
-    """Convert a marked text to the board's markup.
+def write(marked: str, name_of: Callable[[str], str | None]) -> str:
+    """Convert the marks of links, mentions and code to the board's markup.
 
     A space is inserted where the board would read a link, a mention or code together with its neighbour.
 
     :param name_of: returns the mention for an id such as ``@U1`` or ``#C1``, if it knows one.
     """
-    pieces = _MARKED.split(_without_false_code(marked))
+    pieces = _MARKED.split(marked)
     post = ["\n"]
     in_url = italic = False
     # The index in ``post`` after the last link or code. Only the text since then can change ``italic``.
@@ -106,6 +165,12 @@ def to_post(marked: str, name_of: Callable[[str], str | None] = lambda _: None) 
         prose, kind, hidden, after = pieces[index - 1 : index + 3]
         text = f"{kind}{hidden.translate(_SHOWN)}{END}"
         text = _MENTION.sub(lambda each: name_of(each[1]) or _label(*each.groups()), text).strip(kind + END)
+        if kind == TARGET:  # Its brackets separate it from its neighbours.
+            post.append(prose)
+            italic, examined = ends_in_italics("".join(post[examined:]), italic=italic), len(post) + 1
+            post.append(_whole_url(text, italic=False))
+            in_url = True
+            continue
         word, before = f"x{prose}x".rsplit(maxsplit=1)[-1], (prose or post[-1])[-1]
         in_url = (in_url and len(word) > len(prose) + 1) or bool(url_starts(word))
         joins_before = in_url or before == "`" or (kind in (URL, MENTION) and before.isalnum())
@@ -122,28 +187,25 @@ def to_post(marked: str, name_of: Callable[[str], str | None] = lambda _: None) 
             text = _fenced(text, kind == FENCED or (not joins_before and _IN_WORD.match(before) is not None))
         post.append(text + " " * joins_after)
         in_url = kind == URL and not joins_after
-    text = "".join((*post[1:], pieces[-1]))
-    return _URL_OR_QUIET_AT.sub(lambda at: "@\u2060" if at[1] else at[0], text).replace(_QUIET_AT, "@")
+    return _defused("".join((*post[1:], pieces[-1])))
 
 
-def with_lost_mentions(marked: str) -> str:
-    """Like `to_post`, but repeat in a first line the mentions that a quote or code would hide."""
-    post, nobody = to_post(marked), NameIndex()  # Without names, the board lists every mention as unknown.
-    found = find_mentions(post, nobody)
-    wanted = starmap(_label, _MENTION.findall(marked.translate(_SHOWN))[:MENTIONS_MAX])
-    lost = " ".join(
-        mention
-        for mention, own in {each: find_mentions(each, nobody) for each in wanted}.items()
-        if own.everyone > found.everyone or {*own.unknown} - {*found.unknown}
-    )
-    return f"{lost}\n{post}" if lost else post
+def _defused(text: str) -> str:
+    """Put an invisible character after each flagged ``@``, unless the board finds it in a link or in code."""
+    plain, done = text.replace(_QUIET_AT, "@"), 0
+    pieces: list[str] = []
+    for start, end in prose_pieces(plain) if plain != text else ():
+        prose = _PATH_OR_QUIET_AT.sub(lambda at: "@\u2060" if at[1] else at[0], text[start:end])
+        pieces += plain[done:start], prose.replace(_QUIET_AT, "@")
+        done = end
+    return "".join(pieces) + plain[done:]
 
 
 def _label(id_: str, label: str) -> str:
     return id_[0] + label.removeprefix(id_[0]) if label else id_
 
 
-def _without_false_code(marked: str) -> str:
+def without_false_code(marked: str) -> str:
     """Remove indentation, except inside lists, and replace the backticks that could enclose something."""
     marked = _CODE_BLOCK.sub(_on_own_lines, marked)
     marked = _INDENTED.sub(lambda match: (match[2] or "").replace(f"\n{match[1]}", "\n"), marked)

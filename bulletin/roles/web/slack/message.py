@@ -11,28 +11,34 @@ from typing import Any, Final
 from bulletin.roles.web.slack.colors import with_color
 from bulletin.roles.web.slack.emoji import emoji
 from bulletin.roles.web.slack.marks import (
+    BOLD,
     FENCED,
-    LINE_CONTENT,
+    ITALIC,
     MENTION,
+    STRUCK,
     clean,
     comparable,
     inline_code,
+    literal,
     mark,
     quiet,
     quoted,
-    to_post,
-    with_lost_mentions,
+    styled,
+    table,
 )
 from bulletin.roles.web.slack.mrkdwn import (
     broadcast,
     date,
+    formatted_date,
     from_markdown,
     from_mrkdwn,
     from_plain_text,
     from_unformatted,
     link,
+    with_code,
     with_targets,
 )
+from bulletin.roles.web.slack.post import to_post, with_lost_mentions
 
 Node = dict[str, Any]
 
@@ -60,7 +66,7 @@ _NESTED_BODY_FIELDS: Final = (*_BODY_FIELDS, "text", "embeds", "sections")
 
 _OPTION_FIELDS: Final = ("version", "type", "channel", "username", "parse", "icon_url", "icon_emoji", "token")
 
-_STYLES: Final = {"strike": "~~", "italic": "_", "bold": "*"}
+_STYLES: Final = {"strike": STRUCK, "italic": ITALIC, "bold": BOLD}
 _INDENT_MAX: Final = 8
 
 
@@ -110,7 +116,7 @@ def webhook_text(message: Node) -> str:
     """
 
     def plain(texts: Iterable[str]) -> list[str]:
-        return _cleaned(to_post(_bare_mentions(message)(from_markdown(clean(text)))) for text in texts)
+        return _cleaned(to_post(_bare_mentions(message)(with_code(clean(text)))) for text in texts)
 
     titles = plain(from_plain_text(_string(message, field)) for field in _TITLE_FIELDS)
     values = (message.get(field) for field in _BODY_FIELDS)
@@ -217,7 +223,7 @@ def _block(block: Node) -> Iterator[str]:
         case "markdown":
             yield from_plain_text(from_markdown(text))
         case "raw_text" | "raw_number":
-            yield quiet(text or _string(block, "value"))
+            yield quiet(literal(text or _string(block, "value")))
         case "rich_text":  # A section may end with a line break, which joining must not double.
             yield "\n".join(part.removesuffix("\n") for part in _container(block) if part)
         case "rich_text_section":
@@ -242,9 +248,9 @@ def _container(block: Node) -> Iterator[str]:
     yield link(quiet(text("alt_text")), _string(block, "image_url") or _string(block, "video_url"))
     for field in filter(block.__contains__, _CONTENT_FIELDS):
         yield from _blocks(block[field])
-    rows = block.get("rows")
-    for row in rows if isinstance(rows, list) else ():
-        yield " | ".join(" ".join(filter(None, _blocks(cell))) for cell in _nodes(row)).replace("\n", " ")
+    if isinstance(rows := block.get("rows"), list):
+        cells = (row if isinstance(row, list) else [row] for row in rows)
+        yield table([[" ".join(filter(None, _blocks(cell))) for cell in row] for row in cells])
 
 
 # Rich text: its strings are literal, without markup or escapes.
@@ -259,8 +265,7 @@ def _rich_text_list(block: Node) -> Iterator[str]:
 
 def _rich_text(section: Node) -> str:
     runs = groupby(_nodes(section.get("elements")), _emphasis)
-    texts = (LINE_CONTENT.sub(rf"{marks}\g<0>{marks[::-1]}", "".join(_inline(run))) for marks, run in runs)
-    return quiet("".join(texts))
+    return quiet(literal("".join(styled("".join(_inline(run)), marks) for marks, run in runs), "*_~"))
 
 
 def _has_style(element: Node, name: str) -> bool:
@@ -298,7 +303,7 @@ def _words(element: Node) -> str:
         prefix, field = _MENTIONS[kind]
         return mark(MENTION, prefix + _string(element, field))
     if kind == "date":
-        return _string(element, "fallback") or date(_string(element, "timestamp"))
+        return formatted_date(*(_string(element, field) for field in ("timestamp", "format", "fallback")))
     return _string(element, "value" if kind == "color" else "text") or _string(element, "label")
 
 

@@ -1,7 +1,7 @@
 """Converts Slack's inline markup to marked text: links, mentions, code, dates, escapes and emoji.
 
-Senders often forget to escape ``<`` and ``>``, so only well-formed links and mentions are converted. Bold,
-italics and quotes have the same syntax on the board, and pass through unchanged. Every pattern runs in
+Senders often forget to escape ``<`` and ``>``, so only well-formed links and mentions are converted. Bold
+and italics have the same syntax on the board, and pass through unchanged. Every pattern runs in
 linear time, since anyone can send a megabyte.
 """
 
@@ -11,7 +11,8 @@ from datetime import UTC, datetime
 from typing import Final
 
 from bulletin.core.board.text.mentions import UNSPACED
-from bulletin.core.formatting.links import url_starts
+from bulletin.core.formatting.links import url_starts, with_scheme
+from bulletin.core.formatting.tables import split_markdown_tables
 from bulletin.roles.web.slack.emoji import emoji
 from bulletin.roles.web.slack.marks import (
     CODE,
@@ -21,6 +22,8 @@ from bulletin.roles.web.slack.marks import (
     URL,
     comparable,
     inline_code,
+    labelled,
+    literal,
     mark,
     quiet,
     quoted,
@@ -38,14 +41,19 @@ _MARKDOWN_CODE: Final = re.compile(
     r"(?P<fence>`{3,9})(?P<block>.+?)(?P=fence)|(?<![a-zA-Z0-9`])`(?P<inline>(?!\s)[^`\n]++)(?<!\s)`",
     re.DOTALL,
 )
+_MARKDOWN_CODE_OR_ESCAPE: Final = re.compile(
+    rf"{_MARKDOWN_CODE.pattern}|\\(?P<escaped>[!-/:-@\[-`{{-~])", _MARKDOWN_CODE.flags
+)
+_ESCAPED_BLOCK_MARK: Final = re.compile(r"(?:\A|\n) *(?:\\[-+*#>]|\d{1,9}\\[.)])\Z")
 
 _CONTROL_SEQUENCE: Final = re.compile(
     r"""<(?:
         (?P<url>(?:[a-z][a-z\d+.-]*+://|mailto:|tel:|sms:|www\.)[^<>|\n]*+)
+      | (?P<bare_url>(?<!\w<)(?:[a-z\d-]++\.)++[a-z]{2,}+(?::\d++)?(?:[/?\#][^<>|\s]*+|(?=\|)))
       | (?P<mention>[@\#][\w.-]++)
       | !(?P<audience>here|channel|everyone|group)
       | !subteam\^(?P<group>\w++)
-      | !date\^(?P<seconds>\d++)\^[^<>|^]*+(?:\^(?P<date_url>[^<>|]*+))?
+      | !date\^(?P<seconds>\d++)\^(?P<date_format>[^<>|^]*+)(?:\^(?P<date_url>[^<>|]*+))?
     )(?:\|(?P<label>[^<>]*+))?>""",
     re.VERBOSE | re.IGNORECASE,
 )
@@ -70,13 +78,19 @@ Times, IPv6 addresses and ``a:b:c`` do not match.
 _LONG_QUOTE: Final = re.compile(r"^(?:&gt;){3} ?\n?(.+)", re.MULTILINE | re.DOTALL)
 """Matches ``>>>``, which quotes the rest of a message."""
 
+_TIGHT_QUOTE: Final = re.compile(r"^(?:>|&gt;)(?!>|&gt;)(?=\S)", re.MULTILINE)
+"""Matches a quote mark without the space that the board needs."""
+
+_DATE_TOKEN: Final = re.compile(r"\{(?:(time(?:_secs)?)|\w++)\}")
+
 _STRIKETHROUGH: Final = re.compile(r"(?<!\S)([*_(]*+)(~(?=\S)[^~\n]++(?<=\S)~)(?![^\s*_.,;:!?)])")
 
 
 def from_mrkdwn(text: str) -> str:
     """Convert text in Slack's ``mrkdwn`` format."""
     marked = _STRIKETHROUGH.sub(r"\1~\2~", _CODE_OR_CONTROL_SEQUENCE.sub(_convert, text))
-    return _unescape(_LONG_QUOTE.sub(lambda match: quoted(match[1]), _with_emoji(marked)))
+    marked = _LONG_QUOTE.sub(lambda match: quoted(match[1]), _with_emoji(marked))
+    return _unescape(_TIGHT_QUOTE.sub("> ", marked))
 
 
 def from_unformatted(text: str) -> str:
@@ -85,10 +99,29 @@ def from_unformatted(text: str) -> str:
 
 
 def from_markdown(text: str) -> str:
-    """Mark the code in Markdown or in a plain body. The board understands the rest as it is."""
-    return _MARKDOWN_CODE.sub(
-        lambda code: mark(FENCED, code["block"]) if code["fence"] else mark(CODE, code["inline"]), text
-    )
+    """Convert the code and the escapes in Markdown. The board understands the rest as it is."""
+    has_table = len(split_markdown_tables(text)) > 1
+
+    def convert(match: re.Match[str]) -> str:
+        sign = match["escaped"]
+        if sign is None:
+            return _markdown_code(match)
+        if sign == "|" and has_table:
+            return match[0]
+        if _ESCAPED_BLOCK_MARK.search(text, max(0, match.start() - 20), match.end()):
+            return "\u2060" + literal(sign)
+        return quiet(literal(sign))
+
+    return _MARKDOWN_CODE_OR_ESCAPE.sub(convert, text)
+
+
+def with_code(text: str) -> str:
+    """Mark the code in a plain body, in which a backslash escapes nothing."""
+    return _MARKDOWN_CODE.sub(_markdown_code, text)
+
+
+def _markdown_code(code: re.Match[str]) -> str:
+    return mark(FENCED, code["block"]) if code["fence"] else mark(CODE, code["inline"])
 
 
 def without_language_labels(text: str) -> str:
@@ -136,7 +169,7 @@ def _is_autolink(text: str, url: str) -> bool:
 
 
 def link(label: str, url: str) -> str:
-    """Mark a link as ``label (url)``, so that the label cannot hide its target. Either may be empty."""
+    """Mark a link. Its label or its URL may be empty."""
     url = url.strip()
     if not label.strip():
         return mark(URL, url.removeprefix("mailto:"))
@@ -144,7 +177,7 @@ def link(label: str, url: str) -> str:
         if _is_autolink(words, url):
             is_unmarked_url = END not in label and url_starts(words)
             return label.replace(words, mark(URL, words), 1) if is_unmarked_url else label
-    return f"{label} ({mark(URL, url)})" if url else label
+    return labelled(label, url) if url else label
 
 
 def broadcast(audience: str) -> str:
@@ -161,6 +194,20 @@ def date(seconds: str) -> str:
         return f"{datetime.fromtimestamp(float(seconds), UTC):%Y-%m-%d %H:%M:%S} UTC"
     except (ValueError, OverflowError, OSError):
         return seconds
+
+
+def formatted_date(seconds: str, format_: str, fallback: str) -> str:
+    """Fill in a date's format, such as ``Due {date} at {time}``.
+
+    The fallback serves only for an invalid time, since it may be "just now" forever.
+    """
+    moment = date(seconds)
+    if moment == seconds:
+        return fallback or seconds
+    kinds = {bool(time) for time in _DATE_TOKEN.findall(format_)}
+    # A day without its time, or a time without its day, would be ambiguous in another time zone.
+    day, time = moment.split(" ", 1) if len(kinds) == 2 else (moment, moment)
+    return _DATE_TOKEN.sub(lambda token: time if token[1] else day, format_) if kinds else format_ or moment
 
 
 def _with_emoji(text: str) -> str:
@@ -182,15 +229,19 @@ def _convert(match: re.Match[str]) -> str:
 
 def _expand_in_code(match: re.Match[str]) -> str:
     if match["seconds"]:
-        return match["label"] or date(match["seconds"])
+        return formatted_date(match["seconds"], match["date_format"], match["label"])
+    if match["bare_url"]:
+        return match[0]
     return (match["label"] or match["url"]) if match["url"] else _expand(match)
 
 
 def _expand(match: re.Match[str]) -> str:
     label = match["label"] or ""
-    if match["url"] or match["seconds"]:
-        label = _CODE_OR_CONTROL_SEQUENCE.sub(_convert, label) or date(match["seconds"] or "")
-        return quiet(link(label, match["url"] or match["date_url"] or ""))
+    if match["seconds"]:
+        label = formatted_date(match["seconds"], match["date_format"], label)
+    url = with_scheme(match["bare_url"]) if match["bare_url"] else match["url"] or match["date_url"] or ""
+    if url or match["seconds"]:
+        return quiet(link(_CODE_OR_CONTROL_SEQUENCE.sub(_convert, label), url))
     if match["audience"]:
         return broadcast(match["audience"])
     return mark(MENTION, f"{match['mention'] or '@' + match['group']}|{label}")

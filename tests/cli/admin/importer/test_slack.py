@@ -46,7 +46,7 @@ class SlackTests(ImportCase):
             self.lines(),
             [
                 *["dora.lima: @dudu oi"] * 2,
-                "dora.lima: #turma <3 ~~não~~ 😍 aqui (https://example.org)",
+                "dora.lima: #turma <3 ~~não~~ 😍 [aqui](https://example.org)",
                 "CI: build\nfalhou @dora.lima",
                 "convidada: oi",
                 "U8: oi",
@@ -98,7 +98,7 @@ class SlackTests(ImportCase):
             said(4, "oi", blocks=rich_text(text("oi pessoal"))),
         )
         self.imports(self.zip(files))
-        first = "ok\n@edu veja isto (https://a.org/?q=%22a%22), @\u2060edu `@dora.lima`"
+        first = "ok\n@edu veja [isto](https://a.org/?q=%22a%22), @\u2060edu `@dora.lima`"
         self.assertEqual(
             self.texts(channel="turma"), [first, "re```build```", "‵a‵ @profs", "*ok🎉*", "oi pessoal"]
         )
@@ -130,7 +130,10 @@ class SlackTests(ImportCase):
             said(4, "", attachments=[forwarded | {"message_blocks": [{"message": {"blocks": blocks}}]}]),
         )
         self.imports(self.zip(files))
-        self.assertEqual(self.texts(channel="turma"), ["oi\nItem A | 12"] * 3 + ["> oi\n> Item A | 12"] * 2)
+        self.assertEqual(
+            self.texts(channel="turma"),
+            ["oi\n| Item A | 12 |\n| --- | --- |"] * 3 + ["> oi\n> Item A | 12"] * 2,
+        )
         self.assertEqual(self.omitted(), {})
 
     def test_content_that_is_not_imported_is_counted(self):
@@ -284,7 +287,7 @@ class SlackTests(ImportCase):
         urls = "https://docs.example.org/d/1", "https://acme.slack.com/docs/T1/F1", "https://a.org/?t=xoxe-1"
         files = [{"name": "Plano", "is_external": True, "url_private": url} for url in urls]
         self.imports(self.zip(workspace(*(said(n, "", files=[file]) for n, file in enumerate(files)))))
-        self.assertEqual(self.texts(channel="turma"), [f"Plano ({urls[0]})", "Plano", "Plano"])
+        self.assertEqual(self.texts(channel="turma"), [f"[Plano]({urls[0]})", "Plano", "Plano"])
 
     def test_markup_reads_as_slack_showed_it(self):
         shown = {
@@ -292,7 +295,7 @@ class SlackTests(ImportCase):
             "<mailto:a@b.org|a@b.org> <mailto:a@b.org> <tel:1155550100|11 5555-0100>": (
                 "a@b.org a@b.org 11 5555-0100"
             ),
-            "<https://a.org|a.org> <http://www.a.org/b|www.a.org/b>": "a.org (https://a.org) www.a.org/b",
+            "<https://a.org|a.org> <http://www.a.org/b|www.a.org/b>": "[a.org](https://a.org) www.a.org/b",
             "<http://evil.example|bank.example>": "bank.example (http://evil.example)",
             "<@USLACKBOT> <#C1|> <!subteam^S1|@profs> <!here|here>": "@Slackbot #turma @profs @here",
             "*~a~* _~b~_ (~c~) (~5 min) (~9 min)": "*~~a~~* _~~b~~_ (~~c~~) (~5 min) (~9 min)",
