@@ -666,6 +666,40 @@ class Reason(Enum):
             "Require accounts, or let everybody write to everybody."
         ),
     )
+    NOT_FOR_GUESTS = ("visitante", N_("Guests can't do this. Ask a member or an administrator."))
+    GUEST_OUT_OF_REACH = (
+        "fora_do_alcance",
+        N_(
+            "A guest is in touch only with administrators and the people in the guest's channels. Write there."
+        ),
+    )
+    GUEST_ENDED = (
+        "visita_encerrada",
+        N_("Your access as a guest has ended. Ask an administrator to extend it."),
+    )
+    GUESTS_NEED_INVITE = (
+        "visitante_sem_convite",
+        N_(
+            "Only an invite-only board has guests, since anybody can join this one. Change who may join first."
+        ),
+    )
+    GUEST_WITH_POWERS = (
+        "visitante_com_poderes",
+        N_("A guest can't be an administrator or a teacher. Take the present role away first."),
+    )
+    NOT_A_GUEST = ("nao_e_visitante", N_("Only a guest has an end date. Make this person a guest first."))
+    GUEST_END_PASSED = ("fim_no_passado", N_("The end date has already passed. Choose a later one."))
+    GUEST_LINK_PRIVATE = (
+        "visitante_canal_privado",
+        N_("An invitation for guests names only public channels. A private channel's owner adds them later."),
+    )
+    JOIN_RULE_UNDECIDED = (
+        "regra_sem_escolha",
+        N_(
+            "On a team's board, a join rule must say whom it admits. Choose members, who read all public "
+            "channels, or guests."
+        ),
+    )
     NEEDS_NO_APPROVAL = (
         "dispensa_aprovacao",
         N_("A public channel needs no approval. Choose a space or a private channel."),

@@ -180,6 +180,8 @@ def board_settings(board):
         board.set("root", limit, 1_000_000)
     board.set("root", "sem_limite", which="ana")
     board.set("root", "convida", which="ana")
+    board.set("root", "visitante", None, which="ana")
+    board.set("root", "visitante_ate", None, which="ana")
     restrictions = {"convite": "código", "limite_ritmo": True, "robos_reservados": True}
     for setting, value in restrictions.items():
         board.set("root", setting, value)

@@ -43,6 +43,11 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 """
 
 LOG_ADDITIONS = {
+    "11.for_guests": "`CreateLink` needs level 26 for it",
+    "11.channels": "`CreateLink` needs level 26 for it",
+    "11.until": "`CreateLink` needs level 26 for it",
+    "13.is_guest": "`ImportUser` needs level 26 for it",
+    "62.join_as": "`SetProvider` needs level 26 for it",
     "1.setup_settings": "`SetUp` needs level 26 for it",
     "1.revokes_webhooks": "`SetUp` needs level 26 for it",
     "1.removed_accounts": "`SetUp` needs level 26 for it",

@@ -11,6 +11,7 @@ from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import command
 from bulletin.core.board import settings
+from bulletin.core.board.settings import GUEST_UNTIL
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
@@ -52,6 +53,6 @@ def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
         where=language.translate(place, channel=channel),
         setting=action,
         value=value,
-        until=format_time(value) if is_mute else "",
+        until=format_time(value) if is_mute or (action == GUEST_UNTIL and value) else "",
     )
     return escape_controls(description)

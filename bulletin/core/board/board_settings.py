@@ -23,6 +23,7 @@ from bulletin.core.board.subjects.bots import Bots
 from bulletin.core.board.subjects.channels import Channels
 from bulletin.core.board.subjects.files import Files
 from bulletin.core.board.subjects.groups import Groups
+from bulletin.core.board.subjects.guests import Guests
 from bulletin.core.board.subjects.logins import Logins
 from bulletin.core.board.subjects.mail import Mail
 from bulletin.core.board.subjects.posts import Posts
@@ -51,12 +52,13 @@ class BoardSettings(SettingsStore):
         names = names or NameIndex()
         self.users: Final = Users(self, names)
         self.bots: Final = Bots(self, names)
-        self.logins: Final = Logins(self, self.users, self.bots, names.claimed)
+        self.guests: Final = Guests(self, self.bots)
+        self.logins: Final = Logins(self, self.users, self.bots, self.guests, names.claimed)
         self.webhooks: Final = Webhooks(self, names)
         self.spaces: Final = Spaces(self)
         self.trash: Final = Trash(self, self.spaces)
         self.roles: Final = Roles(self, self.spaces, self.bots, self.trash)
-        self.channels: Final = Channels(self, self.spaces, self.roles, names.titles)
+        self.channels: Final = Channels(self, self.spaces, self.roles, self.guests, names.titles)
         self.groups: Final = Groups(self, self.users, self.roles)
         self.posts: Final = Posts(self)
         self.anonymous: Final = AnonymousPosts(self)

@@ -9,6 +9,7 @@ from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, Live,
 from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.contact_checks import check_contact
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.guest_checks import check_guests
 from bulletin.core.board.handlers import accounts, posts, sso
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE_ONLY, LAST_DELETED, TOKEN, WEBHOOK
@@ -59,6 +60,7 @@ def check_command(board: BoardState, command: Command, payload: Any, actor: Acto
     # The finding may depend on the target's settings, which only now are known to be the user's business.
     if findings.refusal:
         raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
+    check_guests(settings, actor, command, payload)
     if settings.contact_restriction:
         check_contact(board, actor, command, payload)
     if rule.precheck is not None:

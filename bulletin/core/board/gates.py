@@ -159,3 +159,5 @@ class Gate:
     """Removing or demoting somebody else, also by moving a channel, revokes their webhooks there."""
     MENTIONS_FOLLOW_LINKS: Final = 15
     """For mentions, a link ends where the page ends it, and not only at the next space."""
+    GUESTS: Final = 15
+    """On a team's board, a space's link creates guests, and a new join rule must say whom it admits."""

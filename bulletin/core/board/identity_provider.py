@@ -7,6 +7,9 @@ DEFAULT_SCOPE: Final = "openid profile email"
 
 GOOGLE_ISSUER: Final = "https://accounts.google.com"
 
+AS_MEMBERS: Final = "members"
+AS_GUESTS: Final = "guests"
+
 LOGIN_DAYS_DEFAULT: Final = 7
 LOGIN_DAYS_MAX: Final = 30
 
@@ -26,6 +29,7 @@ class Provider(NamedTuple):
     :param name_claim: the claim that fixes a new account's user name, or empty.
     :param namespace: replaces the issuer in identities, so that links can outlast its address; or empty.
     :param required_since: when single sign-on became required, in seconds since the epoch; or 0.
+    :param admits_guests: True if the accounts that only the join rule admits are guests, or else None.
     """
 
     issuer: str
@@ -37,6 +41,7 @@ class Provider(NamedTuple):
     login_days: int
     namespace: str = ""
     required_since: float = 0.0
+    admits_guests: bool | None = None
 
     @property
     def identity_namespace(self) -> str:
@@ -47,6 +52,11 @@ class Provider(NamedTuple):
         """The claims that the join rule and fixed names need in the ID token."""
         names = {split_join_rule(self.join_rule)[0], self.name_claim} - {""}
         return tuple(sorted(names | {"email_verified"} if "email" in names else names))
+
+    @property
+    def join_as(self) -> str:
+        """Whom the join rule admits: `AS_MEMBERS` or `AS_GUESTS`. It is empty without a rule."""
+        return (AS_GUESTS if self.admits_guests else AS_MEMBERS) if self.join_rule else ""
 
     @property
     def login_seconds(self) -> int:

@@ -40,6 +40,16 @@ class StoredLink(NamedTuple):
     used_by: bytes = b""
 
 
+class GuestInvitation(NamedTuple):
+    """What an invitation gives the guests that it creates.
+
+    :param until: when their access ends, or 0 if it doesn't.
+    """
+
+    channels: list[str]
+    until: float
+
+
 class StoredJoinLink(NamedTuple):
     """A link that joins a space.
 

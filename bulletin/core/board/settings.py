@@ -43,6 +43,7 @@ from bulletin.core.board.setting_values import (
     AuthoredTopic,
     Creation,
     Deletion,
+    GuestInvitation,
     ImportedChannel,
     ImportedUser,
     Purge,
@@ -336,6 +337,10 @@ TEACHER_LINK: Final = declare("link_professor", Scope.BOARD, Key.OTHER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """Marks a :data:`LINK` as a teacher's invitation. Released clients would reject a new kind of link."""
 
+GUEST_LINK: Final = declare("link_visitante", Scope.BOARD, Key.OTHER, record(GuestInvitation),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=26, personal=[])
+"""Marks a :data:`LINK` as an invitation for guests."""
+
 AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, record(AuditEntry),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal("by", export={"time": "time", "action": "action", "channel": "channel"},
@@ -550,6 +555,14 @@ SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_T
 MAY_INVITE: Final = declare("convida", Scope.USER, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False)
 """The user is a teacher, whose join links create accounts on an invite-only board."""
+
+GUEST: Final = declare("visitante", Scope.USER, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, first_level=26)
+"""See :mod:`bulletin.core.board.access.guests`. It outlasts a removal, or undoing that would promote the guest."""
+
+GUEST_UNTIL: Final = declare("visitante_ate", Scope.USER, Key.NONE, SECONDS,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, first_level=26)
+"""When a guest's access ends, in seconds since the epoch."""
 
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, internal(bytes),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True,

@@ -1,6 +1,6 @@
 """The streams and settings of a board: what handlers change, and what queries read."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Set as AbstractSet
 from operator import attrgetter
 from typing import Final
 
@@ -79,15 +79,20 @@ class BoardState:
         """
         return self.streams.heads(kind)
 
-    def users(self, after: str | None, bytes_max: int) -> tuple[tuple[str, ...], bool]:
+    def users(
+        self, after: str | None, bytes_max: int, hidden: AbstractSet[str] = frozenset()
+    ) -> tuple[tuple[str, ...], bool]:
         """Return one page of user names in order of registration, and whether more follow.
 
         :param after: the name after which the page starts, or None for the first page. An unknown name gives
             an empty page.
         :param bytes_max: the maximum total size, counting 3 extra bytes per name. The page has at least one
             name if any is left.
+        :param hidden: the users to leave out.
         """
-        return self.streams.names(StreamKind.INBOX, after, bytes_max, self.settings.get_all(ERASED))
+        return self.streams.names(
+            StreamKind.INBOX, after, bytes_max, {*self.settings.get_all(ERASED), *hidden}
+        )
 
     def channels(self, after: str | None, bytes_max: int, user: str = "") -> tuple[tuple[str, ...], bool]:
         """Return one page of channel names in order of creation, and whether more follow (see :meth:`users`).
@@ -99,7 +104,7 @@ class BoardState:
         return self.streams.names(StreamKind.CHANNEL, after, bytes_max, skipped)
 
     def readable_channels(self, user: str) -> list[StreamHead]:
-        """Return the public channels and an authenticated user's private ones, in order of creation."""
+        """Return the channels that an authenticated user may read, in order of creation."""
         heads = map(self.streams.by_name.__getitem__, self.settings.channels.readable_by(user))
         return sorted(heads, key=attrgetter("number"))
 

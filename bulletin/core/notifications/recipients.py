@@ -59,6 +59,9 @@ def subscriptions(settings: BoardSettings, user: str, time: float) -> list[Store
 
 
 def expired_subscriptions(settings: BoardSettings, user: str, time: float) -> list[StoredSubscription]:
+    """Return the subscriptions to end. A guest's stay while their logins could work again with a later end."""
+    if settings.guests.has_ended(user, time):
+        return []
     return [
         StoredSubscription(token, *subscription)
         for token, subscription in sorted(settings.get_all(PUSH, user).items())

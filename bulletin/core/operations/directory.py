@@ -46,6 +46,8 @@ class Profile(Person):
     muted_until: Annotated[float, Field("muted_until", Real(-1e18, 1e18), 0.0)]
     owner: Annotated[str, Field("owner", validation.name, "")] = ""
     may_invite: Annotated[bool, Field("may_invite", FLAG, default=False)] = False
+    is_guest: Annotated[bool, Field("guest", FLAG, default=False)] = False
+    guest_until: Annotated[float, Field("guest_until", Real(-1e18, 1e18), 0.0)] = 0.0
 
     @classmethod
     def of(cls, person: Person) -> Self:

@@ -59,6 +59,7 @@ SETTINGS: Final = {
     "finalidade": "purpose", "privacidade": "privacy_url",
     "pagina_origem": "page_url_source", "pagina_detectada": "guessed_page_url",
     "provas_dias": "evidence_days", "data_confirmada": "confirmed_date",
+    "visitante": "guest", "visitante_ate": "guest_until",
     # read-only
     "autores_bloqueados": "blocked_authors", "ganchos_bloqueados": "blocked_webhooks",
     "em_sossego": "is_quiet",
@@ -69,6 +70,7 @@ SETTINGS: Final = {
     "sem_dono": "ownerless", "importados": "imported", "seguindo": "following", "lido_fios": "threads_read",
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     "fios_moderados": "moderated_threads", "minhas_anonimas": "own_anonymous_posts",
+    "visitantes": "guests", "total_visitantes": "guest_count",
     "silencio_oculto": "hidden_mutes",
     "denuncias": "open_reports", "provas": "kept_reports",
     "correio": "mail", "resumos_pausados": "summaries_paused",

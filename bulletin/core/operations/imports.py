@@ -67,14 +67,18 @@ def _counts(raw: object, field: str) -> dict[str, int]:
 @operation("importar usuario", "import_user", result=Noted, budget=budgets.WRITE)
 @value
 class ImportUser(Write):
-    """A request to register an author whose account is locked by a random ``verifier``."""
+    """A request to register an author whose account is locked by a random ``verifier``, perhaps as a guest."""
 
     user: Annotated[str, USER]
     source: Annotated[str, _SOURCE]
     verifier: Annotated[bytes, Field("verificador verifier", _verifier, pack=bytes.hex)]
+    is_guest: Annotated[bool, Field("visitante guest", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return 26 if self.is_guest else self.operation.first_level
 
     def draft(self) -> Draft:
-        return imports.IMPORT_USER.draft("", imports.NewUser(self.source, self.verifier))
+        return imports.IMPORT_USER.draft("", imports.NewUser(self.source, self.verifier, self.is_guest))
 
 
 @operation("importar canal", "import_channel", result=Noted, budget=budgets.WRITE)

@@ -39,6 +39,7 @@ from bulletin.core.operations.people_replies import (
     LinkList,
     People,
     PostsDeleted,
+    guest_terms,
 )
 from bulletin.core.operations.replies import LoggedIn, Noted, Reply
 from bulletin.core.operations.request_fields import (
@@ -52,12 +53,14 @@ from bulletin.core.operations.request_fields import (
 )
 from bulletin.core.operations.table import Credential, Query, Tariff, Write, operation
 from bulletin.core.value_class import value
-from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, string
+from bulletin.core.wire.fields import Field, Fields, OneOf, Real, from_fields, list_of, string
 
 FIRST_CHANNEL: Final = "geral"
 """The channel that the founder gets if the setup names none."""
 
 LINK_DAYS_MAX: Final = 365
+
+GUEST_CHANNELS_MAX: Final = 100
 
 _LINK_KEY: Final = re.compile("[A-Za-z0-9_-]{22,128}")
 
@@ -149,6 +152,12 @@ def _read_new_link(fields: Fields) -> "CreateLink":
         _SPACE.refuse_missing(fields)
     if request.for_teacher and request.kind is not LinkKind.INVITE:
         raise Refusal(Code.INVALID_FIELD, "professor", Reason.UNKNOWN_VALUE)
+    if request.for_guests and (request.kind is not LinkKind.INVITE or request.for_teacher):
+        raise Refusal(Code.INVALID_FIELD, "visitante", Reason.UNKNOWN_VALUE)
+    if (request.channels or request.guest_until) and not request.for_guests:
+        raise Refusal(Code.INVALID_FIELD, "visitante", Reason.MISSING)  # It would create members.
+    if len(request.channels) > GUEST_CHANNELS_MAX:
+        raise Refusal(Code.INVALID_FIELD, "canais", Reason.OUT_OF_RANGE)
     return request
 
 
@@ -165,6 +174,9 @@ class CreateLink(Write):
     :param for_teacher: whether an invitation makes one person a teacher; see ``accept_invitation``.
     :param like: the id of a link of that space, whose creator, and so whose powers, the new link gets. Only
         administrators may send it.
+    :param for_guests: whether an invitation creates guests.
+    :param channels: the public channels that those guests can read.
+    :param guest_until: when their access ends, in seconds since the epoch. The link expires then at the latest.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -176,20 +188,25 @@ class CreateLink(Write):
     replaces: Annotated[bool, Field("substitui replace", is_true, default=False)] = False
     for_teacher: Annotated[bool, Field("professor teacher", is_true, default=False)] = False
     like: Annotated[str, Field("como like", validation.name, "")] = ""
+    for_guests: Annotated[bool, Field("visitante guest", is_true, default=False)] = False
+    channels: Annotated[tuple[str, ...], Field("canais channels", list_of(validation.name), ())] = ()
+    guest_until: Annotated[float, Field("visitante_ate guest_until", Real(0, 1e10), 0.0)] = 0.0
 
     def first_level(self) -> int:
-        return 26 if self.like else self.operation.first_level
+        return 26 if self.like or self.for_guests else self.operation.first_level
 
-    def result(self, _answer: Answer, _board: BoardState) -> Reply:
-        return LinkCreated(token_id(self.key))
+    def result(self, _answer: Answer, board: BoardState) -> Reply:
+        return LinkCreated(token_id(self.key), guests=guest_terms(board, token_id(self.key)))
 
     def draft(self) -> Draft:
         user, days = self.which if self.kind is LinkKind.RESET else "", self.days or DEFAULT_DAYS[self.kind]
         if self.kind is LinkKind.JOIN:
             change = joining.JoinLinkChange(token_id(self.key), days, self.replaces, self.like)
             return joining.CHANGE_JOIN_LINK.draft(self.space, change)
+        guests = self.for_guests, tuple(sorted(set(self.channels))), self.guest_until
         return accounts.CHANGE_LINK.draft(
-            "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days, self.for_teacher)
+            "",
+            accounts.LinkChange(token_id(self.key), self.kind.value, user, days, self.for_teacher, *guests),
         )
 
     def names(self) -> Sequence[NameUse]:

@@ -2,7 +2,12 @@
 
 from typing import Annotated, Any, Final
 
+from bulletin.core.board.access.guests import invited_channels, space_links_create_guests
 from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.gates import REVISION_OF_LEVEL
+from bulletin.core.board.identity_provider import AS_MEMBERS
+from bulletin.core.board.settings import GUEST_LINK, INVITE_ONLY, LINK
+from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations.replies import Reply, Webhook
@@ -27,6 +32,8 @@ _KIND: Final = Field("tipo kind", OneOf(LinkKind), pack=str)
 _CREATES_ACCOUNTS: Final = Field("cria_contas creates_accounts", FLAG, default=False)
 _FOR_TEACHER: Final = Field("professor teacher", FLAG, default=False)
 _EXPIRES: Final = Field("ate expires", _TIME)
+_GUEST: Final = Field("visitante guest", FLAG, default=False)
+_GUEST_UNTIL: Final = Field("visitante_ate guest_until", _TIME, 0.0)
 
 
 def _optional_name(names: str) -> Field:
@@ -77,6 +84,7 @@ class Person:
     :param muted_until: when the user's mute on the whole board ends, in seconds since the epoch; or 0.
     :param owner: the owner of a bot, or empty for a person.
     :param may_invite: whether an administrator has made the user a teacher, whose join links create accounts.
+    :param guest_until: when a guest's access ends, in seconds since the epoch; or 0.
     """
 
     name: Annotated[str, Field("nome name", validation.name)]
@@ -87,6 +95,8 @@ class Person:
     muted_until: Annotated[float, Field("silenciado muted_until", _TIME)]
     owner: Annotated[str, Field("dono owner", validation.name, "")] = ""
     may_invite: Annotated[bool, Field("convida may_invite", FLAG, default=False)] = False
+    is_guest: Annotated[bool, _GUEST] = False
+    guest_until: Annotated[float, _GUEST_UNTIL] = 0.0
 
 
 @value
@@ -130,6 +140,37 @@ class PostsDeleted(Reply):
 
 
 @value
+class GuestTerms:
+    """What a link gives the guests that it creates. A link without these creates members.
+
+    :param channels: all that they can read.
+    :param until: when their access ends, in seconds since the epoch; or 0.
+    :param sso_members: whether those whom the provider's join rule admits become members instead.
+    """
+
+    channels: Annotated[tuple[str, ...], Field("channels", list_of(validation.name))]
+    until: Annotated[float, Field("until", _TIME, 0.0)] = 0.0
+    sso_members: Annotated[bool, Field("sso_members", FLAG, default=False)] = False
+
+
+_GUEST_TERMS: Final = Field("guests", object_of(GuestTerms), None, pack=to_fields)
+
+
+def guest_terms(board: BoardState, link_id: str) -> GuestTerms | None:
+    """Return what a link would now give a new account, or None if that would be a member."""
+    settings, provider = board.settings, board.settings.logins.provider
+    sso_members = provider is not None and provider.join_as == AS_MEMBERS
+    if (invitation := settings.get(GUEST_LINK, "", link_id)) and settings.policy == INVITE_ONLY:
+        return GuestTerms(tuple(invited_channels(settings, invitation)), invitation.until, sso_members)
+    space = settings.spaces.space_by_link.get(link_id)
+    if space is None or settings.get(LINK, "", link_id):
+        return None
+    channels = tuple(sorted(settings.spaces.channels[space] - settings.trash.hidden))
+    creates_guests = space_links_create_guests(settings, REVISION_OF_LEVEL[board.level])
+    return GuestTerms(channels, 0.0, sso_members) if creates_guests else None
+
+
+@value
 class LinkCreated(Reply):
     """The result of creating a link: the id by which it is listed and revoked.
 
@@ -139,6 +180,7 @@ class LinkCreated(Reply):
 
     id: Annotated[str, Field("link", validation.name)]
     days_behind: Annotated[int, Field("days_behind", Integer(0, CLOCK_MAX), 0)] = 0
+    guests: Annotated[GuestTerms | None, _GUEST_TERMS] = None
 
 
 @value
@@ -167,6 +209,7 @@ class LinkChecked(Reply):
     takes_settings: Annotated[bool, Field("takes_settings", FLAG, default=False)] = False
     accounts: Annotated[tuple[str, ...], Field("accounts", list_of(validation.name), ())] = ()
     account_count: Annotated[int, Field("account_count", Integer(0, CLOCK_MAX), 0)] = 0
+    guests: Annotated[GuestTerms | None, _GUEST_TERMS] = None
 
 
 @value
@@ -185,6 +228,7 @@ class Link:
     uses: Annotated[int, Field("usos uses", _COUNT, 0)] = 0
     creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
     for_teacher: Annotated[bool, _FOR_TEACHER] = False
+    guests: Annotated[GuestTerms | None, _GUEST_TERMS] = None
 
 
 @value

@@ -6,9 +6,16 @@ from typing import Annotated, Final, Literal
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import sso
-from bulletin.core.board.identity_provider import DEFAULT_SCOPE, LOGIN_DAYS_DEFAULT, LOGIN_DAYS_MAX
+from bulletin.core.board.identity_provider import (
+    AS_GUESTS,
+    AS_MEMBERS,
+    DEFAULT_SCOPE,
+    LOGIN_DAYS_DEFAULT,
+    LOGIN_DAYS_MAX,
+)
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.results import Registered
+from bulletin.core.board.setting_rules import one_of
 from bulletin.core.board.settings import DISPLAY_NAME, RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
@@ -50,6 +57,7 @@ def _flag(name: str) -> Field:
 
 _DAYS: Final = number_field("dias days", 1, LOGIN_DAYS_MAX, LOGIN_DAYS_DEFAULT)
 _JOIN_RULE: Final = Field("join_rule", validation.Text(KIB, forbidden=validation.CONTROL_IN_TEXT), "")
+_JOIN_AS: Final = Field("join_as", one_of(AS_MEMBERS, AS_GUESTS).check, "")
 
 
 # Logins
@@ -120,7 +128,10 @@ class IssueTerminalToken(Write):
 
 @value
 class ProviderShown(Reply):
-    """The board's provider, unless ``issuer`` is empty. Only administrators see ``join_rule``."""
+    """The board's provider, unless ``issuer`` is empty. Only administrators see ``join_rule``.
+
+    :param join_as: whether that rule admits ``members`` or ``guests``. Only those who are logged in see it.
+    """
 
     issuer: Annotated[str, _text("issuer")] = ""
     client_id: Annotated[str, _text("client_id")] = ""
@@ -133,6 +144,7 @@ class ProviderShown(Reply):
     redirect_uri: Annotated[str, Field("redirect_uri", string, "")] = ""
     namespace: Annotated[str, _text("namespace")] = ""
     claims: Annotated[tuple[str, ...], Field("claims", list_of(string), ())] = ()
+    join_as: Annotated[str, _JOIN_AS] = ""
 
 
 @operation("ver sso", "sso", result=ProviderShown, budget=budgets.LOOKUP)
@@ -154,7 +166,10 @@ def _read_provider(fields: Fields) -> "SetProvider":
 @operation("definir sso", "sso_set", result=Noted, budget=budgets.WRITE, read=_read_provider)
 @value
 class SetProvider(Write):
-    """A request to set the provider, or without ``issuer`` to remove it. Only for the control socket."""
+    """A request to set the provider, or without ``issuer`` to remove it. Only for the control socket.
+
+    :param join_as: whether the join rule admits ``members`` or ``guests``. A team's new rule needs it.
+    """
 
     user: Annotated[str, OPTIONAL_USER]
     issuer: Annotated[str, _text("issuer")] = ""
@@ -166,11 +181,15 @@ class SetProvider(Write):
     days: Annotated[int, _DAYS] = LOGIN_DAYS_DEFAULT
     is_required: Annotated[bool, _flag("required")] = False
     namespace: Annotated[str, _text("namespace")] = ""
+    join_as: Annotated[str, _JOIN_AS] = ""
+
+    def first_level(self) -> int:
+        return 26 if self.join_as else self.operation.first_level
 
     def draft(self) -> Draft:
         client = self.issuer, self.client_id, self.label, self.scope
         fields = (*client, self.join_rule, self.name_claim, self.days, self.namespace) if self.issuer else ()
-        return sso.SET_PROVIDER.draft("", sso.ProviderChange(fields, self.is_required))
+        return sso.SET_PROVIDER.draft("", sso.ProviderChange(fields, self.is_required, self.join_as))
 
 
 @value

@@ -4,6 +4,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.access.guests import sees
 from bulletin.core.board.access.permissions import closures_of, may_read, role_of
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Access, Draft
@@ -31,7 +32,7 @@ _NAMING_A_SPACE: Final = (
 )
 
 
-def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) -> Refusal:
+def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal, time: float) -> Refusal:
     """Adjust the details of a refusal to the user's read permissions.
 
     A suggested similar name is removed if it would reveal a private channel. If a write is forbidden in
@@ -44,8 +45,8 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) 
     def is_readable(channel: str) -> bool:
         return may_read(settings, request.user, auth, StreamKind.CHANNEL, channel)
 
-    if _refuses_sender(refusal) and is_from_removed_user(settings, request):
-        return attrs.evolve(refusal, reason=Reason.REMOVED_FROM_BOARD)
+    if _refuses_sender(refusal) and (reason := _why_access_ended(settings, request, time)):
+        return attrs.evolve(refusal, reason=reason)
     if refusal.code in _TELLING_CODES and _is_from_stranger(settings, request.operation, auth):
         refusal = Refusal(Code.NOT_AUTHORIZED, "user")
     if _wants_removed_name(settings, request.operation, refusal):
@@ -55,12 +56,15 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal) 
         space = _refusing_space(settings, request.operation, refusal)
         return attrs.evolve(refusal, space=space) if role_of(settings, request.user, auth, space) else refusal
     similar = refusal.similar
-    if similar is not None and (reason := settings.trash.reason_for(similar)):
+    is_hidden = similar is not None and _is_hidden_from_guest(settings, request.user, similar)
+    if similar is not None and not is_hidden and (reason := settings.trash.reason_for(similar)):
         return attrs.evolve(refusal, similar=None, reason=reason)
     if similar is not None and (
-        settings.users.is_erased(similar) or (_has_title(settings, similar) and not is_readable(similar))
+        is_hidden
+        or settings.users.is_erased(similar)
+        or (_has_title(settings, similar) and not is_readable(similar))
     ):
-        # The suggestion would reveal an erased name, or which private channel has a guessed title.
+        # The suggestion would reveal a hidden or erased name, or which private channel has a guessed title.
         return attrs.evolve(refusal, similar=None)
     operation = request.operation
     if refusal.code is Code.NOT_AUTHORIZED:
@@ -77,6 +81,20 @@ def _reason_to_log_in(settings: BoardSettings, request: Request, refusal: Refusa
         return Reason.INVALID_TOKEN
     provider = settings.logins.provider
     return refusal.reason or (Reason.SSO_REQUIRED if provider and provider.required_since else None)
+
+
+def _why_access_ended(settings: BoardSettings, request: Request, time: float) -> Reason | None:
+    if is_from_removed_user(settings, request):
+        return Reason.REMOVED_FROM_BOARD
+    holder = settings.logins.token_owner(request.token, 0.0)
+    return Reason.GUEST_ENDED if holder and settings.guests.has_ended(holder, time) else None
+
+
+def _is_hidden_from_guest(settings: BoardSettings, user: str, name: str) -> bool:
+    """Return whether a user is a guest who may not learn of a person or a channel."""
+    if user not in settings.guests.names or settings.roles.role_in(name, user):
+        return False
+    return not (settings.users.has_password(name) and sees(settings, user, name))
 
 
 def _refuses_sender(refusal: Refusal) -> bool:

@@ -187,7 +187,7 @@ class Requests:
                 status = wire.BUSY
             counted[result.word] = counted.get(result.word, 0) + 1
             if self.board is not None:
-                result = adjust_refusal(self.board.settings, request, result)
+                result = adjust_refusal(self.board.settings, request, result, timestamp)
             body = refuse(header, result, clock, timestamp)
         # Only requests with steps present credentials, so a plain write skips the lookup.
         if request.steps is not None and status != wire.RETRY_ELSEWHERE and self.board is not None:

@@ -25,6 +25,9 @@ class LinkKind(StrEnum):
 TEACHER_INVITATION: Final = "teacher"
 """Stands in the audit log for the kind of a teacher's invitation, which is stored as `LinkKind.INVITE`."""
 
+GUEST_INVITATION: Final = "guest"
+"""Likewise for an invitation for guests."""
+
 DEFAULT_DAYS: Final = {LinkKind.SETUP: 1, LinkKind.INVITE: 7, LinkKind.RESET: 1, LinkKind.JOIN: 7}
 """For how long each kind of link is valid, unless its issuer chooses otherwise."""
 

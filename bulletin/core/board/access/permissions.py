@@ -35,6 +35,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 _ADMINISTRATOR: Final = AuthMethod.ADMINISTRATOR
 _UNAUTHENTICATED: Final = AuthMethod.UNAUTHENTICATED
 _INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
+_TOKEN: Final = AuthMethod.TOKEN
 _WEBHOOK: Final = AuthMethod.WEBHOOK
 _NO_ACCESS: Final = Access.NONE
 _READ: Final = Access.READ
@@ -83,11 +84,14 @@ def check_permission(
         return Code.NOT_AUTHORIZED
     if auth is _UNAUTHENTICATED and settings.webhooks.has_name(user):
         return Code.NAME_IN_USE
-    needs = rule.needs
+    needs, guests = rule.needs, settings.guests
+    if auth is _TOKEN and guests.has_ended(user, time):
+        return Code.NOT_AUTHORIZED
     if not rule.when_muted and settings.roles.is_muted(user, "" if needs is _NO_ACCESS else target, time):
         return Code.MUTED
-    if needs is _READ:
-        return None if may_read(settings, user, auth, _CHANNEL, target) else Code.FORBIDDEN
+    needs_reading = needs is _READ or (user in guests.names and needs is not _NO_ACCESS and auth is _TOKEN)
+    if needs_reading and not may_read(settings, user, auth, _CHANNEL, target):
+        return Code.FORBIDDEN
     return None if _may_write_in(settings, user, auth, target, needs) else Code.FORBIDDEN
 
 
@@ -132,6 +136,8 @@ def _members_pin_and_call(settings: BoardSettings, channel: str) -> bool:
 
 
 def may_pin(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
+    if user in settings.guests.names:
+        return is_moderator(settings, user, auth, channel)
     if _members_pin_and_call(settings, channel):
         return True
     return is_moderator(settings, user, auth, channel) or _is_managed_by_everybody(settings, channel)
@@ -139,11 +145,11 @@ def may_pin(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) 
 
 def may_mention_all(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user's ``@all`` notifies the readers of a channel."""
-    if (
-        auth is _WEBHOOK
-        or settings.get(ALL_MAY_MENTION_ALL, channel)
-        or _members_pin_and_call(settings, channel)
-    ):
+    if auth is _WEBHOOK or settings.get(ALL_MAY_MENTION_ALL, channel):
+        return True
+    if user in settings.guests.names:
+        return is_moderator(settings, user, auth, channel)
+    if _members_pin_and_call(settings, channel):
         return True
     return is_moderator(settings, user, auth, channel) or not is_claimed(settings, channel)
 
@@ -174,6 +180,8 @@ def may_edit(
 
 def may_manage_webhooks(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user may create, list and revoke webhooks. An empty ``channel`` means all channels."""
+    if user in settings.guests.names:
+        return False
     if role_of(settings, user, auth, channel) == OWNER:
         return True
     return channel != "" and _is_managed_by_everybody(settings, channel)
@@ -228,9 +236,11 @@ def may_read(settings: BoardSettings, reader: str, auth: AuthMethod, kind: Strea
     """Return whether a user may read a stream.
 
     Even an administrator can read a private channel only after joining it, which its members can see.
+    A guest needs a role in a public channel too.
     """
     if auth is _UNAUTHENTICATED:
         return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:
         return not _is_inbox_protected(settings, stream) or reader == stream
-    return not is_private(settings, stream) or settings.roles.role_in(stream, reader) is not None
+    needs_role = is_private(settings, stream) or reader in settings.guests.names
+    return not needs_role or settings.roles.role_in(stream, reader) is not None

@@ -59,7 +59,13 @@ def check_grantee(board: BoardState, _actor: Actor, change: SettingChange) -> No
         raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
 
 
-on_change(MAY_INVITE, ChangeRule(check=check_grantee))
+def _check_powers(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    check_grantee(board, actor, change)
+    if change.value and board.settings.guests.is_marked(change.which or change.subject):
+        raise Refusal(Code.FORBIDDEN, "qual", Reason.GUEST_WITH_POWERS)
+
+
+on_change(MAY_INVITE, ChangeRule(check=_check_powers))
 
 
 def _check_not_last_administrator(settings: BoardSettings, actor: Actor, user: str) -> None:
@@ -80,7 +86,7 @@ def _check_account(board: BoardState, actor: Actor, change: SettingChange) -> No
 
 def _check_appointment(board: BoardState, actor: Actor, change: SettingChange) -> None:
     _check_account(board, actor, change)
-    check_grantee(board, actor, change)
+    _check_powers(board, actor, change)
 
 
 def _finish_appointment(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:

@@ -7,12 +7,14 @@ remembers its request, whose retry is treated as a plain login.
 
 from collections import Counter
 from collections.abc import Sequence
+from math import inf
 from typing import Any, Final
 
 import attrs
 
 from bulletin.core.board.access.audit_log import audit, audit_side_effects
 from bulletin.core.board.access.contact import approve_if_teacher, check_policy_fits
+from bulletin.core.board.access.guests import space_links_create_guests
 from bulletin.core.board.access.identities import (
     UNUSABLE_VERIFIER_PREFIX,
     check_access_policy,
@@ -22,6 +24,7 @@ from bulletin.core.board.access.identities import (
 )
 from bulletin.core.board.access.join_links import JoinLink, find_join_link
 from bulletin.core.board.access.links import (
+    GUEST_INVITATION,
     TEACHER_INVITATION,
     LinkKind,
     drop_links,
@@ -39,12 +42,19 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bots import revoke_tokens
 from bulletin.core.board.handlers.email_addresses import pause_mail
+from bulletin.core.board.handlers.guests import admit_guest, check_room_for_guest, new_invitation
 from bulletin.core.board.handlers.joining import admit, check_admission, new_account_refusal
 from bulletin.core.board.handlers.setup_choices import apply_changes, chosen_settings, takeover
 from bulletin.core.board.handlers.webhooks import revoke_all_webhooks
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.results import Registered
-from bulletin.core.board.setting_values import NOT_RENEWABLE, Creation, StoredLink, StoredToken
+from bulletin.core.board.setting_values import (
+    NOT_RENEWABLE,
+    Creation,
+    GuestInvitation,
+    StoredLink,
+    StoredToken,
+)
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
@@ -55,6 +65,7 @@ from bulletin.core.board.settings import (
     CONTACT_RULE,
     CREATED,
     EMAIL,
+    GUEST_LINK,
     INVITE,
     INVITE_ONLY,
     LINK,
@@ -199,14 +210,46 @@ LOGIN: Final[CommandRule[NewToken | None]] = CommandRule(
 
 
 def accept_login(board: BoardState, actor: Actor, new_token: NewToken, *, is_admitted: bool = False) -> None:
-    """Issue a token, and add a new account to the space of its join link.
+    """Issue a token, and give a new account what its link promises.
 
     :param is_admitted: whether a claim of the single sign-on provider replaces the invitation.
     """
     join_link = _join_link_of(board, actor, new_token, is_admitted=is_admitted)
+    as_guest = _guest_terms(board.settings, actor, new_token, join_link, is_admitted=is_admitted)
+    if as_guest is not None:
+        check_room_for_guest(board.settings, actor, as_guest)
     _issue_token(board.settings, actor, new_token, is_admitted=is_admitted)
+    if as_guest is not None:
+        admit_guest(board, actor, as_guest, new_token.invite)
     if join_link is not None:
         admit(board, actor, join_link)
+
+
+def _guest_terms(
+    settings: BoardSettings,
+    actor: Actor,
+    new_token: NewToken,
+    join_link: JoinLink | None,
+    *,
+    is_admitted: bool,
+) -> GuestInvitation | None:
+    """Return what a login gets if it creates a guest's account, or else None.
+
+    Whom the join rule admits as a member is one. Otherwise the link decides, and without one the rule.
+    """
+    provider, invite = settings.logins.provider, new_token.invite
+    if settings.users.has_password(actor.user) or new_token.link:
+        return None
+    if is_admitted and not (provider and provider.admits_guests):
+        return None
+    if (invitation := settings.get(GUEST_LINK, "", invite)) and find_link(settings, invite, actor.time):
+        return invitation
+    is_by_link = settings.policy == INVITE_ONLY and is_invited(settings, invite, actor.time)
+    if (is_admitted and not is_by_link) or (
+        join_link and space_links_create_guests(settings, actor.revision)
+    ):
+        return GuestInvitation([], 0.0)
+    return None
 
 
 def _join_link_of(
@@ -244,8 +287,7 @@ def _issue_token(
     if refusal is not None:
         raise refusal
     if not is_administrator:
-        if new_token.checked_verifier_hash != settings.users.verifier_hash(user):
-            raise Refusal(Code.NOT_AUTHORIZED, "user")
+        _check_account(settings, actor, new_token)
         needs_invitation = not (new_token.checked_verifier_hash or link or is_admitted)
         if needs_invitation and not is_invited(settings, new_token.invite, actor.time):
             raise Refusal(Code.WRONG_INVITE, "user")
@@ -267,6 +309,14 @@ def _issue_token(
         _undo_intrusion(settings, actor, is_by_mail=new_token.link in settings.get_all(MAILED_LINK, user))
     if is_administrator and new_token.verifier:
         audit(settings, actor, PASSWORD, "", user, True)
+
+
+def _check_account(settings: BoardSettings, actor: Actor, new_token: NewToken) -> None:
+    """Only whoever has proven the password is told that a guest's access has ended."""
+    if new_token.checked_verifier_hash != settings.users.verifier_hash(actor.user):
+        raise Refusal(Code.NOT_AUTHORIZED, "user")
+    if settings.guests.has_ended(actor.user, actor.time):
+        raise Refusal(Code.FORBIDDEN, "user", Reason.GUEST_ENDED)
 
 
 def _use_link(settings: BoardSettings, actor: Actor, new_token: NewToken, link: StoredLink) -> None:
@@ -396,6 +446,7 @@ class LinkChange(Payload):
     :param kind: the new link's kind; empty to revoke the link.
     :param user: the user whose password the link resets, or empty.
     :param for_teacher: whether an invitation makes the person who accepts it a teacher.
+    :param for_guests: whether an invitation creates guests, with roles in ``channels`` and the end ``until``.
     """
 
     id: str
@@ -403,6 +454,9 @@ class LinkChange(Payload):
     user: str = ""
     days: int = 0
     for_teacher: bool = False
+    for_guests: bool = False
+    channels: Sequence[str] = ()
+    until: float = 0.0
 
 
 def _may_change_link(settings: BoardSettings, actor: Actor, _command: Command, change: LinkChange) -> bool:
@@ -445,15 +499,25 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
         raise Refusal(Code.INVALID_LINK, "chave")
     if len(current) >= VALUES_PER_SETTING_MAX and change.kind != LinkKind.SETUP:
         raise Refusal(Code.FULL, "chave", Reason.TOO_MANY_LINKS)
+    invitation = new_invitation(board, actor, change.channels, change.until) if change.for_guests else None
     drop_links(settings, lambda link: link.expires_at <= actor.time)
     if change.kind != LinkKind.INVITE:
         drop_unused_links(settings, change.kind, change.user)
-    expires_at = actor.time + change.days * _SECONDS_PER_DAY
+    expires_at = min(actor.time + change.days * _SECONDS_PER_DAY, change.until or inf)
     link = StoredLink(change.kind, change.user, "" if is_local else actor.user, expires_at)
     settings.set(LINK, "", change.id, link)
+    audit(settings, actor, LINK, "", change.user, _mark_link(settings, change, invitation))
+
+
+def _mark_link(settings: BoardSettings, change: LinkChange, invitation: GuestInvitation | None) -> str:
+    """Store whom a new link is for, and return its kind for the audit log."""
+    if invitation is not None:
+        settings.set(GUEST_LINK, "", change.id, invitation)
+        return GUEST_INVITATION
     if change.for_teacher:
         settings.set(TEACHER_LINK, "", change.id, True)
-    audit(settings, actor, LINK, "", change.user, TEACHER_INVITATION if change.for_teacher else change.kind)
+        return TEACHER_INVITATION
+    return change.kind
 
 
 CHANGE_LINK: Final = CommandRule(

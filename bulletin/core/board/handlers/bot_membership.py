@@ -2,7 +2,7 @@
 
 Whoever has a bot's token reads what it reads. Many commands can take an owner's access away, so the rule is
 enforced after each, from the settings that it has changed. Group conversations are exempt, like private
-messages: their members chose to write to the bot.
+messages: their members chose to write to the bot. For a guest's bots, every channel counts as private.
 """
 
 from collections.abc import Collection, Iterable
@@ -13,7 +13,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.roles import assign_role
-from bulletin.core.board.settings import ADMINISTRATOR, BOT, MEMBER, OWNER, PRIVATE, ROLE
+from bulletin.core.board.settings import ADMINISTRATOR, BOT, GUEST, MEMBER, OWNER, PRIVATE, ROLE
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 
@@ -38,6 +38,8 @@ def enforce_after_command(board: BoardState, actor: Actor) -> None:
             affected.add((row.subject, row.which))
         elif row.setting == PRIVATE and row.value:
             affected.update((row.subject, user) for user in settings.roles.roles_in(row.subject))
+        elif row.setting == GUEST and row.value:
+            affected.update(_memberships(settings, settings.bots.bots_of(row.subject)))
         elif row.setting == ADMINISTRATOR and not row.value:
             affected.update(_memberships(settings, settings.bots.bots_of(row.which)))
     for channel, user in sorted(affected):
@@ -58,7 +60,8 @@ def enforce_in_channel(board: BoardState, actor: Actor, channel: str) -> None:
 def _enforce(board: BoardState, actor: Actor, channel: str, bot: str, *, may_admit_owner: bool) -> None:
     """Remove a bot whose owner has no access, or admit its owner if the channel is the bot's alone."""
     settings, roster = board.settings, board.settings.spaces.roster_of(channel)
-    if not is_private(settings, roster) or settings.groups.is_group(roster):
+    needs_role = is_private(settings, roster) or settings.guests.is_marked(bot)
+    if not needs_role or settings.groups.is_group(roster):
         return
     if not (_owner_lacks_access(settings, roster, bot) and settings.roles.role_in(roster, bot)):
         return

@@ -24,6 +24,7 @@ from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.setting_values import ImportedChannel, ImportedUser
 from bulletin.core.board.settings import (
     ARCHIVED,
+    GUEST,
     IMPORTED_CHANNEL,
     IMPORTED_USER,
     IMPORTING,
@@ -70,6 +71,7 @@ class NewUser(Payload):
 
     source: str
     verifier: bytes
+    is_guest: bool = False
 
 
 def _import_user(board: BoardState, actor: Actor, _command: Command, new: NewUser) -> None:
@@ -84,6 +86,8 @@ def _import_user(board: BoardState, actor: Actor, _command: Command, new: NewUse
     board.create_stream(StreamKind.INBOX, user, actor.position)
     settings.set(PASSWORD, user, "", new.verifier)
     settings.set(IMPORTED_USER, user, "", ImportedUser(new.source, secret_hash(new.verifier)))
+    if new.is_guest:  # under any policy, since a board may be closed only after the import
+        settings.set(GUEST, user, "", True)
 
 
 IMPORT_USER: Final = CommandRule(

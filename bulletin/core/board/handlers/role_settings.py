@@ -46,7 +46,7 @@ def _check_role(board: BoardState, actor: Actor, change: SettingChange) -> None:
         check_room_for_roles(board, actor, space, {user: role}, "qual")
     check_promotion(settings, actor, channel, user, role, "qual")
     check_grantee(board, actor, change)
-    if role is not None and is_private(settings, channel):
+    if role is not None and (is_private(settings, channel) or settings.guests.is_marked(user)):
         check_bots_may_join(settings, actor, channel, [user])
 
 

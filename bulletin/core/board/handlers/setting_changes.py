@@ -17,6 +17,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module re
     channel_settings,
     contact_settings,
     dates,
+    guests,
     leftovers,
     mutes,
     notification_settings,

@@ -18,9 +18,11 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, accept_login, link_of_login
 from bulletin.core.board.handlers.email_addresses import store_provider_address
-from bulletin.core.board.identity_provider import LinkedIdentity, Provider
+from bulletin.core.board.handlers.guests import check_has_guests
+from bulletin.core.board.identity_provider import AS_GUESTS, LinkedIdentity, Provider
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.results import Registered
 from bulletin.core.board.setting_values import PushTarget, UsedNonce
@@ -31,7 +33,9 @@ from bulletin.core.board.settings import (
     LINKED_IDENTITY,
     LOGIN_CUTOFF,
     PROVIDER,
+    PURPOSE,
     PUSH,
+    TEAM,
     TERMINAL_TOKEN,
     TOKEN,
     USED_NONCES,
@@ -214,10 +218,24 @@ class ProviderChange(Payload):
     """The payload of a command that sets the provider.
 
     :param fields: those of `Provider` before ``required_since``; empty to remove the provider.
+    :param join_as: whom the join rule admits; empty to leave that as it is.
     """
 
     fields: tuple[Any, ...] | list[Any]
     is_required: bool = False
+    join_as: str = ""
+
+
+def _with_admission(settings: BoardSettings, actor: Actor, new: Provider, join_as: str) -> Provider:
+    """Add whom the join rule admits. A team must choose, since a university's rule admits every student."""
+    old = settings.logins.provider
+    is_changed = old is None or old.join_rule != new.join_rule
+    if not join_as and is_changed and actor.revision >= Gate.GUESTS and settings.get(PURPOSE) == TEAM:
+        raise Refusal(Code.INVALID_FIELD, "join_as", Reason.JOIN_RULE_UNDECIDED)
+    if join_as == AS_GUESTS:
+        check_has_guests(settings, "join_as")
+    admits_guests = (join_as or (old.join_as if old else "")) == AS_GUESTS
+    return new._replace(admits_guests=admits_guests or None)
 
 
 def _set_provider(board: BoardState, actor: Actor, _command: Command, change: ProviderChange) -> None:
@@ -225,6 +243,8 @@ def _set_provider(board: BoardState, actor: Actor, _command: Command, change: Pr
     new = Provider(*change.fields) if change.fields else None
     if new is not None and change.is_required:
         new = new._replace(required_since=old.required_since if old and old.required_since else actor.time)
+    if new is not None and new.join_rule:
+        new = _with_admission(settings, actor, new, change.join_as)
     check_access_policy(new, settings.policy)
     if new != old:
         if old is not None and 0 < old.required_since <= (cutoff := actor.time - old.login_seconds):

@@ -26,6 +26,8 @@ def _accept_invitation(board: BoardState, actor: Actor, _command: Command, used:
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     if settings.bots.owner_of(actor.user):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
+    if settings.guests.is_marked(actor.user):
+        raise Refusal(Code.FORBIDDEN, "user", Reason.GUEST_WITH_POWERS)
     link = find_link(settings, used.id, actor.time)
     if link is None or not is_for_teacher(settings, used.id):
         raise Refusal(Code.INVALID_LINK, "chave")

@@ -15,6 +15,7 @@ from bulletin.core.board.settings import (
     TITLE,
 )
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.subjects.guests import Guests
 from bulletin.core.board.subjects.roles import Roles
 from bulletin.core.board.subjects.spaces import Spaces
 from bulletin.core.board.text.lookalikes import LookalikeIndex
@@ -24,9 +25,10 @@ class Channels:
     """Also keeps the index of ``lookalikes`` current with the titles."""
 
     def __init__(
-        self, store: SettingsStore, spaces: Spaces, roles: Roles, lookalikes: LookalikeIndex
+        self, store: SettingsStore, spaces: Spaces, roles: Roles, guests: Guests, lookalikes: LookalikeIndex
     ) -> None:
         self._store, self._spaces, self._roles, self._lookalikes = store, spaces, roles, lookalikes
+        self._guests: Final = guests.names
         self._deleted: Final = store.by_subject(REMOVED)
         self._public_channels: Final[set[str]] = set()
         self.ownerless: Final[set[str]] = set()
@@ -60,8 +62,9 @@ class Channels:
         )
 
     def readable_by(self, user: str) -> frozenset[str]:
-        """Return the names of the public channels, and of an authenticated user's private ones."""
-        return frozenset((*self._public_channels, *self._roles.channels_of(user)))
+        """Return the names of the public channels, unless the user is a guest, and of those with a role."""
+        public = () if user in self._guests else self._public_channels
+        return frozenset((*public, *self._roles.channels_of(user)))
 
     def by_title(self, title: str) -> str | None:
         return self._channels_by_title.get(title)

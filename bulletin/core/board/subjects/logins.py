@@ -19,6 +19,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.bots import Bots
+from bulletin.core.board.subjects.guests import Guests
 from bulletin.core.board.subjects.users import Users
 from bulletin.core.board.text.claimed_names import ClaimedNames
 from bulletin.core.limits import RENEWED_TOKEN_DAYS_MAX, TOKEN_DAYS_DEFAULT, TOKEN_RENEWAL_INTERVAL_SECONDS
@@ -30,7 +31,10 @@ _DAY_SECONDS: Final = 86_400
 class Logins:
     """Its methods take the id of a token (:func:`token_id`), and never the token itself."""
 
-    def __init__(self, store: SettingsStore, users: Users, bots: Bots, claimed: ClaimedNames) -> None:
+    def __init__(
+        self, store: SettingsStore, users: Users, bots: Bots, guests: Guests, claimed: ClaimedNames
+    ) -> None:
+        self._guests: Final = guests
         self._store, self._users, self._bots, self._claimed = store, users, bots, claimed
         self._by_id: Final[dict[str, tuple[str, StoredToken]]] = {}
         self.removed_holders: Final[dict[str, str]] = {}
@@ -57,16 +61,18 @@ class Logins:
         }
 
     def token_owner(self, token: str, time: float) -> str | None:
-        """Return the user that a token belongs to, or None if the token is unknown or has expired."""
+        """Return the user that a token belongs to, or None if it is unknown, expired or an ended guest's."""
         user, stored = self._by_id.get(token, _UNKNOWN)
-        return user if stored is not None and self._expiry(user, stored) > time else None
+        if stored is None or self._expiry(user, stored) <= time:
+            return None
+        return None if self._guests.has_ended(user, time) else user
 
     def login_owner(self, token: str, time: float) -> str | None:
         """Like `token_owner`, but return None for a legacy webhook token too."""
         user, stored = self._by_id.get(token, _UNKNOWN)
-        if stored is None or stored.device == LEGACY_WEBHOOK_DEVICE:
+        if stored is None or stored.device == LEGACY_WEBHOOK_DEVICE or self._expiry(user, stored) <= time:
             return None
-        return user if self._expiry(user, stored) > time else None
+        return None if self._guests.has_ended(user, time) else user
 
     def legacy_webhook_user(self, token: str) -> str | None:
         """Return the token's user if an earlier version put it into a webhook URL, or else None."""

@@ -35,10 +35,14 @@ class Listeners:
         self._positions: Final[dict[str, list[int]]] = {}
         """A name with a password is here only by its token, so a position has all permissions of its name."""
         self._readers: Final[dict[str, Audience]] = {}
-        """The audiences of the private channels that were asked for."""
+        """The audiences of the channels that were asked for, unless all listeners can read them."""
         for position, user in enumerate(self.users):
             if user is not None:
                 self._positions.setdefault(user, []).append(position)
+        self.guests: Final = frozenset(
+            settings.guests.names.intersection(self._positions) if settings.guests.names else ()
+        )
+        self._members: Final = self._positions.keys() - self.guests if self.guests else self._positions.keys()
 
     def _admit_name(self, name: str) -> str | None:
         is_admitted = self._settings.policy != INVITE_ONLY and is_free_name(self._settings, name)
@@ -58,14 +62,16 @@ class Listeners:
 
     def readers_of(self, channel: str) -> AbstractSet[str]:
         """Return the names of the listeners who may read a channel."""
-        if not is_private(self._settings, channel):
-            return self._positions.keys()
         # An intersection iterates over the smaller side, which for a page that catches up is one name.
-        return self._settings.roles.roles_in(channel).keys() & self._positions.keys()
+        roles = self._settings.roles.roles_in(channel).keys()
+        if is_private(self._settings, channel):
+            return roles & self._positions.keys()
+        guests = self.guests and roles & self.guests
+        return self._members | guests if guests else self._members
 
     def of_channel(self, channel: str) -> Audience:
         """Return the listeners who may read a channel."""
-        if not is_private(self._settings, channel):
+        if not (self.guests or is_private(self._settings, channel)):
             return None
         if channel not in self._readers:
             self._readers[channel] = self.of_users(self.readers_of(channel))

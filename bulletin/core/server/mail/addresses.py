@@ -55,7 +55,7 @@ Otherwise many new accounts could mail strangers all day, and use up the quota t
 """
 
 
-@resolves(ShowEmail, Askers.MEMBERS)
+@resolves(ShowEmail, Askers.MEMBERS_AND_GUESTS)
 def _show_email(board: StateMachine, request: Request, _query: ShowEmail) -> EmailShown:
     settings, user = board.settings, request.user
     if not user:

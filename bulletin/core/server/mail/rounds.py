@@ -196,7 +196,8 @@ class Rounds:
         posts = await progress.selection.recheck(job, user)
         if not self._is_current(progress):
             return
-        if not (posts and mail.settings.mail.gets_summaries(user.name)):
+        has_ended = mail.settings.guests.has_ended(user.name, mail.time())  # A summary needs no token.
+        if has_ended or not (posts and mail.settings.mail.gets_summaries(user.name)):
             progress.record(None, mail.monotonic())
             self._marks.remove(user)
             await NextTurn()

@@ -46,7 +46,7 @@ def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPost
     return SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=selection)
 
 
-@resolves(ListLeftPosts, Askers.MEMBERS)
+@resolves(ListLeftPosts, Askers.MEMBERS_AND_GUESTS)
 def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts) -> SearchQuery:
     if request.auth_method is not AuthMethod.TOKEN:
         raise forbidden(request)

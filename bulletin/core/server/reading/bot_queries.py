@@ -13,7 +13,7 @@ from bulletin.core.server.request_steps import Request
 BOTS_PER_PAGE: Final = 500
 
 
-@resolves(ListBots, Askers.MEMBERS)
+@resolves(ListBots, Askers.MEMBERS_AND_GUESTS)
 def _list_bots(board: StateMachine, request: Request, query: ListBots) -> BotList:
     settings = board.settings
     sees_all = has_admin_rights(settings, request.user, request.auth_method)

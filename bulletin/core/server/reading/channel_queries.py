@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.permissions import may_mention_all, may_read
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
@@ -107,7 +108,7 @@ def _check_mentions(board: StateMachine, request: Request, query: CheckMentions)
     }
     return MentionReport(
         tuple(sorted(reached)),
-        tuple(sorted(mentions.users - reached)),
+        tuple(sorted(Sight(settings, request.user).among(mentions.users - reached))),
         mentions.unknown,
         mentions.everyone and not may_mention_all(settings, request.user, request.auth_method, query.channel),
     )

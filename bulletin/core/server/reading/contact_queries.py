@@ -4,6 +4,7 @@ from typing import Final
 
 from bulletin.core.board.access import contact
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.guest_checks import may_converse
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CONTACT_EVERYBODY, PRIVATE, SPACE_TITLE
 from bulletin.core.board.state_machine import StateMachine
@@ -22,7 +23,7 @@ from bulletin.core.server.request_steps import Request
 UNSUPERVISED_PER_PAGE: Final = 500
 
 
-@resolves(CheckContact, Askers.MEMBERS)
+@resolves(CheckContact, Askers.MEMBERS_AND_GUESTS)
 def _check_contact(board: StateMachine, request: Request, query: CheckContact) -> ContactChecked:
     settings, restriction = board.settings, board.settings.contact_restriction
     if not request.user:  # With a claimed name, anybody could find out who shares a class.
@@ -36,6 +37,8 @@ def _check_contact(board: StateMachine, request: Request, query: CheckContact) -
         raise Refusal(Code.INVALID_FIELD, "canal", Reason.MISSING)
     if not board.has_user(query.partner):
         raise unknown_name_refusal(board, StreamKind.INBOX, query.partner, "com")
+    if not may_converse(settings, request.user, query.partner):
+        return ContactChecked(False)
     return ContactChecked(contact.allows_conversation(settings, restriction, [request.user, query.partner]))
 
 

@@ -6,8 +6,10 @@ from itertools import chain, filterfalse, islice
 from typing import Final
 
 from bulletin.core.board.access.contact import contacts_of
+from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.guest_checks import may_converse
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
@@ -80,49 +82,60 @@ def _profiles(board: StateMachine, request: Request, users: Iterable[str]) -> tu
     return tuple(Profile.of(describe_person(board, user, request.time)) for user in listed)
 
 
-@resolves(FindPeople, Askers.MEMBERS)
+@resolves(FindPeople, Askers.MEMBERS_AND_GUESTS)
 def _find_people(board: StateMachine, request: Request, query: FindPeople) -> PeopleFound:
+    settings, sight = board.settings, Sight(board.settings, request.user)
     if query.names is not None:
-        return PeopleFound(_profiles(board, request, query.names))
+        return PeopleFound(_profiles(board, request, sight.among(query.names)))
     if query.mentioned_in:
-        return PeopleFound(_profiles(board, request, find_mentions(query.mentioned_in, board.names).stored))
+        mentioned = find_mentions(query.mentioned_in, board.names).stored
+        return PeopleFound(_profiles(board, request, sight.among(mentioned)))
     if query.near:
-        return _near(board, request, query)
-    settings = board.settings
+        return _near(board, request, query, sight)
     # The order of the results would reveal the members of somebody else's private channel.
     is_reader = may_read(settings, request.user, request.auth_method, StreamKind.CHANNEL, query.channel)
     channel = query.channel if is_reader else ""
-    found = board.names.meant_by(query.called) if query.called else _matching(board, request, query, channel)
-    users = _first(found, query.limit + 1)
+    found = (
+        board.names.meant_by(query.called)
+        if query.called
+        else _matching(board, request, query, channel, sight)
+    )
+    users = _first(sight.among(found), query.limit + 1)
     people = _profiles(board, request, users[: query.limit])
     outsiders = tuple(
         person.name
         for person in people
         if channel and not may_read(settings, person.name, AuthMethod.TOKEN, StreamKind.CHANNEL, channel)
     )
-    return PeopleFound(people, len(users) > query.limit, outsiders, *(_totals(board) if query.manage else ()))
+    totals = _totals(board) if query.manage and not sight.is_limited else ()
+    return PeopleFound(people, len(users) > query.limit, outsiders, *totals)
 
 
-def _near(board: StateMachine, request: Request, query: FindPeople) -> PeopleFound:
+def _near(board: StateMachine, request: Request, query: FindPeople, sight: Sight) -> PeopleFound:
     users = _first(filter(board.names.is_listed, board.names.words.with_prefixes(())), query.limit + 1)
-    more = len(users) > query.limit
+    more = len(users) > query.limit or sight.is_limited  # A guest's sight changes with every role.
     if more:
         # However many administrators there are, most of the room is for classmates.
         administrators = iter(board.settings.get_all(ADMINISTRATOR))
         first = islice(administrators, query.limit // 10 + 1)
         near = chain([request.user or query.user], first, neighbours(board, request.user), administrators)
-        users = _first(filter(board.names.is_listed, near), query.limit)
+        users = _first(filter(board.names.is_listed, sight.among(near)), query.limit)
     return PeopleFound(_profiles(board, request, users), more)
 
 
-def _matching(board: StateMachine, request: Request, query: FindPeople, channel: str) -> Iterator[str]:
+def _matching(
+    board: StateMachine, request: Request, query: FindPeople, channel: str, sight: Sight
+) -> Iterator[str]:
     """Yield the users who match, the most likely first. Names may repeat."""
     names, typed = board.names, query.matching.strip().removeprefix("@")
     prefixes = words_of(typed)
     contacts = contacts_of(board.settings, request.user) if query.reachable else None
+    candidates = sight.only if contacts is None else contacts
 
     def is_offered(user: str) -> bool:
-        is_reachable = contacts is None or user in contacts
+        is_reachable = user in sight and (contacts is None or user in contacts)
+        if is_reachable and query.reachable and user in board.settings.guests.names:
+            is_reachable = may_converse(board.settings, request.user, user)
         return is_reachable and names.is_listed(user) and (query.manage or user not in names.removed)
 
     def ranked(users: Iterable[str]) -> Iterator[str]:
@@ -132,10 +145,10 @@ def _matching(board: StateMachine, request: Request, query: FindPeople, channel:
     yield from filter(is_offered, names.meant_by(typed))
     for group in (iter(board.settings.roles.roles_in(channel)), islice(near, NEIGHBOURS_MAX)):
         yield from ranked(dict.fromkeys(names.words.among(group, prefixes)))
-    if contacts is None:
+    if candidates is None:
         strangers = filter(is_offered, names.words.with_prefixes(prefixes))
     else:  # Most of the board is out of reach, so filtering all matches would visit everybody.
-        strangers = filter(is_offered, names.words.among(iter(sorted(contacts)), prefixes))
+        strangers = filter(is_offered, names.words.among(iter(sorted(candidates)), prefixes))
     yield from ranked(_first(strangers, max(query.limit + 1, RANKED_MIN)))
 
 
@@ -184,7 +197,7 @@ def _class_list_reply(board: StateMachine, request: Request, page: ClassListPage
     return ClassListRead(entries, people, *page.reading.columns, left_out, groups)
 
 
-@resolves(ListPartners, Askers.MEMBERS)
+@resolves(ListPartners, Askers.MEMBERS_AND_GUESTS)
 def _list_partners(board: StateMachine, request: Request, query: ListPartners) -> SearchQuery:
     user = query.user or request.user
     if not user:

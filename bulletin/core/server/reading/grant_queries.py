@@ -9,7 +9,7 @@ from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 
 
-@resolves(ListGrants, Askers.MEMBERS)
+@resolves(ListGrants, Askers.MEMBERS_AND_GUESTS)
 def _list_grants(board: StateMachine, request: Request, _query: ListGrants) -> GrantList:
     settings, user = board.settings, request.user
     if not user:

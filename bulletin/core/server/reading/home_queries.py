@@ -42,7 +42,7 @@ def _is_staff(settings: BoardSettings, user: str, channel: str) -> bool:
     return settings.roles.role_in(channel, user) != MEMBER
 
 
-@resolves(ShowHome, Askers.MEMBERS)
+@resolves(ShowHome, Askers.MEMBERS_AND_GUESTS)
 def _home(board: StateMachine, request: Request, query: ShowHome) -> SearchQuery:
     if request.auth_method is not AuthMethod.TOKEN:
         raise forbidden(request)

@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.identities import is_sso_only
 from bulletin.core.board.access.join_links import find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
@@ -43,6 +44,7 @@ from bulletin.core.operations.people_replies import (
     LinkList,
     People,
     Person,
+    guest_terms,
 )
 from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.reading.webhook_queries import webhooks_in
@@ -78,7 +80,8 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
     settings, id_ = board.settings, token_id(query.key)
     if join := find_join_link(settings, id_, request.time):
         label = settings.spaces.space_label(join.space)
-        return LinkChecked(LinkKind.JOIN, join.space, join.expires_at, label, join.creates_accounts(settings))
+        creates_accounts, guests = join.creates_accounts(settings), guest_terms(board, id_)
+        return LinkChecked(LinkKind.JOIN, join.space, join.expires_at, label, creates_accounts, guests=guests)
     if mailed := find_mailed_link(settings, id_, request.time):
         return LinkChecked(LinkKind.RESET, mailed.user, mailed.expires_at, is_mailed=True)
     link = find_link(settings, id_, request.time)
@@ -87,7 +90,11 @@ def _check_link(board: StateMachine, request: Request, query: CheckLink) -> Link
     if link.kind == LinkKind.SETUP:
         return _describe_setup(board, link.expires_at)
     return LinkChecked(
-        LinkKind(link.kind), link.user, link.expires_at, for_teacher=is_for_teacher(settings, id_)
+        LinkKind(link.kind),
+        link.user,
+        link.expires_at,
+        for_teacher=is_for_teacher(settings, id_),
+        guests=guest_terms(board, id_),
     )
 
 
@@ -105,7 +112,7 @@ def _describe_setup(board: StateMachine, expires_at: float) -> LinkChecked:
     )
 
 
-@resolves(ListLinks, Askers.MEMBERS)
+@resolves(ListLinks, Askers.MEMBERS_AND_GUESTS)
 def _list_links(board: StateMachine, request: Request, query: ListLinks) -> LinkList:
     links = _space_links(board, request, query.space) if query.space else _board_links(board, request)
     return LinkList(tuple(sorted(links, key=lambda link: (link.expires, link.id))))
@@ -125,6 +132,7 @@ def _space_links(board: StateMachine, request: Request, space: str) -> list[Link
             link.expires_at,
             link.uses,
             link.creates_accounts(settings),
+            guests=guest_terms(board, link.id),
         )
         for link in join_links(settings, space)
         if link.expires_at > request.time
@@ -142,19 +150,20 @@ def _board_links(board: StateMachine, request: Request) -> list[Link]:
             link.creator,
             link.expires_at,
             for_teacher=is_for_teacher(settings, id_),
+            guests=guest_terms(board, id_),
         )
         for id_ in settings.get_all(LINK)
         if (link := find_link(settings, id_, request.time)) is not None
     ]
 
 
-@resolves(ListPeople, Askers.MEMBERS)
+@resolves(ListPeople, Askers.MEMBERS_AND_GUESTS)
 def _list_people(board: StateMachine, request: Request, query: ListPeople) -> People:
-    settings = board.settings
+    settings, sight = board.settings, Sight(board.settings, request.user)
     if not query.which:
-        unlisted = {*settings.webhooks.names, *settings.get_all(ERASED)}
+        unlisted = {*settings.webhooks.names, *settings.get_all(ERASED), *sight.hidden(board.streams.by_name)}
         names, more = board.streams.names(StreamKind.INBOX, query.after, PEOPLE_BYTES_PER_PAGE, unlisted)
-    elif board.has_user(query.which):
+    elif board.has_user(query.which) and query.which in sight:
         names, more = (query.which,), False
     else:
         raise unknown_name_refusal(board, StreamKind.INBOX, query.which, "qual")
@@ -219,4 +228,6 @@ def describe_person(board: StateMachine, name: str, time: float) -> Person:
         muted_until if muted_until > time else 0.0,
         settings.bots.owner_of(name),
         may_invite=bool(settings.get(MAY_INVITE, name)),
+        is_guest=name in settings.guests.names,
+        guest_until=settings.guests.end_of(name),
     )

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from functools import partial
-from heapq import nlargest
+from heapq import nlargest, nsmallest
 from math import inf
 from typing import Any, Final
 
@@ -11,6 +11,7 @@ import attrs
 from bulletin.core.board.access.anonymity import visible_mutes
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks
 from bulletin.core.board.access.contact import channel_obstacle, is_approved
+from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.permissions import (
     check_permission,
     has_admin_rights,
@@ -48,6 +49,8 @@ from bulletin.core.board.settings import (
     FILE,
     FOLLOWING,
     GROUP_LIMIT,
+    GUEST,
+    GUEST_UNTIL,
     HIDDEN_MUTES,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
@@ -144,7 +147,7 @@ def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
     return query
 
 
-@resolves(History, Askers.MEMBERS)
+@resolves(History, Askers.MEMBERS_AND_GUESTS)
 def _history(board: StateMachine, request: Request, history: History) -> PageQuery:
     """Restrict a history query to the posts that the user may read."""
     if history.query.partner == ERASED_NAME and has_erased_conversation(board):
@@ -173,8 +176,8 @@ def _history(board: StateMachine, request: Request, history: History) -> PageQue
     return attrs.evolve(query, hidden_inbox=hidden[0]) if hidden else query
 
 
-@resolves(SearchCloseMatches, Askers.MEMBERS)
-@resolves(Search, Askers.MEMBERS)
+@resolves(SearchCloseMatches, Askers.MEMBERS_AND_GUESTS)
+@resolves(Search, Askers.MEMBERS_AND_GUESTS)
 def _search_query(board: StateMachine, request: Request, search: Search) -> SearchQuery:
     """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
     if search.channel is not None:
@@ -191,7 +194,7 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
     return attrs.evolve(query, is_close=True, only_respelled=search.only_respelled)
 
 
-@resolves(Download, Askers.MEMBERS)
+@resolves(Download, Askers.MEMBERS_AND_GUESTS)
 def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery | FileRead:
     """Return the query for a file's pieces, if the user may read its post or reviews a report of it."""
     stored = board.settings.get(FILE, download.file)
@@ -221,10 +224,11 @@ def _list_bytes_max(request: Request) -> int:
     return LIST_BYTES_MAX // (2 if request.incoming.header.encoding is Encoding.JSON else 1)
 
 
-@resolves(ListUsers, Askers.MEMBERS)
+@resolves(ListUsers, Askers.MEMBERS_AND_GUESTS)
 def _list_users(board: StateMachine, request: Request, query: ListUsers) -> UserNames:
-    names, more = board.users(query.after, _list_bytes_max(request))
     settings = board.settings
+    hidden = Sight(settings, request.user).hidden(board.streams.by_name)
+    names, more = board.users(query.after, _list_bytes_max(request), hidden)
     if not has_admin_rights(settings, request.user, request.auth_method):
         return UserNames(names, more)
     accounts = tuple(filter(settings.users.has_password, names))
@@ -232,16 +236,18 @@ def _list_users(board: StateMachine, request: Request, query: ListUsers) -> User
     return UserNames(names, more, accounts, administrators)
 
 
-@resolves(ListChannels, Askers.MEMBERS)
+@resolves(ListChannels, Askers.MEMBERS_AND_GUESTS)
 def _list_channels(board: StateMachine, request: Request, query: ListChannels) -> ChannelNames:
-    names, more = _channel_names(board, request, query)
     settings = board.settings
+    if is_guest := request.user in settings.guests.names:
+        query = attrs.evolve(query, mine=True)
+    names, more = _channel_names(board, request, query)
     streams, allowed = board.streams.by_name, partial(_may_read, board, request, StreamKind.CHANNEL)
     readable = {name: streams[name].seq for name in names if query.mine or allowed(name)}
     seqs = tuple(map(readable.get, names))
     titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
     archived = tuple(filter(settings.spaces.is_archived, readable))
-    in_trash = settings.trash.reason_for(query.which) is Reason.IN_TRASH
+    in_trash = not is_guest and settings.trash.reason_for(query.which) is Reason.IN_TRASH
     return ChannelNames(names, more, seqs, titles, archived, *_spaces_of(board, readable), in_trash)
 
 
@@ -284,7 +290,7 @@ def _fitting_names(heads: list[StreamHead], bytes_max: int) -> tuple[tuple[str, 
     return tuple(names), more
 
 
-@resolves(ShowSettings, Askers.MEMBERS)
+@resolves(ShowSettings, Askers.MEMBERS_AND_GUESTS)
 def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
     if query.audit_log:
         check_administrator(board, request)
@@ -323,6 +329,15 @@ def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope,
     return shown
 
 
+def without_others(shown: dict[str, Any], guest: str) -> dict[str, Any]:
+    """Return the board's settings for a guest: of those that list users, only the guest's own entry."""
+    return shown | {
+        setting: {user: value for user, value in shown[setting].items() if user == guest}
+        for setting, rule in DECLARED
+        if rule.key is Key.USER and rule.reader is Reader.MEMBERS and setting in shown
+    }
+
+
 def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool) -> dict[str, Any]:
     """Return the settings of a channel that are the same for all its readers."""
     subjects = {Scope.CHANNEL: channel, Scope.CHANNEL_OR_BOARD: channel}
@@ -334,6 +349,9 @@ def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool
         shown[APPROVED] = is_approved(board.settings, space)
         shown[SPACE_TITLE] = board.settings.get_or_default(SPACE_TITLE, space)
     roles = board.settings.roles.roles_in(channel)
+    if guests := board.settings.guests.names.intersection(roles) if board.settings.guests.names else None:
+        shown["visitantes"] = nsmallest(BRIEF_ROLES_MAX if is_brief else len(guests), guests)
+        shown["total_visitantes"] = len(guests)
     if is_brief and len(roles) > BRIEF_ROLES_MAX:
         shown["total_membros"] = len(roles)
         roles = {user: role for user, role in roles.items() if role != MEMBER}
@@ -372,7 +390,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
     if settings.users.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise Refusal(Code.USER_REMOVED, "user")
     subjects = {Scope.BOARD: "", Scope.CHANNEL_OR_BOARD: "", Scope.OWN: user, Scope.USER: user}
-    readable = board.readable_channels(request.user)
+    readable, is_guest = board.readable_channels(request.user), request.user in settings.guests.names
 
     def readable_with(setting: AnySetting) -> list[str]:
         channels = settings.by_subject(setting)
@@ -382,9 +400,12 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         PASSWORD: settings.users.has_password(user),
         ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
         and settings.users.is_administrator(user),
-        "privados": readable_with(PRIVATE) if query.mine else _all_private_channels(board, request.user),
+        "privados": readable_with(PRIVATE)
+        if query.mine or is_guest
+        else _all_private_channels(board, request.user),
         "grupos": _members_of_groups(board, request.user),
     }
+    shown[GUEST], shown[GUEST_UNTIL] = user in settings.guests.names, settings.guests.end_of(user)
     if times := {
         name: head.received for name in shown["grupos"] if (head := board.streams.by_name[name]).seq
     }:
@@ -414,7 +435,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
             shown[TOKEN][request.token]["renew_at"] = settings.logins.renewal_due_at(request.token)
     if request.user == user != "":
         shown |= _settings_for_login(board, user, readable)
-    return SettingsShown(shown)
+    return SettingsShown(without_others(shown, user) if is_guest else shown)
 
 
 def _settings_for_login(board: StateMachine, user: str, readable: list[StreamHead]) -> dict[str, Any]:

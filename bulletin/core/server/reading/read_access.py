@@ -31,7 +31,9 @@ class Askers(Enum):
     ANYBODY = auto()
     """Even a stranger on an invite-only board."""
     MEMBERS = auto()
-    """Access to the board. On an open board, anonymous clients have it. The resolver may check more."""
+    """Access to the board, but not as a guest. On an open board, anonymous clients have it."""
+    MEMBERS_AND_GUESTS = auto()
+    """The reply may have only the user's own data, readable channels, and people in the user's `Sight`."""
     CHANNEL_READERS = auto()
     """Read access to the query's ``channel``, which must exist."""
     ADMINISTRATORS = auto()
@@ -72,6 +74,8 @@ def check_and_resolve(board: StateMachine, request: Request, query: Any) -> Tabl
         _check_member(board, request)  # first, so that no other refusal tells a stranger what exists
     if askers is Askers.CHANNEL_READERS:
         check_channel(board, request, query.channel)
+    elif askers is Askers.MEMBERS and request.user in board.settings.guests.names:
+        raise forbidden(request, Reason.NOT_FOR_GUESTS)
     elif askers is Askers.ADMINISTRATORS:
         check_administrator(board, request)
     elif askers is Askers.OPERATOR and request.auth_method is not AuthMethod.ADMINISTRATOR:

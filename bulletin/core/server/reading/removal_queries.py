@@ -23,7 +23,7 @@ LISTED_MAX: Final = 1000
 """The maximum length of each list, so that the reply fits into a frame."""
 
 
-@resolves(PreviewRemoval, Askers.MEMBERS)
+@resolves(PreviewRemoval, Askers.MEMBERS_AND_GUESTS)
 def _preview_removal(board: StateMachine, request: Request, query: PreviewRemoval) -> RemovalPreview:
     settings, channel, people = board.settings, query.channel, set(query.members)
     if channel and not board.has_channel(channel):

@@ -29,7 +29,7 @@ REPORT_PAGE_BYTES_MAX: Final = 200 * KIB
 """About 50 reports of short posts."""
 
 
-@resolves(CheckReport, Askers.MEMBERS)
+@resolves(CheckReport, Askers.MEMBERS_AND_GUESTS)
 def _check_report(board: StateMachine, request: Request, query: CheckReport) -> ReportAudience:
     if query.channel:
         check_channel(board, request, query.channel)
@@ -44,8 +44,8 @@ def _check_report(board: StateMachine, request: Request, query: CheckReport) -> 
     return ReportAudience(bool(queue), tuple(names[:NAMED_REVIEWERS_MAX]), len(names) > NAMED_REVIEWERS_MAX)
 
 
-@resolves(ListKeptReports, Askers.MEMBERS)
-@resolves(ListReports, Askers.MEMBERS)
+@resolves(ListKeptReports, Askers.MEMBERS_AND_GUESTS)
+@resolves(ListReports, Askers.MEMBERS_AND_GUESTS)
 def _list_reports(board: StateMachine, request: Request, query: ListReports) -> ReportList:
     if not request.user:
         raise forbidden(request)

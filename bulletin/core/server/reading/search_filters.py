@@ -1,10 +1,11 @@
 """Extracts filters like ``from:ana``, ``in:geral``, ``has:link`` and ``before:2026-03-01`` from a search."""
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from functools import cache, cached_property
 from typing import Final, NamedTuple
 
+from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.file_kinds import FileKind
 from bulletin.core.board.reading.search import (
@@ -95,7 +96,8 @@ class _FilterParser:
         self, board: StateMachine, request: Request, search: Search, readable: frozenset[str]
     ) -> None:
         caller = request.user or search.user
-        self._authors, self._partners = _Authors(board, caller), _Authors(board, caller)
+        sight = Sight(board.settings, request.user)
+        self._authors, self._partners = _Authors(board, caller, sight), _Authors(board, caller, sight)
         self._channels = _Channels(board, readable)
         self._only_in = search.channel
         self._now, self._zone_name, self._utc_offset = request.time, search.time_zone, search.utc_offset or 0
@@ -147,8 +149,8 @@ class _Authors:
 
     unknown: Final = FilterProblem.NO_SUCH_USER
 
-    def __init__(self, board: StateMachine, caller: str) -> None:
-        self._caller = caller
+    def __init__(self, board: StateMachine, caller: str, sight: Sight) -> None:
+        self._caller, self._sight = caller, sight
         self._board = board
         self.selected: set[str] = set()
 
@@ -162,19 +164,22 @@ class _Authors:
                 return (name,)
         if self._caller and name.lower() in _SELF:
             return (self._caller,)
-        users = board.names.called(name) or board.names.resembling(name)
-        return users or [webhook.owner for webhook in board.names.webhooks.matching(name)]
+        users = self._seen(board.names.called(name)) or self._seen(board.names.resembling(name))
+        return users or self._seen(webhook.owner for webhook in board.names.webhooks.matching(name))
+
+    def _seen(self, users: Iterable[str]) -> set[str]:
+        return set(self._sight.among(users))
 
     def partly_called(self, typed: str) -> _Candidates:
         names = self._board.names
-        beginning = names.beginning_with(typed) | names.webhooks.beginning_with(typed)
-        whole = names.with_words(typed)
+        beginning = self._seen(names.beginning_with(typed) | names.webhooks.beginning_with(typed))
+        whole = self._seen(names.with_words(typed))
         if whole and not whole & beginning:  # "Silva" means Rui Silva rather than Silvana
             return _separately(whole)
-        return _separately(beginning or names.with_prefixes(typed))
+        return _separately(beginning or self._seen(names.with_prefixes(typed)))
 
     def with_words(self, typed: str) -> _Candidates:
-        return _separately(self._board.names.with_words(typed))
+        return _separately(self._seen(self._board.names.with_words(typed)))
 
 
 class _Space(NamedTuple):

@@ -55,7 +55,7 @@ from bulletin.core.server.request_steps import Request
 TEACHERS_NAMED_MAX: Final = 10
 
 
-@resolves(ListSpaces, Askers.MEMBERS)
+@resolves(ListSpaces, Askers.MEMBERS_AND_GUESTS)
 def _list_spaces(board: StateMachine, request: Request, query: ListSpaces) -> SpaceList:
     settings, user = board.settings, request.user
     candidates: Iterable[str]
@@ -134,7 +134,7 @@ def _alphabetical(settings: BoardSettings, users: Iterable[str]) -> tuple[str, .
     return tuple(sorted(users, key=key))
 
 
-@resolves(ListSpaceMembers, Askers.MEMBERS)
+@resolves(ListSpaceMembers, Askers.MEMBERS_AND_GUESTS)
 def _list_members(board: StateMachine, request: Request, query: ListSpaceMembers) -> SpaceMembers:
     settings, space = board.settings, query.space
     check_space(settings, space)

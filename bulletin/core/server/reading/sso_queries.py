@@ -35,6 +35,7 @@ def _show_provider(board: StateMachine, request: Request, _query: ShowProvider) 
         redirect_uri,
         provider.namespace,
         provider.configured_claims,
+        provider.join_as if request.user or is_administrator else "",
     )
 
 

@@ -17,7 +17,7 @@ from bulletin.core.server.reading.staffing import lacks_teacher_once_restored
 from bulletin.core.server.request_steps import Request
 
 
-@resolves(ListTrash, Askers.MEMBERS)
+@resolves(ListTrash, Askers.MEMBERS_AND_GUESTS)
 def _list_trash(board: StateMachine, request: Request, query: ListTrash) -> TrashList:
     settings, user, auth = board.settings, request.user, request.auth_method
     if auth is AuthMethod.UNAUTHENTICATED:

@@ -59,8 +59,8 @@ RANGES_MAX: Final = 20_000
 """Bounds a reply. Beyond it, each further conversation lists only its last range of unread posts."""
 
 
-@resolves(ListMentions, Askers.MEMBERS)
-@resolves(CountUnread, Askers.MEMBERS)
+@resolves(ListMentions, Askers.MEMBERS_AND_GUESTS)
+@resolves(CountUnread, Askers.MEMBERS_AND_GUESTS)
 def _for_user(board: StateMachine, request: Request, query: ListMentions | CountUnread) -> SearchQuery:
     settings, user = board.settings, query.user or request.user
     if not user:

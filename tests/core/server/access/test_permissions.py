@@ -358,6 +358,8 @@ TABLE = (
     setting("removido", True, OWN, **HERE),
     setting("criar_canais", "todos", ADMINISTER),
     setting("contato", "todos", ADMINISTER),
+    setting("visitante", None, ADMINISTER, which="bystander"),
+    setting("visitante_ate", None, ADMINISTER, which="bystander"),
     setting("politica", "contas", ADMINISTER),
 )
 
@@ -399,6 +401,44 @@ SPACE_TABLE = (
     Row("delete_trashed", ROSTER, in_space(OWNERS)),
 )
 """These follow `TABLE` in the `SPACE_STATES`."""
+
+
+# Guests exist only on an invite-only board, so they have tests of their own, on the same table.
+
+GUESTS = {"added_guest": "member", "outside_guest": "outsider"}
+"""One has a role in the channel, and the other has none. Each may do no more than that member."""
+
+OPEN_TO_GUESTS = {
+    *("about", "sso", "check_link", "check_webhook", "push_key", "login", "present", "settings"),
+    *("users", "channels", "people", "find_people", "partners", "check_contact", "spaces", "space_members"),
+    *("history", "search", "close_matches", "download", "pins", "files", "thread", "threads", "unanswered"),
+    *("reply_counts", "check_mentions", "mentions", "unread", "home", "changes", "updates", "left_posts"),
+    *("bots", "grants", "list_trash", "terminal_token", "extend_login", "end_logins", "join_space"),
+    *("email", "email_options", "subscribe_push", "test_push", "check_report", "report", "reports"),
+    *("kept_reports", "publish", "hook", "poll", "vote", "react", "edit", "delete", "ask_anonymously"),
+    *("resolve", "keep_waiting", "follow", "mark_thread", "mark_thread_unread", "upload", "cancel_upload"),
+    *("message", "group", "lido", "avisos", "bloqueado", "conversa_silenciada", "sossego", "pausa"),
+    *("apelido", "ficha", "topico"),
+}
+"""The operations and settings that a guest may use. Before you add one, limit its reply to what a guest sees."""
+
+HIDDEN_FROM_GUESTS = ("geral", "anexo", "far_guest")
+HIDDEN_FROM_OUTSIDE_GUEST = (CHANNEL, SPACE, "owner", "bystander", "forgetful", "ajudante")
+
+GUEST_STATES = ("public", "ownerless", "private", "archived", "announcements", "trashed", "space")
+
+
+def is_allowed_to_guest(row, guest, state):
+    """For the outside guest, a public channel is as closed as a private one."""
+    fields, is_outside = row.fields, guest == "outside_guest"
+    if fields.get("setting", row.operation) not in OPEN_TO_GUESTS or fields.get("channel") == "geral":
+        return False
+    if row.operation in ("message", "group"):  # They name a member without a role.
+        return not is_outside and state not in ("private", "trashed")
+    is_personal = "user" in fields or row.shows == LETTER
+    if is_outside and state != "trashed":
+        state = "private"
+    return GUESTS[guest] in row.allowed[state] and not is_personal
 
 
 def involves_channel(row):
@@ -457,7 +497,7 @@ class PermissionTests(AccountsTestCase):
         """Fill the board, and return the caller's credentials."""
         tokens = {
             user: self.token(user)
-            for user in sorted({"owner", "member", "bystander"} | {caller} & (ACCOUNTS | REMOVED))
+            for user in sorted({"owner", "member", "bystander"} | {caller} & (ACCOUNTS | REMOVED | {*GUESTS}))
         }
         tokens["legacy_webhook"] = self.token("legacy_webhook", device="webhook")
         self.spare_legacy_token = self.token("legacy_webhook", device="webhook")
@@ -502,6 +542,7 @@ class PermissionTests(AccountsTestCase):
         mute = {"setting": "silenciado", "which": caller, "value": 3600}
         own_settings = {
             "member": [member],
+            "added_guest": [member],
             "legacy_webhook": [member],
             "former_member": [member, member | {"value": None}],
             "moderator": [member | {"value": "moderador"}],
@@ -568,6 +609,53 @@ class PermissionTests(AccountsTestCase):
                 ]
         self.assertEqual(wrong, [])
 
+    def check_guest(self, guest, state):
+        credentials, wrong = self.prepare(guest, state), []
+        self.token("far_guest")
+        for fields in (
+            *STATES["invite"],
+            *({"setting": "visitante", "which": each, "value": True} for each in (guest, "far_guest")),
+            {"setting": "silenciado", "which": "far_guest", "value": 3600},
+            {"setting": "sem_limite", "which": "far_guest", "value": True},
+        ):
+            self.assertEqual(self.administer("set", **fields)["status"], "sucesso")
+        is_outside = guest == "outside_guest" or state == "trashed"
+        hidden = [*HIDDEN_FROM_GUESTS, *(HIDDEN_FROM_OUTSIDE_GUEST if is_outside else ())]
+        hidden += (TEXT, TITLE, TOPIC, FILE_NAME) if is_outside else ()
+        table, state = (TABLE_IN_SPACE, "private") if state == "space" else (table_for(state), state)
+        for row in table:
+            fields = {name: self.own(name) if value is ... else value for name, value in row.fields.items()}
+            answer = self.ask(row.operation, **credentials | fields)
+            succeeded = "erro" not in answer and row.shows in str(answer)
+            if succeeded != is_allowed_to_guest(row, guest, state):
+                wrong.append((row.operation, row.fields, answer.get("erro", "success")))
+            if row.operation not in ("left_posts", "check_link", "join_space"):  # own posts; a link's holder
+                shown, sent = str(list(_texts_in(answer))), str(fields)
+                wrong += [
+                    (row.operation, "shows", text) for text in hidden if text in shown and text not in sent
+                ]
+        self.assertEqual(wrong, [])
+
+
+def _texts_in(value):
+    """Yield a reply's texts, including the keys of the maps that a setting or a channel's name could be in."""
+    if isinstance(value, dict):
+        yield from value.keys() - {"owner", "owners"}
+        value = list(value.values())
+    if isinstance(value, list | tuple):
+        for each in value:
+            yield from _texts_in(each)
+    else:
+        yield value
+
+
+for _guest in GUESTS:
+    for _state in GUEST_STATES:
+        setattr(
+            PermissionTests,
+            f"test_permissions_of_{_guest}_in_state_{_state}_match_the_table",
+            lambda self, guest=_guest, state=_state: self.check_guest(guest, state),
+        )
 
 for _caller in sorted(CALLERS):
     for _state in (*STATES, *SPACE_STATES):

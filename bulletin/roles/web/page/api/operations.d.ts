@@ -270,6 +270,9 @@ declare namespace Requests {
     & May<'substitui' | 'replace', boolean>
     & May<'professor' | 'teacher', boolean>
     & May<'como' | 'like', string>
+    & May<'visitante' | 'guest', boolean>
+    & May<'canais' | 'channels', string[]>
+    & May<'visitante_ate' | 'guest_until', number>
     & May<'id', string>;
   type CreateSpace =
     & May<'user', string>
@@ -423,6 +426,7 @@ declare namespace Requests {
     & May<'user', string>
     & Must<'origem' | 'source', string>
     & Must<'verificador' | 'verifier', string>
+    & May<'visitante' | 'guest', boolean>
     & May<'id', string>;
   type Imports =
     & May<'leitura', 'linearizavel' | 'local'>
@@ -773,6 +777,7 @@ declare namespace Requests {
     & May<'dias' | 'days', number>
     & May<'required', boolean>
     & May<'namespace', string>
+    & May<'join_as', string>
     & May<'id', string>;
   type SsoUnlinked =
     & May<'leitura', 'linearizavel' | 'local'>
@@ -1103,6 +1108,11 @@ declare namespace Replies {
     channel: string;
     existente: boolean;
   }
+  interface GuestTerms {
+    channels: string[];
+    until?: number;
+    sso_members?: boolean;
+  }
   interface Home {
     waiting: Question[];
     mine: Question[];
@@ -1141,6 +1151,7 @@ declare namespace Replies {
     creates_accounts?: boolean;
     professor?: boolean;
     teacher?: boolean;
+    guests?: GuestTerms;
   }
   interface LinkChecked {
     tipo: 'setup' | 'invite' | 'reset' | 'join';
@@ -1160,10 +1171,12 @@ declare namespace Replies {
     takes_settings?: boolean;
     accounts?: string[];
     account_count?: number;
+    guests?: GuestTerms;
   }
   interface LinkCreated {
     link: string;
     days_behind?: number;
+    guests?: GuestTerms;
   }
   interface LinkList {
     links: Link[];
@@ -1268,6 +1281,10 @@ declare namespace Replies {
     owner?: string;
     convida?: boolean;
     may_invite?: boolean;
+    visitante?: boolean;
+    guest?: boolean;
+    visitante_ate?: number;
+    guest_until?: number;
   }
   interface PieceStored {
     partes: number;
@@ -1304,6 +1321,8 @@ declare namespace Replies {
     muted_until?: number;
     owner?: string;
     may_invite?: boolean;
+    guest?: boolean;
+    guest_until?: number;
   }
   interface ProviderChecked {
     pending: boolean;
@@ -1322,6 +1341,7 @@ declare namespace Replies {
     redirect_uri?: string;
     namespace?: string;
     claims?: string[];
+    join_as?: string;
   }
   interface Published {
     seq: number;
@@ -1734,6 +1754,7 @@ interface SettingValues {
   uso: unknown;
   link: unknown;
   link_professor: boolean;
+  link_visitante: unknown;
   registro: unknown;
   vapid: unknown;
   posse: unknown;
@@ -1781,6 +1802,8 @@ interface SettingValues {
   link_emitido: boolean;
   barrado: boolean;
   convida: boolean;
+  visitante: boolean;
+  visitante_ate: number;
   senha: unknown;
   robo: unknown;
   origem: unknown;
@@ -1884,6 +1907,8 @@ type SettingName =
   | 'pagina_detectada'
   | 'provas_dias'
   | 'data_confirmada'
+  | 'visitante'
+  | 'visitante_ate'
   | 'autores_bloqueados'
   | 'ganchos_bloqueados'
   | 'em_sossego'
@@ -1909,6 +1934,8 @@ type SettingName =
   | 'push'
   | 'fios_moderados'
   | 'minhas_anonimas'
+  | 'visitantes'
+  | 'total_visitantes'
   | 'silencio_oculto'
   | 'denuncias'
   | 'provas'
@@ -2119,6 +2146,15 @@ type ErrorReason =
   | 'falta_professor'
   | 'so_professores'
   | 'contato_aberto'
+  | 'visitante'
+  | 'fora_do_alcance'
+  | 'visita_encerrada'
+  | 'visitante_sem_convite'
+  | 'visitante_com_poderes'
+  | 'nao_e_visitante'
+  | 'fim_no_passado'
+  | 'visitante_canal_privado'
+  | 'regra_sem_escolha'
   | 'dispensa_aprovacao'
   | 'proprio_nome'
   | 'sossego_invalido'

@@ -22,8 +22,8 @@ import { time } from './times.js';
  */
 export function describeEntry({ user, ajuste, canal, qual: which, valor: value }, shown) {
   const setting = ajuste === 'convida' && hasTeachers() ? 'teacher' : ajuste;
-  const until = setting === 'silenciado' && typeof value === 'number' ? value : 0;
-  const variant = !value ? '.off' : isPermanent(until) ? '.permanent' : `=${value}`;
+  const until = ['silenciado', 'visitante_ate'].includes(setting) && typeof value === 'number' ? value : 0;
+  const variant = !value ? '.off' : setting === 'silenciado' && isPermanent(until) ? '.permanent' : `=${value}`;
   const keys = [setting + variant, canal ? setting : `${setting}.without_channel`, setting];
   const key = keys.find(say.has) ?? 'unknown';
   const channel = shown.channel(canal);

@@ -1,0 +1,124 @@
+"""Applies the rules for guests (:mod:`bulletin.core.board.access.guests`) to each kind of command.
+
+A command that needs access to a channel is open to the guests who have a role there. Any other is refused
+unless `_CHECKS` lists it, so a new one is not open to guests by accident.
+
+No gate is needed, since no earlier level has guests.
+"""
+
+from collections.abc import Callable, Iterable
+from typing import Any, Final
+
+from bulletin.core.board.access.guests import sees
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.change_rules import SettingChange
+from bulletin.core.board.command_rules import COMMAND_RULES, Access, CommandRule
+from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.handlers import (
+    accounts,
+    anonymous_posts,
+    bots,
+    email_addresses,
+    evidence,
+    group_conversations,
+    joining,
+    logins,
+    posts,
+    reports,
+    spaces,
+    sso,
+    trash,
+    uploads,
+)
+from bulletin.core.board.handlers.setting_changes import SET
+from bulletin.core.board.settings import ROLE, RULES, SPACE
+from bulletin.core.errors import Code, Reason, Refusal
+
+
+def check_guests(settings: BoardSettings, actor: Actor, command: Command, payload: Any) -> None:
+    """Refuse what a guest may not do, and a private message to a guest who doesn't see its sender."""
+    # Without a token, only the operator, webhooks and those who log in act on an invite-only board.
+    if not settings.guests.names or actor.auth is not AuthMethod.TOKEN:
+        return
+    rule = COMMAND_RULES[command.kind]
+    if rule is posts.SEND or (rule is posts.EDIT and payload.inbox and command.message):
+        check_conversation(settings, actor.user, command.target)
+    if actor.user in settings.guests.names and rule.needs is Access.NONE:
+        _CHECKS.get(rule, _refuse)(settings, actor, command, payload)
+
+
+def may_converse(settings: BoardSettings, user: str, other: str) -> bool:
+    return sees(settings, user, other) and sees(settings, other, user)
+
+
+def check_conversation(settings: BoardSettings, sender: str, recipient: str) -> None:
+    if not may_converse(settings, sender, recipient):
+        raise Refusal(Code.FORBIDDEN, "receptor", Reason.GUEST_OUT_OF_REACH)
+
+
+def _allow(*_command: object) -> None:
+    pass
+
+
+def _refuse(*_command: object) -> None:
+    raise Refusal(Code.FORBIDDEN, "user", Reason.NOT_FOR_GUESTS)
+
+
+def _require_seen(settings: BoardSettings, actor: Actor, users: Iterable[str], field: str) -> None:
+    if not all(sees(settings, actor.user, user) for user in users):
+        raise Refusal(Code.FORBIDDEN, field, Reason.GUEST_OUT_OF_REACH)
+
+
+def _require_role(settings: BoardSettings, actor: Actor, channel: str) -> None:
+    if settings.roles.role_in(channel, actor.user) is None:
+        _refuse()
+
+
+def _check_new_channel(settings: BoardSettings, actor: Actor, command: Command, _kind: object) -> None:
+    _require_role(
+        settings, actor, command.target
+    )  # Clients also send this command for a channel that exists.
+
+
+def _check_group(
+    settings: BoardSettings, actor: Actor, _command: Command, group: group_conversations.GroupMembers
+) -> None:
+    _require_seen(settings, actor, group.others, "membros")
+
+
+def _check_roster(
+    settings: BoardSettings, actor: Actor, _command: Command, change: spaces.RosterChange
+) -> None:
+    _require_seen(settings, actor, (user for user, role in change.roles if role), "membros")
+
+
+def _check_setting(settings: BoardSettings, actor: Actor, _command: Command, change: SettingChange) -> None:
+    if change.setting == SPACE:
+        _refuse()
+    # Any member may set the topic of a public channel without an owner.
+    if RULES[change.setting].of_channel and (change.setting, change.value) != (ROLE, None):
+        _require_role(settings, actor, change.subject)
+    if change.setting == ROLE and change.value:
+        _require_seen(settings, actor, [change.which], "qual")
+
+
+_OWN_AFFAIRS: Final[tuple[CommandRule[Any], ...]] = (
+    accounts.LOGIN, sso.SSO_LOGIN, sso.ISSUE_TERMINAL_TOKEN, logins.EXTEND_LOGIN, logins.END_LOGINS,
+    email_addresses.CONFIRM_EMAIL, email_addresses.CHANGE_EMAIL_CHOICES, bots.REVOKE_BOT,
+    posts.SEND, uploads.UPLOAD, uploads.CANCEL_UPLOAD, joining.JOIN_SPACE,
+)  # fmt: skip
+
+_BY_ROLE: Final[tuple[CommandRule[Any], ...]] = (
+    joining.CHANGE_JOIN_LINK, reports.CLOSE_REPORT, evidence.KEEP_REPORT, anonymous_posts.REVEAL_ASKER,
+    trash.TRASH, trash.RESTORE, trash.DELETE_TRASHED,
+)  # fmt: skip
+"""These already require a role on a channel's staff."""
+
+_CHECKS: Final[dict[CommandRule[Any], Callable[[BoardSettings, Actor, Command, Any], None]]] = {
+    **dict.fromkeys((*_OWN_AFFAIRS, *_BY_ROLE), _allow),
+    accounts.CREATE_CHANNEL: _check_new_channel,
+    group_conversations.OPEN_GROUP: _check_group,
+    spaces.CHANGE_ROSTER: _check_roster,
+    SET: _check_setting,
+}
