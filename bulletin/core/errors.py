@@ -486,7 +486,56 @@ class Reason(Enum):
     NOT_A_POLL = ("sem_enquete", N_("This post is not a poll, or was deleted. Check its number."))
     NO_SUCH_OPTION = ("opcao", N_("The poll has no such option. Choose one that it lists."))
     SINGLE_CHOICE = ("uma_opcao", N_("This poll accepts only one answer. Choose one option."))
+    POLL_CLOSED = ("enquete_encerrada", N_("This poll is closed. Its author or a moderator can reopen it."))
     POLL_NOT_EDITABLE = ("enquete", N_("A poll cannot be edited. Delete it and create another one."))
+    TOO_MANY_SAVED = (
+        "salvas_demais",
+        N_("You have reached the limit of 1,000 saved posts. Remove one first."),
+    )
+    TOO_MANY_SCHEDULED = (
+        "agendadas_demais",
+        N_("You have reached the limit of 100 scheduled posts and reminders, or 256 KiB. Cancel one first."),
+    )
+    SCHEDULE_FULL = (
+        "agenda_lotada",
+        N_("The board has no room for more scheduled posts. Send this one now, or try again another day."),
+    )
+    NOT_SCHEDULED = (
+        "nao_agendada",
+        N_("No post of yours waits under this number. It may have been sent or cancelled. Check the list."),
+    )
+    SCHEDULED_CHANGED = (
+        "agendada_mudou",
+        N_("This post was edited or sent a moment ago. Check the list before you send it again."),
+    )
+    TIME_IS_PAST = ("hora_passada", N_("That time is past. Choose a later one."))
+    TIME_TOO_FAR = ("hora_distante", N_("That time is more than a year away. Choose an earlier one."))
+    UNKNOWN_TIME_ZONE = ("fuso", N_("This time zone is unknown. Give a name such as America/Sao_Paulo."))
+    ONE_DESTINATION = ("um_destino", N_("The request names both a channel and a recipient. Give only one."))
+    WEEKLY_ATTACHMENTS = (
+        "semanal_com_arquivos",
+        N_("A weekly post cannot have attachments. Remove them, or send it only once."),
+    )
+    ANONYMOUS_NOT_SCHEDULED = (
+        "anonima_agendada",
+        N_("An anonymous question, or your reply in its thread, cannot be sent later. Send it now."),
+    )
+    BOTS_NOT_SCHEDULED = (
+        "robo_agendada",
+        N_("A bot cannot schedule posts or reminders. Let its program post at that time."),
+    )
+    TOO_LATE = (
+        "tarde_demais",
+        N_("It was over an hour late, because the board was not running or had a wrong date."),
+    )
+    RESTORED = (
+        "mural_restaurado",
+        N_("The board was restored from a copy, so this post may already have been sent or cancelled."),
+    )
+    CHANNEL_WAS_DELETED = (
+        "canal_apagado",
+        N_("Its channel was deleted. To post it elsewhere, copy the text."),
+    )
     GROUP_SIZE = (
         "membros",
         N_(

@@ -142,7 +142,9 @@ class ChannelTests(BrowserCase):
         owner.find("#webhooks .error:not(:empty)")  # a webhook with her name would lock her out
         owner.find("#webhooks input").clear()
         owner.find("#webhooks input").send_keys("calendar", Keys.ENTER)
-        request = Request(owner.find("#webhooks .secret input").get_property("value"), b'{"text": "Room 12 is booked"}')
+        request = Request(
+            owner.find("#webhooks .secret input").get_property("value"), b'{"text": "Room 12 is booked"}'
+        )
         urlopen(request, timeout=WAIT_TIMEOUT_SECONDS).close()
         reader.find(f"{post(3)} .bot")
         reader.expect_all("[href='#@calendar']").to_be_absent()

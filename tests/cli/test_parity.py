@@ -68,6 +68,8 @@ ENTRY_POINTS = {
     "unread": ("unread", "unread", None),  # a session counts for itself, since it knows what it has shown
     "poll": ("poll", "poll", "poll"),
     "vote": ("vote", "vote", "vote"),
+    **dict.fromkeys(("close_poll", "save", "saved", "remind", "later"), (None, None, None)),
+    **dict.fromkeys(("schedule", "reschedule", "send_scheduled", "unschedule"), (None, None, None)),
     "group": ("group", "group", "group"),
     "delete_recent": ("delete_recent", "channel", "delete-recent"),
     "report": ("report", "report", "report"),

@@ -118,6 +118,33 @@ def threads(board):
 
 
 @scene
+def later(board):
+    for reopens in False, True:
+        board.do("caio", "close_poll", channel="forum", seq=POLL, reopen=reopens)
+    seq = board.do("caio", "poll", channel="geral", question="Quando?", options=["hoje", "nunca"])["seq"]
+    board.do("ana", "close_poll", channel="geral", seq=seq)
+    board.do("bia", "save", dst="bia", seq=1)
+    board.do("bia", "save", dst="bia", seq=1, remove=True)
+    board.do("bia", "save", channel="forum", seq=ANSWER)
+    soon, tomorrow = board.cluster.now.wall + 3, board.cluster.now.wall + DAY
+    board.do("bia", "remind", channel="forum", seq=QUESTION, at=soon, message="Estudar", language="pt")
+    weekly = {"weekly": True, "time_zone": "America/Sao_Paulo"}
+    board.do("ana", "schedule", channel="geral", message="Bom dia, @bia", at=soon, **weekly)
+    board.do("ana", "channel", channel="efêmero")
+    board.do("ana", "schedule", channel="efêmero", message="Nunca sai", at=tomorrow)
+    board.set("ana", "removido", channel="efêmero")
+    board.cluster.run(4)
+    letter = {"dst": "bia", "message": "veja", "at": tomorrow, "files": upload(board, "ana")}
+    board.do("ana", "send_scheduled", number=board.do("ana", "schedule", **letter)["number"])
+    reply = {"channel": "forum", "message": "Boa prova", "reply": QUESTION, "at": tomorrow}
+    number = board.do("ana", "schedule", **reply)["number"]
+    board.do("ana", "reschedule", number=number, message="Boa sorte", at=tomorrow + 60, **weekly)
+    board.do("ana", "later")
+    board.do("ana", "unschedule", number=number)
+    board.do("bia", "saved")
+
+
+@scene
 def anonymous_questions(board):
     board.set("ana", "anonimas", channel="forum")
     attached = upload(board, "bia", "a.c")

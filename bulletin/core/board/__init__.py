@@ -18,6 +18,7 @@
     settings_store              the table of current values
     board_settings              that table, with the lookups of all subjects
     setting_ends                removes the values that end with a channel, a post or a user's access
+    interruptions               stops the scheduled posts that must no longer be sent
     batches                     bounds how much one command removes
     post_completion             adds reactions, attachments and the like to a stored post
     staff_posts                 records who wrote as a channel's staff

@@ -53,6 +53,11 @@ def parent_author(parent: Post) -> str:
     return "" if parent.by_webhook or parent.anonymous else parent.user
 
 
+def is_reminder(post: Post) -> bool:
+    """Return whether the board delivered a note to its own author, for whom it is news, unlike a typed one."""
+    return post.kind is StreamKind.INBOX and bool(post.mentions)
+
+
 def addressees(post: Post, replied_to: str) -> set[str]:
     """Return the other users whom a channel's post mentions by name or replies to."""
     return set() if post.deleted or post.imported else {*(post.mentions or ()), replied_to} - {post.user, ""}
@@ -141,8 +146,10 @@ class Viewer:
         is_announcement: bool = False,
     ) -> int:
         """Return the attention flags of a post that the user may read."""
-        if post.deleted or post.imported or self.wrote(post):
+        if post.deleted or post.imported:
             return 0
+        if self.wrote(post):
+            return NOTIFIES * (is_reminder(post) and self.is_notified(level, is_addressed=True))
         if self.ignores(post.user, post.stream):
             # An announcement is shown and unread. It can't notify, since anybody may own such a channel.
             return 0 if is_announcement else FROM_BLOCKED

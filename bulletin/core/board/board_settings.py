@@ -33,6 +33,7 @@ from bulletin.core.board.subjects.roles import Roles
 from bulletin.core.board.subjects.spaces import Spaces
 from bulletin.core.board.subjects.trash import Trash
 from bulletin.core.board.subjects.users import Users
+from bulletin.core.board.subjects.waiting_posts import WaitingPosts
 from bulletin.core.board.subjects.webhooks import Webhooks
 from bulletin.core.board.text.names import NameIndex
 
@@ -64,6 +65,7 @@ class BoardSettings(SettingsStore):
         self.anonymous: Final = AnonymousPosts(self)
         self.mail: Final = Mail(self)
         self.files: Final = Files(self)
+        self.waiting: Final = WaitingPosts(self)
         self.reactions: Final = ReactionIndex(self)
         self.attention: Final = AttentionIndex(self)
         self.reports: Final = ReportIndex(self)

@@ -130,6 +130,7 @@ class CommandRule(Generic[P]):
         The inspector checks that in the tables, and the state machine again among the latest deletions.
     :param has_mentions: whether its text mentions people, if it is for a channel.
     :param keeps_refused_text: whether even a long text is logged when the command is going to be refused.
+    :param for_guests: whether guests may use it although it needs no channel, because it checks them itself.
     """
 
     kind: int
@@ -144,6 +145,7 @@ class CommandRule(Generic[P]):
     live: Callable[[P, str], Live] = lambda *_: Live.POST
     has_mentions: bool = False
     keeps_refused_text: bool = False
+    for_guests: bool = False
 
     def __attrs_post_init__(self) -> None:
         if self.kind in COMMAND_RULES:

@@ -113,11 +113,13 @@ class Findings(Payload):
     :param thread_authors: the authors of the posts that a reply answers, as far as the server has read them.
     :param posts: the stream and the ``seq`` of each post to delete. For a read position in a thread: the
         last post, in each channel that may lose such a position, up to which no mention is unread.
+        For a scheduled post that is sent at once: the version that was inspected.
     :param lacks_blobs: whether an upload's blobs are not stored, because the server expects a refusal. Unlike with
         ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
     :param content: the content hash of the whole request, if its text is left out for the same reason.
     :param already_deleted: how many of ``posts`` were deleted before, and only join a bulk-deleted range.
-    :param copy: the text of the post to report, its time, and whether a webhook wrote it.
+    :param copy: the text of the post to report, its time, and whether a webhook wrote it. For a
+        reminder: only its sentence with the link.
     """
 
     refusal: str = ""

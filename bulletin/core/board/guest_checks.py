@@ -44,7 +44,7 @@ def check_guests(settings: BoardSettings, actor: Actor, command: Command, payloa
     rule = COMMAND_RULES[command.kind]
     if rule is posts.SEND or (rule is posts.EDIT and payload.inbox and command.message):
         check_conversation(settings, actor.user, command.target)
-    if actor.user in settings.guests.names and rule.needs is Access.NONE:
+    if actor.user in settings.guests.names and rule.needs is Access.NONE and not rule.for_guests:
         _CHECKS.get(rule, _refuse)(settings, actor, command, payload)
 
 

@@ -61,6 +61,7 @@ class Poll:
     :param counts: the number of votes for each option.
     :param voters: the number of voters, of whom ``votes`` may lack some in a very large poll.
     :param votes: each voter with the numbers of the options that they chose, from 1.
+    :param closed: whether its votes are frozen.
     """
 
     question: str
@@ -69,6 +70,7 @@ class Poll:
     counts: tuple[int, ...]
     voters: int
     votes: Votes
+    closed: bool = False
 
 
 @value
@@ -99,6 +101,7 @@ class Post:
     :param by_administrator: whether its author was an administrator then, and posted it with a login.
     :param mentions: the users whom the text mentions by name, sorted. It is None in a private message, in a text
         without ``@``, and in the row of a legacy post (see :mod:`bulletin.core.board.legacy_mentions`).
+        A reminder mentions its author.
     :param thread: for a reply in a channel, the ``seq`` of its thread's first post. It is 0 in imported replies, in
         those from before storage format 14, and in some replies to these; the search index knows their threads.
     :param corrected_time: the board's time, if an earlier post under a wrong date holds ``received`` ahead

@@ -5,7 +5,7 @@ needs a default for the stored values, and a gate, because it changes the bytes 
 A last field whose default is None is stored only if it has another value.
 """
 
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 # Accounts
 
@@ -190,6 +190,45 @@ class StoredPoll(NamedTuple):
 
     options: int
     multiple: bool
+
+
+class WaitingPost(NamedTuple):
+    """A scheduled post or a reminder.
+
+    :param inbox: whether ``stream`` is a recipient rather than a channel.
+    :param version: changes whenever the text or the time does.
+    :param weekly: its weekly time (:mod:`bulletin.core.notifications.weekly`), or empty.
+    :param language: that in which its author is told of a problem.
+    :param files: as in a `PostExtras`.
+    :param about: the `post_key` of the saved post that it reminds of, or empty.
+    :param problem: the wire name of the reason, or else the error code, for which it was last not sent.
+    :param is_untold: whether its author has yet to get a note about that.
+    :param skipped: the last time that a weekly post has skipped, or 0.
+    """
+
+    inbox: bool
+    stream: str
+    text: str
+    due: float
+    version: int
+    weekly: str
+    language: str
+    reply: int
+    files: list[list[Any]]
+    about: str = ""
+    problem: str = ""
+    is_stopped: bool = False
+    is_untold: bool = False
+    skipped: float = 0.0
+
+    @property
+    def size(self) -> int:
+        """The bytes that count towards the limits: those of its text and of its files' labels."""
+        labels = (part for file in self.files for part in file if isinstance(part, str))
+        return sum(len(text.encode()) for text in (self.text, *labels))
+
+    def stopped(self, problem: str) -> "WaitingPost":
+        return self._replace(problem=problem, is_stopped=True, is_untold=True)
 
 
 HELD_PREFIX: Final = "\x02"

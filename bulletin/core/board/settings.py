@@ -62,6 +62,7 @@ from bulletin.core.board.setting_values import (
     TrustedDate,
     UsedNonce,
     VapidKey,
+    WaitingPost,
     WebhookOrigin,
 )
 from bulletin.core.errors import Reason, Subject
@@ -649,6 +650,18 @@ MARKED_UNREAD: Final = declare("fio_nao_lido", Scope.OWN, Key.POST, record(Threa
 The ``seq`` is that of the post at which the user did so.
 """
 
+SAVED: Final = declare("salva", Scope.OWN, Key.POST, internal(int),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    personal=[Personal(Place.SUBJECT, export={})])
+"""The Lamport clock at which the user saved a post. It outlasts the post."""
+
+SCHEDULED: Final = declare("agendada", Scope.OWN, Key.OTHER, record(WaitingPost),
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    personal=[Personal(Place.SUBJECT, export={"stream": "conversation", "text": "text", "due": "time",
+            "weekly": "weekly", "files": "files"}),
+        Personal("stream", export=False, erasure=Erasure.BY_HANDLER)])
+"""Scheduled posts by their numbers; see :mod:`bulletin.core.board.handlers.scheduling`."""
+
 # E-mail; see `bulletin.core.server.mail`
 
 MAIL_ON: Final = declare("correio", Scope.BOARD, Key.NONE, TRUE,
@@ -756,6 +769,9 @@ ASKER: Final = declare("autor_anonimo", Scope.CHANNEL, Key.SEQ, record(Asker),
 
 POLL: Final = declare("enquete", Scope.POST, Key.NONE, record(StoredPoll),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
+
+POLL_CLOSED: Final = declare("enquete_encerrada", Scope.POST, Key.NONE, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=26)
 
 VOTE: Final = declare("voto", Scope.POST, Key.USER, internal(list[int]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,

@@ -50,6 +50,8 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     posts,
     read_receipts,
     reports,
+    saved_posts,
+    scheduling,
     setting_changes,
     sso,
     teachers,

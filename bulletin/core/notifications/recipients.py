@@ -5,7 +5,15 @@ from typing import Final
 
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks, possible_blockers
 from bulletin.core.board.access.permissions import is_private, may_read
-from bulletin.core.board.attention import ANYBODY, FOR_USER, NEW_THREADS, NOTIFIES, Viewer, addressees
+from bulletin.core.board.attention import (
+    ANYBODY,
+    FOR_USER,
+    NEW_THREADS,
+    NOTIFIES,
+    Viewer,
+    addressees,
+    is_reminder,
+)
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.arrivals import arrival_of, arrivals_in
@@ -172,7 +180,7 @@ def attention_of(board: StateMachine, user: str, post: Post, replied_to: str, no
 
     :param now: None ignores quiet hours and pauses.
     """
-    if user == post.user:
+    if user == post.user and not is_reminder(post):
         return 0  # The feed asks this for every post, so skip the lookups.
     level = notification_level(board, user, _conversation(post))
     key = post_key(post.stream, post.thread)

@@ -18,6 +18,7 @@ The other subjects::
     people, people_replies          setup, invitations, resets and group conversations; their results
     spaces, space_replies           spaces; their results
     threads, polls, anonymous       threads; polls; anonymous questions
+    later, later_replies            saved posts, reminders and scheduled posts; their results
     files, receipts, home           attachments; read receipts; a user's questions and announcements
     settings, trash, reports        settings; the trash; reports of posts
     directory, contact, teachers    finding people; who may write privately; the list of teachers
@@ -45,6 +46,7 @@ from bulletin.core.operations import (  # noqa: F401
     files,
     home,
     imports,
+    later,
     logins,
     mail,
     people,

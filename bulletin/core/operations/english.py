@@ -32,7 +32,7 @@ FIELDS: Final = {
     "largura": "width", "altura": "height", "enquete": "poll", "pergunta": "question", "opcoes": "options",
     "varias": "multiple", "contagens": "counts", "votantes": "voters", "votos": "votes",
     "em_massa": "bulk_deleted", "hora_corrigida": "corrected_time", "mencao_resposta": "reply_mention",
-    "descricao": "description",
+    "descricao": "description", "encerrada": "closed",
     # errors
     "erro": "error", "definitivo": "definite", "tente_em": "retry_after",
     "campo": "field", "motivo": "reason",
@@ -82,6 +82,7 @@ SETTINGS: Final = {
     "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
     "criador_espaco": "created_space", "link_espaco": "join_link", "barrado": "removed_from_space",
+    "salva": "saved_post", "agendada": "scheduled_post",
     # only in the audit log
     "lixeira": "trash",
     "revogar_acessos": "revoke_grants", "revelar": "reveal_asker",

@@ -1,4 +1,4 @@
-"""The operations that post a poll and vote in it."""
+"""The operations that post a poll, vote in it, and close it."""
 
 from collections.abc import Sequence
 from typing import Annotated, Final
@@ -92,6 +92,26 @@ class CastVote(Write):
 
     def check_texts(self, board: BoardState) -> Refusal | None:
         return check_shown_name(board, self.user)
+
+    def changed_posts(self, outcome: Outcome, _board: BoardState) -> Sequence[tuple[str, int]]:
+        return [(self.stream, AtPost.of(outcome.answer).seq)]
+
+
+@operation("encerrar enquete", "close_poll", result=Amended, budget=budgets.WRITE, first_level=26)
+@value
+class ClosePoll(Write):
+    """A request to freeze a poll's votes, or to reopen it. Its author and the channel's moderators may."""
+
+    user: Annotated[str, Field("user", validation.name)]
+    stream: Annotated[str, Field("canal channel", validation.name)]
+    seq: Annotated[int, SEQ]
+    reopens: Annotated[bool, Field("reabrir reopen", is_true, default=False)] = False
+
+    def draft(self) -> Draft:
+        return marks.CLOSE_POLL.draft(self.stream, marks.PollClosing(self.seq, self.reopens))
+
+    def names(self) -> Sequence[NameUse]:
+        return [ChannelName(self.stream, "canal")]
 
     def changed_posts(self, outcome: Outcome, _board: BoardState) -> Sequence[tuple[str, int]]:
         return [(self.stream, AtPost.of(outcome.answer).seq)]

@@ -30,6 +30,7 @@ DISPOSABLE: Final[frozenset[str]] = frozenset({
     settings.NOTIFY, settings.QUIET_HOURS, settings.PAUSE, settings.PUSH, settings.TRUSTED_DATE,
     settings.EMAIL, settings.MAILED_LINK, settings.MAIL_CONFIG, settings.MAIL_ROUND,
     settings.MAIL_OWED, settings.MAIL_FAILURE, settings.SUMMARIES_PAUSED,
+    settings.SAVED, settings.SCHEDULED,
 })  # fmt: skip
 """The settings whose loss lets nobody read or do more, and on which no other row depends.
 

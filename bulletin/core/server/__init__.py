@@ -15,6 +15,7 @@
     reference_client, status    the connection to the reference; why the server is not ready
     blobs/                      the contents of attachments, which are replicated outside the log
     feed/, push/                the change feed for pages; Web Push notifications
+    later/                      saved posts, reminders and scheduled posts
     mail/                       confirmation codes, reset links and summaries by e-mail
     reading/                    schedules reads, checks their permissions and resolves them
     writing/                    prepares commands, proposes them and publishes their results

@@ -5,9 +5,8 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.access.guests import sees
-from bulletin.core.board.access.permissions import closures_of, may_read, role_of
+from bulletin.core.board.access.permissions import closing_reason, may_read, role_of
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.command_rules import Access, Draft
 from bulletin.core.board.commands import (
     AuthMethod,
 )
@@ -72,7 +71,11 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal, 
     if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
         return refusal
     draft = operation.draft() if refusal.code is Code.FORBIDDEN else None
-    reason = _closing_reason(settings, draft, is_readable=is_readable(draft.target)) if draft else None
+    reason = (
+        closing_reason(settings, draft.target, draft.rule.needs, is_readable=is_readable(draft.target))
+        if draft
+        else None
+    )
     return attrs.evolve(refusal, reason=reason)
 
 
@@ -118,13 +121,6 @@ def _wants_removed_name(settings: BoardSettings, operation: object, refusal: Ref
     if refusal.code is Code.SIMILAR_NAME:
         return settings.users.is_banned(refusal.similar or "")
     return refusal.code is Code.USER_REMOVED and refusal.reason is None
-
-
-def _closing_reason(settings: BoardSettings, draft: Draft, *, is_readable: bool) -> Reason | None:
-    if not is_readable:
-        return None if draft.rule.needs is Access.NONE else settings.trash.reason_for(draft.target)
-    closures = closures_of(settings, draft.target, draft.rule.needs)
-    return next((closure.reason for closure in closures if closure.reason), None)
 
 
 def _has_title(settings: BoardSettings, channel: str) -> bool:

@@ -61,8 +61,8 @@ class Retention:
         try:
             if (time := trusted_time(self._time, board.settings, self._start_step(request))) is not None:
                 begun_before = time - DAY
-                waiting = board.settings.files.unattached
-                for file in [file for file, begun in waiting.items() if begun < begun_before]:
+                files, scheduled = board.settings.files.unattached, board.settings.waiting.by_file
+                for file in [id_ for id_ in files if files[id_] < begun_before and id_ not in scheduled]:
                     await self._propose(request, draft_change(FILE, file, "", None))
             if (time := settled_time(self._time, board.settings, self._start_step(request))) is not None:
                 kept = board.settings.get_all(KEPT_REPORT)

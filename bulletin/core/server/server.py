@@ -54,6 +54,9 @@ from bulletin.core.server.deletions import Deletions
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.operations import FeedOperations
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
+from bulletin.core.server.later.deliveries import Deliveries
+from bulletin.core.server.later.notes import Translator, only_english
+from bulletin.core.server.later.operations import LaterOperations
 from bulletin.core.server.mail.gateway import MailGateway
 from bulletin.core.server.mail.mailer import Mailer
 from bulletin.core.server.push.gateway import PushGateway
@@ -139,6 +142,7 @@ class ServerCore:
     :param mail: sends e-mail, or None if there is no mail server.
     :param fetch_keys: downloads the keys of the single sign-on provider.
     :param suspended: returns the total seconds for which the machine has been suspended.
+    :param translator: translates the notes that the board writes for users.
     """
 
     def __init__(
@@ -159,6 +163,7 @@ class ServerCore:
         mail: MailGateway | None = None,
         fetch_keys: FetchKeys = without_network,
         suspended: Callable[[], float] = lambda: 0.0,
+        translator: Translator = only_english,
     ) -> None:
         self.config: Final = config
         self.member: Final = opened.member
@@ -252,11 +257,13 @@ class ServerCore:
         )
         self.warnings: Final = Warnings(self.clock_sync)
         self._register_features(provider_keys, passwords)
+        LaterOperations(translator).register(self.requests.features)
         self._jobs: Final[Sequence[Job]] = (
             lambda replica, _: provider_keys.tick(replica.board.settings.logins.provider),
             DateRecorder(self.requests, self.time, self.notices).tick,
             Retention(self.requests, self.time, config.retention_scan_seconds).tick,
             self._deletions.tick,
+            Deliveries(self.requests, self.time, translator).tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),
             *(() if mail is None else (self.mailer.tick_resets, self.mailer.tick)),
             *(() if mail is None else (self.mailer.tick_failure,)),

@@ -137,6 +137,7 @@ POLL_FIELDS: Final = (
     ("counts", Field("contagens", list_of(_SIZE), pack=list)),
     ("voters", Field("votantes", _SIZE)),
     ("votes", Field("votos", _votes, pack=lambda votes: {user: list(choices) for user, choices in votes})),
+    ("closed", Field("encerrada", FLAG, default=False)),
 )
 
 
@@ -175,7 +176,7 @@ class Published:
     :param message: the text, or None if the client has to fetch the post by its ``seq``.
     :param deleted: whether the post was deleted, in which case the text is a placeholder.
     :param mentions: the users whom the text mentions by name. It is None in a private message, and in a text
-        without ``@``.
+        without ``@``. A reminder mentions its author.
     :param edited: the time of the last edit, or None.
     :param files: the attachments.
     :param reactions: pairs of an emoji and the users who reacted with it.

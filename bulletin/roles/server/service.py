@@ -29,6 +29,7 @@ from bulletin.core.server.server import INTERNAL_ERROR, PUSH_GRACE_SECONDS
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire.refusals import refuse
+from bulletin.i18n import Language
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
 from bulletin.roles.server.configured_settings import ConfiguredSettings
@@ -267,6 +268,7 @@ class ServerRole(Role):
             mail=self._mail,
             fetch_keys=KeyFetcher(self.reactor, options["push-relay"]),
             suspended=suspended_seconds,
+            translator=lambda language: Language.choose([language]).translate,
         )
         self.warning_checks = WarningChecks(server, options["data"], self.etcd)
         server.warnings.find = self.warning_checks.for_administrators

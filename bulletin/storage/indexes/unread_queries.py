@@ -9,6 +9,7 @@ from typing import Any, Final
 import apsw
 import attrs
 
+from bulletin.core.board.attention import is_reminder
 from bulletin.core.board.handlers.threads import THREAD_LIST
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery, UnreadPage, UnreadPosts
@@ -32,6 +33,9 @@ SENDERS_MAX: Final = 1000
 MESSAGES_PER_SENDER_MAX: Final = 500
 MESSAGES_MAX: Final = 5000
 """Beyond this many unread private messages, each further sender has only its last one counted."""
+
+OWN_NOTES_MAX: Final = 100
+"""Unread reminders are looked for among this many of a user's last notes."""
 
 # SQLite recompiles a statement on every run if its LIMIT is a bare parameter. "0 +" prevents that.
 _SENDERS: Final = """
@@ -196,7 +200,9 @@ def _private(
     for name, last in (dict.fromkeys(state.partners, 0) | {name: seq for name, _, seq in senders}).items():
         generation, read = state.partners.get(name, (0, 0))
         seqs: set[int] = set()
-        if last > read and not state.mentions.viewer.ignores(name):
+        if last > read and name == user:
+            seqs = _unread_reminders(tables, state.inboxes[user], user, read)
+        elif last > read and not state.mentions.viewer.ignores(name):
             inbox, limit = state.inboxes[user], min(last - read, MESSAGES_PER_SENDER_MAX, max(room, 1))
             flood = range_of(deleted, last) or ()
             starts = read_posts(tables, [post_key(inbox, seq) for seq in flood[:1]])
@@ -208,6 +214,12 @@ def _private(
             room -= len(rows)
         if seqs or name in state.partners:
             yield UnreadPosts(name, generation, read, union((), seqs), {})
+
+
+def _unread_reminders(tables: apsw.Connection, inbox: int, user: str, read: int) -> set[int]:
+    rows: Any = tables.execute(_MESSAGES, (inbox, user, OWN_NOTES_MAX, read, CLOCK_MAX)).fetchall()
+    notes = read_posts(tables, [post_key(inbox, seq) for seq, _ in rows])
+    return {note.seq for _, note in notes if is_reminder(note) and not note.deleted}
 
 
 def _latest(tables: apsw.Connection, state: UnreadState, clocks: dict[str, int]) -> Iterator[Post]:

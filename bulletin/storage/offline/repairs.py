@@ -10,6 +10,7 @@ import attrs
 
 from bulletin.core.board.failures import CommandFailed
 from bulletin.core.board.handlers.dates import restart_grace
+from bulletin.core.board.interruptions import stop_restored_posts
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.settings import TRASHED
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
@@ -79,6 +80,7 @@ def replay_and_repair(tables: apsw.Connection, entries: Sequence[Entry], repairs
         audit_dropped_rows(board, now, setting, count)
     if board.settings.by_subject(TRASHED):  # The operator may be after an item that has just expired.
         restart_grace(board.settings, now)
+    stop_restored_posts(board.settings)
     if board.rows:
         changes = WriteBatch(tuple(board.rows), board.applied_state())
         write_rows(tables, [changes], read_last_applied(tables)[1], DEDUP_WINDOW_OPERATIONS)

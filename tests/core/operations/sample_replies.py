@@ -23,8 +23,10 @@ from bulletin.core.operations.directory import (
 from bulletin.core.operations.email import EmailShown
 from bulletin.core.operations.erasure import UserData, UserPosts
 from bulletin.core.operations.feed import Changes, Delivery
+from bulletin.core.operations.files import Attachment
 from bulletin.core.operations.home import Home, Question, QuestionChannel
 from bulletin.core.operations.imports import ImportProgress
+from bulletin.core.operations.later_replies import Later, SavedItem, SavedPage, Scheduled, ScheduledPost
 from bulletin.core.operations.logins import Grant, GrantList, Lockout, LockoutList, LoginExtended
 from bulletin.core.operations.mail import MailState, MailStatus
 from bulletin.core.operations.people_replies import (
@@ -176,6 +178,19 @@ EXAMPLES = {
         (),
         groups=(ClassListGroup("Perfil", "", 1, False),),
     ),
+    Scheduled: Scheduled(7, 2e9),
+    Later: Later(
+        (
+            ScheduledPost(
+                7, "geral", "", "oi", 2e9, True, "UTC", 1, (Attachment("a" * 32, "a.txt", "text/plain"),)
+            ),
+            ScheduledPost(
+                9, "", "ana", "oi", 2e9, about=SavedItem("geral", "", 1, 8), is_stopped=True, problem="muted"
+            ),
+        ),
+        (SavedItem("geral", "", 1, 8),),
+    ),
+    SavedPage: SavedPage((SavedItem("", "ana", 1, 8),), more=True),
     SeenBy: SeenBy(1, ("ana",), ("bia",)),
     Partners: Partners(("ana",)),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),

@@ -107,6 +107,17 @@ def closures_of(settings: BoardSettings, channel: str, access: Access) -> list[C
     ]
 
 
+def closing_reason(
+    settings: BoardSettings, channel: str, access: Access, *, is_readable: bool
+) -> Reason | None:
+    """Return why a channel forbids an access, as far as its user may know."""
+    if not is_readable:
+        return None if access is _NO_ACCESS else settings.trash.reason_for(channel)
+    return next(
+        (closure.reason for closure in closures_of(settings, channel, access) if closure.reason), None
+    )
+
+
 def _may_write_in(settings: BoardSettings, user: str, auth: AuthMethod, channel: str, access: Access) -> bool:
     for closure in closures_of(settings, channel, access):
         if not (

@@ -40,7 +40,9 @@ def count_votes(stored: StoredPoll, votes: Mapping[str, list[int]]) -> tuple[int
     return tuple(counts[number] for number in range(1, stored.options + 1))
 
 
-def read_poll(text: str, stored: StoredPoll, votes: Mapping[str, list[int]], voter: str = "") -> Poll:
+def read_poll(
+    text: str, stored: StoredPoll, votes: Mapping[str, list[int]], voter: str = "", *, closed: bool = False
+) -> Poll:
     """Return the poll of a post with the result of :func:`poll_text`. Voters are sorted by name.
 
     :param voter: the only one to list if there are more than :data:`FEW_VOTERS_MAX`.
@@ -53,7 +55,8 @@ def read_poll(text: str, stored: StoredPoll, votes: Mapping[str, list[int]], vot
             break
         listed.append((user, tuple(votes[user])))
     options = tuple(line.partition(" ")[2] for line in lines)
-    return Poll(question, options, stored.multiple, count_votes(stored, votes), len(votes), tuple(listed))
+    counts = count_votes(stored, votes)
+    return Poll(question, options, stored.multiple, counts, len(votes), tuple(listed), closed)
 
 
 def votes_bytes(votes: Votes) -> int:

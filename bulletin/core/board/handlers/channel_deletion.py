@@ -22,6 +22,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import purge_posts
 from bulletin.core.board.handlers.reports import escalate_reports
 from bulletin.core.board.handlers.retention import purge_batch
+from bulletin.core.board.interruptions import stop_posts_to_channel
 from bulletin.core.board.setting_ends import lists_of_channel, positions_in, remove_with
 from bulletin.core.board.setting_rules import Ends
 from bulletin.core.board.setting_values import Deletion
@@ -37,6 +38,7 @@ def _empty_channel(board: BoardState, channel: str) -> None:
         purge_posts(board, stream, stream.seq)
     remove_with(board.settings, Ends.WITH_CHANNEL, channel)
     escalate_reports(board.settings, channel)
+    stop_posts_to_channel(board.settings, channel)
 
 
 def delete_channel_at_once(board: BoardState, channel: str) -> None:

@@ -9,6 +9,7 @@ from typing import Final
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
+from bulletin.core.board.interruptions import rewind_series
 from bulletin.core.board.setting_values import TrustedDate
 from bulletin.core.board.settings import CONFIRMED_DATE, TRUSTED_DATE
 from bulletin.core.board.state import BoardState
@@ -52,6 +53,9 @@ def restart_grace(settings: BoardSettings, time: float) -> None:
 
 
 def _store(settings: BoardSettings, time: float) -> None:
+    stored = settings.get(TRUSTED_DATE)
+    if stored is not None and time < stored.time - DAY:
+        rewind_series(settings, time)
     settings.set(TRUSTED_DATE, "", "", TrustedDate(time, remaining_grace(settings, time)))
 
 

@@ -8,6 +8,7 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers.bot_membership import enforce_at_upgrade
 from bulletin.core.board.handlers.read_receipts import update_receipts
+from bulletin.core.board.handlers.saved_posts import save_marked_posts
 from bulletin.core.board.settings import ANNOUNCEMENTS
 from bulletin.core.board.staff_posts import RECORDED_FROM_LEVEL, record_current_staff
 from bulletin.core.board.state import BoardState
@@ -15,6 +16,7 @@ from bulletin.core.levels import REPLAYABLE_LEVELS
 from bulletin.core.value_class import value
 
 _RECEIPTS_LEVEL: Final = 20
+_SAVED_POSTS_LEVEL: Final = 26
 
 
 @value
@@ -39,6 +41,8 @@ def _raise_level(board: BoardState, actor: Actor, _command: Command, new: NewLev
         enforce_at_upgrade(board, actor)
     if board.level < RECORDED_FROM_LEVEL <= new.level:
         record_current_staff(board)
+    if board.level < _SAVED_POSTS_LEVEL <= new.level:
+        save_marked_posts(board)
     board.level = max(board.level, new.level)
 
 

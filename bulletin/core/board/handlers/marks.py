@@ -1,10 +1,10 @@
-"""The commands that mark a post: reactions, pins and votes."""
+"""The commands that mark a post: reactions, pins, votes, and the closing of a poll."""
 
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_reachable
-from bulletin.core.board.access.permissions import may_pin
+from bulletin.core.board.access.permissions import is_moderator, may_pin
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -24,7 +24,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bulk_deletion import record_reaction_time
 from bulletin.core.board.model import post_key
 from bulletin.core.board.results import AtPost
-from bulletin.core.board.settings import BOT, PINNED, POLL, REACTION, VOTE
+from bulletin.core.board.settings import BOT, PINNED, POLL, POLL_CLOSED, REACTION, VOTE
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -136,6 +136,8 @@ def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> AtPo
     poll, votes = settings.get(POLL, post), settings.get_all(VOTE, post)
     if poll is None:
         raise Refusal(Code.NO_SUCH_POST, "enquete", Reason.NOT_A_POLL)
+    if settings.get(POLL_CLOSED, post):
+        raise Refusal(Code.FORBIDDEN, "enquete", Reason.POLL_CLOSED)
     if settings.bots.owner_of(actor.user):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     if not all(1 <= choice <= poll.options for choice in vote.choices):
@@ -155,4 +157,33 @@ def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> AtPo
 CAST_VOTE: Final = CommandRule(
     kind=19, payload=Vote, handler=_vote,
     applies_to=CHANNEL, needs=Access.WRITE, who=anybody, when_muted=False,
+)  # fmt: skip
+
+
+@value
+class PollClosing(Payload):
+    """The payload of a command that closes a poll, or reopens it."""
+
+    seq: int
+    reopens: bool = False
+
+
+def _may_close(settings: BoardSettings, actor: Actor, command: Command, _closing: PollClosing) -> bool:
+    is_author = actor.user == actor.findings.author != ""
+    return is_author or is_moderator(settings, actor.user, actor.auth, command.target)
+
+
+def _close_poll(board: BoardState, _actor: Actor, command: Command, closing: PollClosing) -> None:
+    settings, post = board.settings, post_key(command.target, closing.seq)
+    if settings.get(POLL, post) is None:
+        raise Refusal(Code.NO_SUCH_POST, "enquete", Reason.NOT_A_POLL)
+    if closing.reopens:
+        settings.discard(POLL_CLOSED, post)
+    else:
+        settings.set(POLL_CLOSED, post, "", True)
+
+
+CLOSE_POLL: Final = CommandRule(
+    kind=118, payload=PollClosing, handler=_close_poll,
+    applies_to=POST, needs=Access.WRITE, who=_may_close, when_muted=False,
 )  # fmt: skip

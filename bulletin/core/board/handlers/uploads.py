@@ -121,7 +121,7 @@ def _choose_evictions(board: BoardState, actor: Actor, shortfall: int) -> list[s
         assert stored is not None
         is_complete = pieces.seq >= piece_count(stored.size)
         idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
-        if idle_at <= actor.time:
+        if idle_at <= actor.time and id_ not in board.settings.waiting.by_file:
             idle.append((is_complete, pieces.received, id_, stored.size))
     chosen = []
     for _, _, id_, size in sorted(idle):
@@ -137,7 +137,7 @@ def _cancel_upload(board: BoardState, actor: Actor, command: Command, _payload: 
     stored = board.settings.get(FILE, command.target)
     if stored is None or stored.is_held:  # a refusal would tell the author of a report
         return
-    if stored.stream or stored.owner != actor.owner:
+    if stored.stream or stored.owner != actor.owner or command.target in board.settings.waiting.by_file:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
     drop_file(board, command.target)
 
@@ -173,7 +173,8 @@ def release_held_files(board: BoardState, posts: Iterable[tuple[str, int]]) -> N
 
 
 def _drop_if_unattached(board: BoardState, _actor: Actor, change: SettingChange) -> None:
-    if change.subject in board.settings.files.unattached:
+    settings = board.settings
+    if change.subject in settings.files.unattached and change.subject not in settings.waiting.by_file:
         drop_file(board, change.subject)
 
 

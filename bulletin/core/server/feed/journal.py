@@ -41,6 +41,8 @@ from bulletin.core.board.settings import (
     REPORT,
     ROLE,
     RULES,
+    SAVED,
+    SCHEDULED,
     SPACE,
     STAFF_POSTS,
     THREAD_READ,
@@ -203,7 +205,8 @@ class Journal:
         if rule.of_user:
             candidates = {
                 Change(Kind.PERSON, subject): setting in (PASSWORD, DISPLAY_NAME, MAY_INVITE),
-                Change(Kind.ACCOUNT, subject): is_shown or setting in (LINKED_IDENTITY, PASSWORD, PUSH),
+                Change(Kind.ACCOUNT, subject): is_shown
+                or setting in (LINKED_IDENTITY, PASSWORD, PUSH, SAVED, SCHEDULED),
             }
         elif setting in (REPORT, KEPT_REPORT):
             candidates = {Change(Kind.REPORT, subject, detail=split_report_key(which)[1].encode()): True}

@@ -16,7 +16,7 @@ import attrs
 
 from bulletin.core.board.access.blocking import is_reachable
 from bulletin.core.board.access.reviewers import Reviewers
-from bulletin.core.board.attention import parent_author
+from bulletin.core.board.attention import is_reminder, parent_author
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import Outcome
@@ -211,7 +211,7 @@ class Pusher:
             for post in reversed(await self._read(stream, max(first, last - POSTS_PER_READ + 1), last)):
                 if post.seq not in seqs or post.deleted:
                     continue
-                if not post.reply and "@" not in post.message:
+                if not (post.reply or "@" in post.message or is_reminder(post)):
                     if post.user in plain_authors:
                         continue  # the author's newer post reaches everybody whom this one would
                     plain_authors.add(post.user)

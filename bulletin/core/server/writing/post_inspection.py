@@ -7,7 +7,7 @@ from bulletin.core.board.command_rules import POST, Draft, Live, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
 from bulletin.core.board.handlers.anonymous_posts import POST_ANONYMOUSLY
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
-from bulletin.core.board.handlers.marks import REACT
+from bulletin.core.board.handlers.marks import CLOSE_POLL, REACT
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.reports import REPORT_POST
 from bulletin.core.board.handlers.threads import (
@@ -20,6 +20,7 @@ from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.reading.history import HistoryPage, PageQuery, UnreadPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ReceivedSince
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations.basics import EditPost, History
 from bulletin.core.operations.people import DeleteRecent
@@ -53,7 +54,7 @@ async def read_for_write(request: Request, query: Query) -> HistoryPage:
     return page
 
 
-async def _catch_up_for_write(request: Request) -> None:
+async def catch_up_for_write(request: Request) -> None:
     try:
         await CATCH_UP
     except Refusal as error:
@@ -100,6 +101,11 @@ async def _inspect_post(context: RequestContext, draft: Draft) -> Findings:
     return NO_FINDINGS
 
 
+async def _find_author(context: RequestContext, draft: Draft) -> Findings:
+    post = await require_post(context.request, draft)
+    return NO_FINDINGS if post is None else Findings(author=_known_author(context, post))
+
+
 async def _copy_reported_post(context: RequestContext, draft: Draft) -> Findings:
     post = await require_post(context.request, draft)
     if post is None:
@@ -138,13 +144,16 @@ def _replied_seq(draft: Draft) -> int:
 
 
 async def _inspect_reply(context: RequestContext, draft: Draft) -> Findings:
+    return await find_replied_thread(context.request, context.board, draft.target, _replied_seq(draft))
+
+
+async def find_replied_thread(request: Request, board: StateMachine, channel: str, seq: int) -> Findings:
     """Return the findings for a reply in a channel. The state machine refuses one to a post that doesn't exist."""
-    request, board, channel = context.request, context.board, draft.target
     if not board.has_channel(channel):
         await CATCH_UP
     if not board.has_channel(channel):
         return NO_FINDINGS
-    finding, place = request.finding, (StreamKind.CHANNEL, channel, _replied_seq(draft))
+    finding, place = request.finding, (StreamKind.CHANNEL, channel, seq)
     # A post's author and thread never change, so the cheaper local read is enough if it finds the post.
     parent = await _read_post(request, *place, ReadLevel.LOCAL) or await _read_post(request, *place)
     found = NO_FINDINGS if parent is None else await _find_thread(request, parent)
@@ -230,7 +239,7 @@ class ReactionInspector:
             return NO_FINDINGS if message is None else Findings(author=message.user)
         place = stream_kind_of(payload), draft.target, payload.seq
         if self._found == (place, board.erased_index):
-            await _catch_up_for_write(request)  # This server may not know of a deletion yet.
+            await catch_up_for_write(request)  # This server may not know of a deletion yet.
         if self._found != (current := (place, board.erased_index)):
             post = await require_post(request, draft)
             self._found = None if post is None or post.deleted else current
@@ -273,6 +282,7 @@ class EditInspector:
 def register(features: Features) -> None:
     features.inspect(POST, _inspect_post)
     features.inspect(REPORT_POST, _copy_reported_post)
+    features.inspect(CLOSE_POLL, _find_author)
     features.inspect(FOLLOW, _inspect_thread)
     features.inspect(MARK_THREAD_READ, _find_unread_mentions)
     features.inspect(MARK_THREAD_UNREAD, _inspect_thread)

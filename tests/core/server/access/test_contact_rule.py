@@ -38,6 +38,7 @@ CHANNEL_WRITES = (
     write("edit", **CLUB, seq=1, message="olá"),
     write("react", **CLUB, seq=1, emoji="👍"),
     write("vote", **CLUB, seq=3, options=[1]),
+    write("close_poll", **CLUB, seq=3, reopen=True),
     *(write(operation, **CLUB, seq=2) for operation in ("pin", "resolve", "accept", "keep_waiting")),
     write("create_webhook", **CLUB, name="outro", key=key("other")),
     *(change(setting, f"Novo {setting}", **CLUB) for setting in ("topico", "titulo", "titulo_espaco")),
@@ -57,6 +58,7 @@ ENROLMENT_WRITES = (
 
 OTHER_WRITES = {
     "has a test of its own below": "close_report join_space login report",
+    "passes the checks of `publish` or `message`": "schedule reschedule send_scheduled",
     "shares the check of join links with `login`": "sso_login",
     "concerns e-mail, which carries no text from one member to another": (
         "set_email confirm_email email_options request_reset stop_summaries "
@@ -66,7 +68,7 @@ OTHER_WRITES = {
     "only hides or deletes": "trash delete_trashed",
     "concerns only the user's own account": (
         "accept_invitation add_bot end_logins extend_login follow mark_thread mark_thread_unread "
-        "push_key reset_password subscribe_push terminal_token test_push upload "
+        "remind save unschedule push_key reset_password subscribe_push terminal_token test_push upload "
         "ficha lido avisos bloqueado conversa_silenciada sossego pausa"
     ),
     "is public": "apelido",

@@ -275,6 +275,23 @@ TABLE = (
     ),
     Row("poll", {"question": "Quando?", "options": ["hoje", "nunca"]} | HERE, POST),
     Row("vote", {"seq": 2, "options": [1]} | HERE, WRITE),
+    Row(
+        "close_poll",
+        {"seq": 2, "reopen": True} | HERE,
+        writing(MODERATORS, ownerless=MODERATORS - {"owner"}),
+    ),
+    *(
+        Row(name, {"seq": 1, "at": ...} | HERE, {state: READ[state] & ACCOUNTS for state in STATES})
+        for name in ("save", "remind")
+    ),
+    Row("saved", {}, {state: READ[state] & ACCOUNTS for state in STATES}, TEXT),
+    Row("save", {"dst": "member", "seq": 1}, allow({"member", "owner"})),
+    Row("save", {"seq": 1, "remove": True} | HERE, allow(ACCOUNTS)),
+    Row("schedule", {"message": "oi", "at": ...} | HERE, {state: POST[state] - STRANGER for state in STATES}),
+    Row("schedule", {"dst": "bystander", "message": "oi", "at": ...}, allow(ACCOUNTS - {"muted_everywhere"})),
+    Row("later", {}, allow(ACCOUNTS)),
+    Row("later", {}, allow(NOBODY), "só na segunda"),
+    *(Row(name, {"number": ...}, allow(NOBODY)) for name in ("reschedule", "send_scheduled", "unschedule")),
     Row("group", {"members": ["bystander", "legacy_webhook"]}, allow(ACCOUNTS - {"muted_everywhere"})),
     Row("delete_recent", {"which": "nobody"}, ADMINISTER),
     Row("users", {}, LIST),
@@ -513,6 +530,8 @@ class PermissionTests(AccountsTestCase):
             self.done("login", user=caller)  # only a registered name can be mentioned
         self.done("publish", message=f"{TEXT} @{caller}", files=attached, **HERE, **bystander)
         self.done("poll", question="Quando?", options=["hoje", "nunca"], **HERE, **bystander)
+        waiting = {"message": "só na segunda", "at": self.cluster.now.wall + 86_400}
+        self.waiting = self.done("schedule", **waiting, **HERE, **bystander)
         for reply in 0, 3:
             self.done("ask_anonymously", message="Quem sou?", reply=reply, **HERE, **bystander)
         self.done("report", seq=2, reason=REASON, **HERE, **owner)
@@ -579,11 +598,13 @@ class PermissionTests(AccountsTestCase):
         ]
 
     def own(self, field):
-        """Return the caller's own post, the first cursor, the open report, or a spare legacy token's id."""
+        """Return what a row's ``...`` stands for, such as the caller's own post."""
         return {
             "seq": self.own_seq,
             "cursor": self.cursor,
             "report": self.report_id,
+            "at": self.waiting["at"],
+            "number": self.waiting["number"],
             "webhook": token_id(self.spare_legacy_token),
         }[field]
 
@@ -597,7 +618,8 @@ class PermissionTests(AccountsTestCase):
             answer = self.ask(row.operation, **credentials | fields)
             shown = str(answer)
             succeeded = "erro" not in answer and row.shows in shown
-            is_other_error = "erro" in answer and answer["erro"] not in REFUSALS
+            is_others_number = answer.get("motivo") == "nao_agendada"
+            is_other_error = "erro" in answer and answer["erro"] not in REFUSALS and not is_others_number
             if succeeded != (caller in row.allowed[state]) or is_other_error:
                 wrong.append((row.operation, row.fields, answer.get("erro", "success")))
             if caller not in READ[state] and row.fields != {"log": True}:

@@ -92,6 +92,13 @@ REQUESTS = (
     ("channel", {"channel": "novo"}),
     ("poll", {"channel": "novo", "question": "?", "options": ["a", "b"]}),
     ("vote", {"channel": "novo", "seq": 1, "options": [1]}),
+    ("close_poll", {"channel": "novo", "seq": 1}),
+    ("save", {"channel": "novo", "seq": 1}),
+    ("remind", {"channel": "novo", "seq": 1, "at": WALL + 86_400}),
+    ("saved", {}),
+    *(("schedule", {"dst": "bia", "message": "oi", "at": WALL + 86_400}) for _ in range(2)),
+    ("later", {}),
+    *((name, {"number": ...}) for name in ("reschedule", "send_scheduled", "unschedule")),
     *(("set", {"channel": "novo", "setting": name, "value": True}) for name in ("fios", "anonimas")),
     ("ask_anonymously", {"channel": "novo", "message": "oi"}),
     ("reveal_asker", {"channel": "novo", "seq": 2}),
@@ -251,6 +258,8 @@ class BudgetTests(SetUpBoardTestCase):
         self.add_recent_changes()
         costs, exceeded = [], []
         for name, given in REQUESTS:
+            if "number" in given and given["number"] is ...:
+                self.cursors[name] = self.done("later", **self.ana)["scheduled"][-1]["number"]
             fields = {key: self.cursors[name] if value is ... else value for key, value in given.items()}
             fields |= self.provider.proof("1") if name == "sso_login" else {}
             fields |= self.bia if name == "ask_anonymously" else {}

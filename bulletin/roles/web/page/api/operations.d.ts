@@ -23,6 +23,7 @@ interface Operations {
   check_report: { fields: Requests.CheckReport; reply: Replies.ReportAudience; safe: true };
   check_webhook: { fields: Requests.CheckWebhook; reply: Replies.Noted; safe: false };
   close_matches: { fields: Requests.CloseMatches; reply: Replies.PublishedPage; safe: true };
+  close_poll: { fields: Requests.ClosePoll; reply: Replies.Amended; safe: false };
   close_report: { fields: Requests.CloseReport; reply: Replies.Noted; safe: false };
   confirm_email: { fields: Requests.ConfirmEmail; reply: Replies.Noted; safe: false };
   create_link: { fields: Requests.CreateLink; reply: Replies.LinkCreated; safe: false };
@@ -54,6 +55,7 @@ interface Operations {
   keep_report: { fields: Requests.KeepReport; reply: Replies.Noted; safe: false };
   keep_waiting: { fields: Requests.KeepWaiting; reply: Replies.Amended; safe: false };
   kept_reports: { fields: Requests.KeptReports; reply: Replies.ReportList; safe: true };
+  later: { fields: Requests.Later; reply: Replies.Later; safe: true };
   left_posts: { fields: Requests.LeftPosts; reply: Replies.PublishedPage; safe: true };
   links: { fields: Requests.Links; reply: Replies.LinkList; safe: true };
   list_trash: { fields: Requests.ListTrash; reply: Replies.TrashList; safe: true };
@@ -79,10 +81,12 @@ interface Operations {
   push_key: { fields: Requests.PushKey; reply: Replies.PushKey; safe: true };
   react: { fields: Requests.React; reply: Replies.Amended; safe: false };
   read_class_list: { fields: Requests.ReadClassList; reply: Replies.ClassListRead; safe: false };
+  remind: { fields: Requests.Remind; reply: Replies.Scheduled; safe: false };
   reply_counts: { fields: Requests.ReplyCounts; reply: Replies.ReplyCounts; safe: true };
   report: { fields: Requests.Report; reply: Replies.Reported; safe: false };
   reports: { fields: Requests.Reports; reply: Replies.ReportList; safe: true };
   request_reset: { fields: Requests.RequestReset; reply: Replies.Noted; safe: false };
+  reschedule: { fields: Requests.Reschedule; reply: Replies.Noted; safe: false };
   reset_password: { fields: Requests.ResetPassword; reply: Replies.LoggedIn; safe: false };
   resolve: { fields: Requests.Resolve; reply: Replies.Amended; safe: false };
   restore: { fields: Requests.Restore; reply: Replies.Noted; safe: false };
@@ -90,8 +94,12 @@ interface Operations {
   revoke_bot: { fields: Requests.RevokeBot; reply: Replies.Noted; safe: false };
   revoke_link: { fields: Requests.RevokeLink; reply: Replies.Noted; safe: false };
   revoke_webhook: { fields: Requests.RevokeWebhook; reply: Replies.Noted; safe: false };
+  save: { fields: Requests.Save; reply: Replies.Amended; safe: false };
+  saved: { fields: Requests.Saved; reply: Replies.SavedPage; safe: true };
+  schedule: { fields: Requests.Schedule; reply: Replies.Scheduled; safe: false };
   search: { fields: Requests.Search; reply: Replies.PublishedPage; safe: true };
   seen_by: { fields: Requests.SeenBy; reply: Replies.SeenBy; safe: true };
+  send_scheduled: { fields: Requests.SendScheduled; reply: Replies.Posted; safe: false };
   set: { fields: Requests.Set; reply: Replies.Noted; safe: false };
   set_email: { fields: Requests.SetEmail; reply: Replies.Noted; safe: false };
   set_roles: { fields: Requests.SetRoles; reply: Replies.RolesChanged; safe: false };
@@ -115,6 +123,7 @@ interface Operations {
   trash: { fields: Requests.Trash; reply: Replies.Noted; safe: false };
   unanswered: { fields: Requests.Unanswered; reply: Replies.ThreadList; safe: true };
   unread: { fields: Requests.Unread; reply: Replies.UnreadChannels; safe: true };
+  unschedule: { fields: Requests.Unschedule; reply: Replies.Noted; safe: false };
   updates: { fields: Requests.Updates; reply: Replies.Updates; safe: true };
   upload: { fields: Requests.Upload; reply: Replies.PieceStored; safe: false };
   user_data: { fields: Requests.UserData; reply: Replies.UserData; safe: true };
@@ -251,6 +260,12 @@ declare namespace Requests {
     & May<'fuso' | 'utc_offset', number>
     & May<'fuso_horario' | 'time_zone', string>
     & May<'outras_grafias' | 'other_spellings', boolean>;
+  type ClosePoll =
+    & May<'user', string>
+    & Must<'canal' | 'channel', string>
+    & Must<'seq', number>
+    & May<'reabrir' | 'reopen', boolean>
+    & May<'id', string>;
   type CloseReport =
     & May<'user', string>
     & Must<'denuncia' | 'report', number>
@@ -450,6 +465,9 @@ declare namespace Requests {
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
     & May<'desde' | 'since', number>;
+  type Later =
+    & May<'leitura', 'linearizavel' | 'local'>
+    & May<'idioma' | 'language', string>;
   type LeftPosts =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
@@ -593,6 +611,15 @@ declare namespace Requests {
     & May<'user', string>
     & Must<'texto' | 'text', string>
     & May<'adding', boolean>;
+  type Remind =
+    & May<'user', string>
+    & May<'canal' | 'channel' | 'name', string>
+    & May<'receptor' | 'dst' | 'to', string>
+    & Must<'seq', number>
+    & Must<'quando' | 'at', number>
+    & May<'message', string>
+    & May<'idioma' | 'language', string>
+    & May<'id', string>;
   type ReplyCounts =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
@@ -614,6 +641,15 @@ declare namespace Requests {
   type RequestReset =
     & May<'user', string>
     & Must<'qual' | 'which', string>
+    & May<'id', string>;
+  type Reschedule =
+    & May<'user', string>
+    & Must<'numero' | 'number', number>
+    & May<'message', string>
+    & May<'quando' | 'at', number>
+    & May<'semanal' | 'weekly', boolean>
+    & May<'fuso_horario' | 'time_zone', string>
+    & May<'arquivos' | 'files', Attachment[]>
     & May<'id', string>;
   type ResetPassword =
     & May<'user', string>
@@ -651,6 +687,30 @@ declare namespace Requests {
     & May<'canal' | 'channel' | 'name', string>
     & Must<'gancho' | 'webhook', string>
     & May<'id', string>;
+  type Save =
+    & May<'user', string>
+    & May<'canal' | 'channel' | 'name', string>
+    & May<'receptor' | 'dst' | 'to', string>
+    & Must<'seq', number>
+    & May<'remover' | 'remove', boolean>
+    & May<'id', string>;
+  type Saved =
+    & May<'leitura', 'linearizavel' | 'local'>
+    & May<'antes' | 'before', number>
+    & May<'limite' | 'limit', number>;
+  type Schedule =
+    & May<'user', string>
+    & May<'canal' | 'channel' | 'name', string>
+    & May<'receptor' | 'dst' | 'to', string>
+    & Must<'message' | 'content', string>
+    & Must<'quando' | 'at', number>
+    & May<'semanal' | 'weekly', boolean>
+    & May<'fuso_horario' | 'time_zone', string>
+    & May<'responde' | 'reply', number>
+    & May<'arquivos' | 'files', Attachment[]>
+    & May<'idioma' | 'language', string>
+    & May<'anonima' | 'anonymous', boolean>
+    & May<'id', string>;
   type Search =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
@@ -667,6 +727,10 @@ declare namespace Requests {
     & May<'user', string>
     & Must<'canal' | 'channel', string>
     & Must<'seq', number>;
+  type SendScheduled =
+    & May<'user', string>
+    & Must<'numero' | 'number', number>
+    & May<'id', string>;
   type Set =
     & May<'user', string>
     & Must<'ajuste' | 'setting', SettingName>
@@ -845,6 +909,10 @@ declare namespace Requests {
     & May<'final', boolean>
     & May<'posicoes' | 'positions', string>
     & May<'nominais' | 'named', boolean>;
+  type Unschedule =
+    & May<'user', string>
+    & Must<'numero' | 'number', number>
+    & May<'id', string>;
   type Updates =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
@@ -939,6 +1007,19 @@ declare namespace Replies {
   interface AskerRevealed {
     autor: string;
     asker: string;
+  }
+  interface Attachment {
+    id: string;
+    nome: string;
+    name: string;
+    tipo?: string;
+    type?: string;
+    largura?: number;
+    width?: number;
+    altura?: number;
+    height?: number;
+    descricao?: string;
+    description?: string;
   }
   interface BoardWarning {
     code: string;
@@ -1135,6 +1216,10 @@ declare namespace Replies {
     sem_uso?: string;
     unused?: string;
   }
+  interface Later {
+    scheduled: ScheduledPost[];
+    saved: SavedItem[];
+  }
   interface Link {
     id: string;
     tipo: 'setup' | 'invite' | 'reset' | 'join';
@@ -1300,6 +1385,7 @@ declare namespace Replies {
     contagens: number[];
     votantes: number;
     votos: Record<string, number[]>;
+    encerrada?: boolean;
   }
   interface Posted {
     id: string;
@@ -1489,6 +1575,37 @@ declare namespace Replies {
     changed: number;
     de_fora?: string[];
     left_out?: string[];
+  }
+  interface SavedItem {
+    channel?: string;
+    dst?: string;
+    seq: number;
+    number: number;
+    post?: Post;
+  }
+  interface SavedPage {
+    saved: SavedItem[];
+    mais: boolean;
+    more: boolean;
+  }
+  interface Scheduled {
+    number: number;
+    at: number;
+  }
+  interface ScheduledPost {
+    number: number;
+    channel?: string;
+    dst?: string;
+    message: string;
+    at: number;
+    weekly?: boolean;
+    time_zone?: string;
+    reply?: number;
+    files?: Attachment[];
+    about?: SavedItem;
+    stopped?: boolean;
+    problem?: string;
+    explanation?: string;
   }
   interface SeenBy {
     seen: number;
@@ -1821,6 +1938,8 @@ interface SettingValues {
   seguindo: unknown;
   lido_fios: unknown;
   fio_nao_lido: unknown;
+  salva: unknown;
+  agendada: unknown;
   correio: boolean;
   correio_config: unknown;
   correio_rodada: unknown;
@@ -1843,6 +1962,7 @@ interface SettingValues {
   posts_equipe: unknown;
   autor_anonimo: unknown;
   enquete: unknown;
+  enquete_encerrada: boolean;
   voto: unknown;
   sobras: boolean;
   denuncia: unknown;
@@ -1960,6 +2080,8 @@ type SettingName =
   | 'criador_espaco'
   | 'link_espaco'
   | 'barrado'
+  | 'salva'
+  | 'agendada'
   | 'lixeira'
   | 'revogar_acessos'
   | 'revelar'
@@ -2104,7 +2226,23 @@ type ErrorReason =
   | 'sem_enquete'
   | 'opcao'
   | 'uma_opcao'
+  | 'enquete_encerrada'
   | 'enquete'
+  | 'salvas_demais'
+  | 'agendadas_demais'
+  | 'agenda_lotada'
+  | 'nao_agendada'
+  | 'agendada_mudou'
+  | 'hora_passada'
+  | 'hora_distante'
+  | 'fuso'
+  | 'um_destino'
+  | 'semanal_com_arquivos'
+  | 'anonima_agendada'
+  | 'robo_agendada'
+  | 'tarde_demais'
+  | 'mural_restaurado'
+  | 'canal_apagado'
   | 'membros'
   | 'tipo_de_canal'
   | 'servico_push'

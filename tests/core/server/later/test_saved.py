@@ -1,0 +1,99 @@
+"""Tests of saved posts and reminders."""
+
+from bulletin.core.board.handlers import saved_posts
+from bulletin.core.board.handlers.dates import DAY
+from bulletin.core.board.text.validation import ERASED_NAME
+from tests.core.server.later.case import HERE, HOUR, LaterCase
+
+
+class SavedTests(LaterCase):
+    def say(self, text, **place):
+        return self.done("message" if place else "publish", **self.ana, **place or HERE, message=text)["seq"]
+
+    def saved(self, user, **fields):
+        items = self.done("saved", **user, **fields)["saved"]
+        return [(item["seq"], item.get("post", {}).get("message")) for item in items]
+
+    def test_saved_post_stays_as_a_row_when_it_is_deleted_unreadable_or_expired(self):
+        for text in "um", "dois", "três":
+            self.done("save", **self.bia, **HERE, seq=self.say(text))
+        self.done("delete", **self.ana, **HERE, seq=2)
+        self.assertEqual(self.saved(self.bia), [(3, "três"), (2, None), (1, "um")])
+        self.change("privado", **HERE)
+        self.assertEqual(self.saved(self.bia), [(3, None), (2, None), (1, None)])
+        self.change("removido", **HERE)
+        self.done("channel", **self.ana, **HERE)
+        self.done("save", **self.bia, **HERE, seq=2, remove=True)
+        self.assertEqual((self.saved(self.bia), self.saved(self.ana)), ([(3, None), (1, None)], []))
+
+    def test_both_parties_save_a_private_message_and_an_erased_recipient_is_masked(self):
+        self.say("oi", dst="bia")
+        for user in self.ana, self.bia:
+            self.done("save", **user, dst="bia", seq=1)
+            self.assertEqual(self.saved(user), [(1, "oi")])
+        while self.administer("erase_user", which="bia").get("more"):
+            pass
+        self.assertNotIn("bia", str([self.done(query, **self.ana) for query in ("saved", "later")]))
+        self.done("save", **self.ana, dst=ERASED_NAME, seq=1, remove=True)
+        self.assertEqual(self.saved(self.ana), [])
+
+    def test_pages_of_long_posts_skip_none(self):
+        for _ in range(12):
+            self.done("save", **self.bia, **HERE, seq=self.say("x" * 60_000))
+        seqs, page = [], {"more": True, "saved": [{"number": None}]}
+        while page["more"]:
+            page = self.done("saved", **self.bia, before=page["saved"][-1]["number"])
+            seqs += [item["post"]["seq"] for item in page["saved"]]
+        self.assertEqual(seqs, [*range(12, 0, -1)])
+
+    def test_limit_refuses_a_further_post_and_evicts_none(self):
+        self.patch(saved_posts, "SAVED_PER_USER_MAX", 1)
+        for seq in [self.say("um")] * 2:
+            self.done("save", **self.bia, **HERE, seq=seq)
+        self.assertEqual(self.reason("save", **self.bia, **HERE, seq=self.say("dois")), "salvas_demais")
+
+    def unread_notes(self):
+        conversations = self.done("unread", **self.bia, final=True)["conversations"]
+        return sum(each.get("count", 0) for each in conversations if each["name"] == "bia")
+
+    def test_reminder_arrives_unread_however_late_with_a_link_and_no_quote(self):
+        self.change("pagina", "https://board.example.org")
+        self.done("message", **self.bia, dst="bia", message="uma nota")
+        self.done("remind", **self.bia, **HERE, seq=self.say("prova"), at=self.now + HOUR, message="Estudar")
+        self.change("silenciado", 1e7, which="bia")
+        self.assertEqual(self.unread_notes(), 0)
+        self.skip_to(self.now + 2 * DAY)
+        typed, reminder = self.notes(self.bia)
+        self.assertEqual((typed.get("mencoes"), reminder["mencoes"]), (None, ["bia"]))
+        self.assertRegex(reminder["message"], r"^Estudar\n.* https://board.example.org/#sala/1$")
+        self.assertEqual((self.unread_notes(), self.saved(self.bia)), (1, [(1, "prova")]))
+        self.done("set", **self.bia, setting="lido", which="bia", value=reminder["seq"])
+        self.assertEqual(self.unread_notes(), 0)
+
+    def test_second_reminder_replaces_the_first_and_unsaving_cancels_it(self):
+        post = HERE | {"seq": self.say("prova")}
+        for after in HOUR, DAY:
+            number = self.done("remind", **self.bia, **post, at=self.now + after)["number"]
+        [reminder] = self.waiting(self.bia)
+        self.assertEqual((reminder["number"], reminder["about"]["seq"]), (number, 1))
+        self.done("save", **self.bia, **post, remove=True)
+        self.assertEqual(self.waiting(self.bia), [])
+
+
+class ClosedPollTests(LaterCase):
+    def test_closed_poll_takes_no_vote_and_returns_none_until_it_is_reopened(self):
+        self.done("poll", **self.bia, **HERE, question="Quando?", options=["hoje", "nunca"])
+        poll, caio = HERE | {"seq": 1}, {"user": "caio"}
+        self.done("vote", **caio, **poll, options=[1])
+        self.refused("sem_permissao", "close_poll", **caio, **poll)
+        self.done("close_poll", **self.bia, **poll)
+        for options in [2], []:
+            self.assertEqual(self.reason("vote", **caio, **poll, options=options), "enquete_encerrada")
+        shown = self.done("history", **HERE)["messages"][0]["enquete"]
+        self.assertEqual((shown["encerrada"], shown["contagens"]), (True, [1, 0]))
+        self.done("close_poll", **self.ana, **poll, reopen=True)
+        self.done("vote", **caio, **poll, options=[2])
+
+    def test_only_a_poll_is_closed(self):
+        self.done("publish", **self.ana, **HERE, message="oi")
+        self.assertEqual(self.reason("close_poll", **self.ana, **HERE, seq=1), "sem_enquete")
